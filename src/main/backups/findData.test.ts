@@ -4,7 +4,7 @@ import type { Service } from '../../shared/model/service.ts'
 import { byId, manager, serviceOf, taskOf } from '../services/sceneFixture.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import { groupVolumes } from '../storage/groupVolumes.ts'
-import { mountsIn } from '../storage/serviceMounts.ts'
+import { byVolume, volumeMounts } from '../storage/serviceMounts.ts'
 import { databaseOf } from './databaseImages.ts'
 import { findData } from './findData.ts'
 import { scratchName } from './scratch.ts'
@@ -59,7 +59,7 @@ function found(
     services: byId(services),
     tasks: byId([taskOf('db.1', 'node2'), taskOf('web.1', 'node1')]),
   }
-  return findData(state, groupVolumes(on, mountsIn(specs), state))
+  return findData(state, groupVolumes(on, byVolume(specs.flatMap(volumeMounts)), state))
 }
 
 describe('the data of a cluster', () => {

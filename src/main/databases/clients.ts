@@ -9,7 +9,7 @@ import { listed } from '../actions/consequence.ts'
 import type { Glimpse } from '../actions/steps.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import type { StoppedService } from '../storage/stopServices.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
@@ -27,7 +27,7 @@ export async function readClients(
   { services }: Pick<ClusterState, 'services'>,
   signal: AbortSignal,
 ): Promise<Service[]> {
-  const all = (await rawServices(engine, null, signal)).map((raw) => normalizeService(raw))
+  const all = await fromServices(engine, normalizeService, signal)
   return clientsOf(database, { services: new Map(all.map((each) => [each.id, each])) }).map((each) => ({
     ...each,
     running: services.get(each.id)?.running ?? each.running,

@@ -6,10 +6,10 @@ import type { ActionTools } from '../actions/accepted.ts'
 import type { Engine } from '../engine/engine.ts'
 import { parseRecord, text } from '../engine/fields.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { hasEnded } from '../live/taskPhase.ts'
 import { askNodes, type NodeAnswers } from '../nodes/askNodes.ts'
-import { mountsIn } from '../storage/serviceMounts.ts'
+import { volumeMounts } from '../storage/serviceMounts.ts'
 import { groupImages, type ImageScene, type ServiceVersions } from './groupImages.ts'
 import { latestUses, type ImageUse } from '../store/imageUses.ts'
 import { nodeContents, type NodeContents } from './nodeContents.ts'
@@ -37,9 +37,13 @@ export async function* readImages(
 ): AsyncGenerator<ImagesReading> {
   const { engine, state, tools } = parts
   const swarmId = state.info?.swarmId ?? ''
-  const raw = await rawServices(engine, null, signal)
-  const services = raw.map(versionsOf)
-  const mounted = new Set(mountsIn(raw).keys())
+  const read = await fromServices(
+    engine,
+    (raw) => ({ versions: versionsOf(raw), mounts: volumeMounts(raw) }),
+    signal,
+  )
+  const services = read.map(({ versions }) => versions)
+  const mounted = new Set(read.flatMap(({ mounts }) => mounts.map(({ volume }) => volume)))
   const nameOf = (id: string): string => state.services.get(id)?.name ?? id
   const names = { service: (id: string) => state.services.get(id), nodeName: hostnameIn(state) }
   const question = {

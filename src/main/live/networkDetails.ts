@@ -5,9 +5,9 @@ import type { Engine } from '../engine/engine.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { askJson } from '../engine/ask.ts'
 import { byName, isIdPrefix, listNodes } from './nodes.ts'
-import { rawServices } from './rawServices.ts'
+import { fromServices } from './rawServices.ts'
 import { normalizeNetwork } from './records/networkRecord.ts'
-import { attachedServices, networkFacts } from './records/networkDetailsRecord.ts'
+import { attachedService, networkFacts } from './records/networkDetailsRecord.ts'
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
@@ -28,6 +28,13 @@ export async function inspectNetwork(
   throw new AppError('engine.notFound', `There is no ${about}.`)
 }
 
+/** GET /services. */
+export const attachedServices = (
+  engine: Engine,
+  network: { readonly id: string; readonly name: string },
+  signal: AbortSignal,
+): Promise<NetworkDetails['services']> => fromServices(engine, (raw) => attachedService(network, raw), signal)
+
 /** GET /networks/{id}, GET /services, and GET /networks/{id} on each node. Errors: `engine.notFound`. */
 export async function networkDetails(
   engine: Engine,
@@ -38,7 +45,10 @@ export async function networkDetails(
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
   const { attached: _, ...facts } = networkFacts(raw)
-  const [services, nodes] = await Promise.all([rawServices(engine, null, signal), listNodes(engine, signal)])
+  const [services, nodes] = await Promise.all([
+    attachedServices(engine, network, signal),
+    listNodes(engine, signal),
+  ])
   const seen = await Promise.all(
     nodes
       .filter(({ state }) => state === 'ready')
@@ -70,7 +80,7 @@ export async function networkDetails(
   return {
     ...network,
     ...facts,
-    services: attachedServices(network, services).sort((a, b) => byName(a.name, b.name)),
+    services: services.sort((a, b) => byName(a.name, b.name)),
     containers: seen
       .flatMap(({ containers }) => containers)
       .sort((a, b) => byName(a.hostname, b.hostname) || byName(a.name, b.name)),

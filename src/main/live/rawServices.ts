@@ -4,13 +4,13 @@ import { askItems, askJson } from '../engine/ask.ts'
 import type { RepeatedAnswer } from '../engine/repeatedAnswer.ts'
 import { listOf } from '../engine/fields.ts'
 
-/** GET /services?status=true, which needs API 1.41 for the counts. @param ids only these; null for all */
+/** Some of them: GET /services?status=true, which needs API 1.41 for the counts. */
 export async function rawServices(
   engine: Engine,
-  ids: readonly string[] | null,
+  ids: readonly string[],
   signal: AbortSignal,
 ): Promise<unknown[]> {
-  const query = { status: true, ...(ids === null ? {} : { filters: { id: ids } }) }
+  const query = { status: true, filters: { id: ids } }
   return listOf(
     await askJson(engine, { path: '/services', query, about: 'the services' }, signal),
     'the services',
@@ -24,3 +24,14 @@ export const eachRawService = (
   repeated?: RepeatedAnswer,
 ): Promise<AsyncIterable<readonly unknown[]>> =>
   askItems(engine, { path: '/services', query: { status: true }, about: 'the services' }, signal, repeated)
+
+/** What `read` finds in all services. Each is read as it arrives and then let go, so that thousands hold nothing else up. */
+export async function fromServices<Found>(
+  engine: Engine,
+  read: (raw: unknown) => Found | readonly Found[],
+  signal: AbortSignal,
+): Promise<Found[]> {
+  const found: Found[][] = []
+  for await (const some of await eachRawService(engine, signal)) found.push(some.flatMap((raw) => read(raw)))
+  return found.flat()
+}

@@ -4,21 +4,24 @@ import type { ObjectKind, SwarmObject } from '../../shared/model/swarmObject.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
 import { byName, isIdPrefix } from './nodes.ts'
-import { rawServices } from './rawServices.ts'
+import { fromServices } from './rawServices.ts'
 import { listOf } from '../engine/fields.ts'
-import { configData, normalizeObject, objectUsers, rolledBack } from './records/objectRecord.ts'
+import { configData, normalizeObject, objectUses } from './records/objectRecord.ts'
 
-/** By an object's id, who uses it and who would after a rollback. @param services of GET /services */
-function usesIn(
+/** By an object's id, who uses it and who would after a rollback. GET /services. */
+async function readUses(
+  engine: Engine,
   kind: ObjectKind,
-  services: readonly unknown[],
-): (id: string) => Pick<SwarmObject, 'users' | 'rollbacks'> {
-  const now = objectUsers(kind, services)
-  const before = objectUsers(kind, rolledBack(services))
+  signal: AbortSignal,
+): Promise<(id: string) => Pick<SwarmObject, 'users' | 'rollbacks'>> {
+  const uses = Map.groupBy(await fromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
   return (id) => {
-    const users = [...(now.get(id) ?? [])].sort((a, b) => byName(a.service, b.service))
+    const all = uses.get(id) ?? []
+    const users = all
+      .flatMap(({ user, isPast }) => (isPast ? [] : user))
+      .sort((a, b) => byName(a.service, b.service))
     const using = new Set(users.map(({ service }) => service))
-    const once = new Set((before.get(id) ?? []).map(({ service }) => service))
+    const once = new Set(all.map(({ user }) => user.service))
     return { users, rollbacks: [...once].filter((name) => !using.has(name)).sort(byName) }
   }
 }
@@ -30,11 +33,10 @@ export async function listObjects(
   signal: AbortSignal,
 ): Promise<SwarmObject[]> {
   const about = `the ${kind}s`
-  const [raw, services] = await Promise.all([
+  const [raw, usesOf] = await Promise.all([
     askJson(engine, { path: `/${kind}s`, about }, signal),
-    rawServices(engine, null, signal),
+    readUses(engine, kind, signal),
   ])
-  const usesOf = usesIn(kind, services)
   return listOf(raw, about)
     .map((each) => normalizeObject(kind, each))
     .map((each) => ({ ...each, ...usesOf(each.id) }))
@@ -50,7 +52,7 @@ export async function getObject(
 ): Promise<SwarmObject> {
   const raw = await inspectObject(engine, kind, reference, signal)
   const object = normalizeObject(kind, raw)
-  return { ...object, ...usesIn(kind, await rawServices(engine, null, signal))(object.id) }
+  return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
 }
 
 /** The engine's own object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */

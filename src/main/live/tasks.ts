@@ -6,7 +6,7 @@ import { getNode, listNodes } from './nodes.ts'
 import { listOf } from '../engine/fields.ts'
 import { normalizeService } from './records/serviceRecord.ts'
 import { normalizeTask } from './records/taskRecord.ts'
-import { rawServices } from './rawServices.ts'
+import { fromServices } from './rawServices.ts'
 import { exitsWith, withRestarts } from './restarts.ts'
 import { inspectService, nothing, type Remembered } from './services.ts'
 import { listTasksOf } from './tasksOf.ts'
@@ -32,11 +32,11 @@ export async function listServiceTasks(
 /** All tasks the engine still remembers of a node, newest first. GET /tasks. @throws AppError `engine.notFound` */
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
-  const [rawTasks, raw] = await Promise.all([
+  const [rawTasks, all] = await Promise.all([
     askJson(engine, { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' }, signal),
-    rawServices(engine, null, signal),
+    fromServices(engine, normalizeService, signal),
   ])
-  const services = new Map(raw.map(normalizeService).map((service) => [service.id, service]))
+  const services = new Map(all.map((service) => [service.id, service]))
   const names = {
     service: (id: string) => services.get(id),
     nodeName: (id: string) => (id === node.id ? node.hostname : undefined),

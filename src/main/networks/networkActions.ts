@@ -5,12 +5,11 @@ import { predefinedNetworks, type Network } from '../../shared/model/network.ts'
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { subnetFaults } from '../../shared/networkCheck.ts'
 import type { Engine } from '../engine/engine.ts'
-import { inspectNetwork } from '../live/networkDetails.ts'
+import { attachedServices, inspectNetwork } from '../live/networkDetails.ts'
 import { listNetworks } from '../live/networks.ts'
 import { overlayRefusal } from '../live/overlayPart.ts'
-import { rawServices } from '../live/rawServices.ts'
 import { normalizeNetwork } from '../live/records/networkRecord.ts'
-import { attachedServices, hasOtherSettings, networkFacts } from '../live/records/networkDetailsRecord.ts'
+import { hasOtherSettings, networkFacts } from '../live/records/networkDetailsRecord.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
 import { listed } from '../actions/consequence.ts'
@@ -106,7 +105,7 @@ export async function networkScene(
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
   const { ipam, options, attached } = networkFacts(raw)
-  const services = attachedServices(network, await rawServices(engine, null, signal))
+  const services = await attachedServices(engine, network, signal)
   const { encrypted, attachable, internal, labels, driver, name } = network
   const given = Object.entries(options).filter(
     ([key]) => key !== 'encrypted' && key !== 'com.docker.network.driver.overlay.vxlanid_list',

@@ -11,7 +11,7 @@ import { engineVolumes } from '../storage/nodeVolumes.ts'
 import { emptyClusterState, type ClusterState } from '../live/clusterState.ts'
 import { listNodes } from '../live/nodes.ts'
 import { connected } from '../live/samples.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import { listTasksOf } from '../live/tasksOf.ts'
 import type { ActionTools, StepTools } from '../actions/accepted.ts'
@@ -27,7 +27,7 @@ beforeAll(async () => {
 })
 afterAll(() => demo.close())
 
-const listServices = async () => (await rawServices(engine, null, never)).map(normalizeService)
+const listServices = () => fromServices(engine, normalizeService, never)
 
 async function picture(): Promise<ClusterState> {
   const nodes = new Map((await listNodes(engine, never)).map((each) => [each.id, each]))

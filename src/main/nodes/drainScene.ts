@@ -3,7 +3,7 @@ import type { Engine } from '../engine/engine.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { getNode, listNodes } from '../live/nodes.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import { listTasksOf } from '../live/tasksOf.ts'
 import { liveTasks } from '../services/scene.ts'
@@ -21,13 +21,12 @@ export async function readDrainScene(
   { node: reference, together = [] }: Pick<DrainAction | RemoveAction, 'node' | 'together'>,
   signal: AbortSignal,
 ): Promise<DrainScene> {
-  const [node, all, raw] = await Promise.all([
+  const [node, all, services] = await Promise.all([
     getNode(engine, reference, signal),
     listNodes(engine, signal),
-    rawServices(engine, null, signal),
+    fromServices(engine, normalizeService, signal),
   ])
   const nodes = new Map(all.map((each) => [each.id, each]))
-  const services = raw.map(normalizeService)
   const names = { service: () => undefined, nodeName: () => node.hostname }
   // Of a job's tasks it is wanted that they complete.
   const wanted = { node: [node.id], 'desired-state': ['running', 'complete'] }

@@ -4,7 +4,7 @@ import { loadsOf } from '../../shared/placement.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { isIdPrefix, listNodes } from '../live/nodes.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import { listTasksOf } from '../live/tasksOf.ts'
 import { specFacts, specIn } from '../services/specFacts.ts'
@@ -20,8 +20,14 @@ export async function readRebalanceScene(
   references: readonly string[],
   signal: AbortSignal,
 ): Promise<RebalanceScene> {
-  const [raw, nodes] = await Promise.all([rawServices(engine, null, signal), listNodes(engine, signal)])
-  const all = raw.map((each) => ({ service: normalizeService(each), facts: specFacts(specIn(each)) }))
+  const [all, nodes] = await Promise.all([
+    fromServices(
+      engine,
+      (raw) => ({ service: normalizeService(raw), facts: specFacts(specIn(raw)) }),
+      signal,
+    ),
+    listNodes(engine, signal),
+  ])
   const found = references.flatMap(
     (reference) =>
       all.find(

@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { maskedOptions } from '../../shared/volumeOptions.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import { groupVolumes } from './groupVolumes.ts'
-import { mountsIn } from './serviceMounts.ts'
+import { byVolume, volumeMounts } from './serviceMounts.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
 import { passwordMark } from './passwordMark.ts'
 
+const mountsIn = (services: readonly unknown[]) => byVolume(services.flatMap(volumeMounts))
 const volume = (
   name: string,
   node: string,

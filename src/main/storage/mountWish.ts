@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import { realOptions } from './realOptions.ts'
 import type { MountAction } from './mountVolume.ts'
@@ -45,14 +45,13 @@ export async function mountWish(
 ): Promise<{ readonly wish: VolumeWish; readonly scene: VolumeScene }> {
   const { name, driver, labels } = action
   const given = { name, driver, labels, options: realOptions(action, tools) }
-  const [scene, raw] = await Promise.all([
+  const [scene, [mounted]] = await Promise.all([
     volumeScene(engine, state, name, tools, signal),
-    rawServices(engine, null, signal),
+    fromServices(engine, (raw) => asMounted([raw], name) ?? [], signal),
   ])
   if (driver !== 'local' || Object.keys(given.options).length > 0) return { wish: given, scene }
   const [held] = scene.held
-  const there =
-    asMounted(raw, name) ?? (held === undefined ? {} : { driver: held.driver, options: held.options })
+  const there = mounted ?? (held === undefined ? {} : { driver: held.driver, options: held.options })
   return { wish: { ...given, ...there }, scene }
 }
 

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { VolumeService } from '../../shared/model/volume.ts'
 import { maskedOptions } from '../../shared/volumeOptions.ts'
 import type { Engine } from '../engine/engine.ts'
-import { rawServices } from '../live/rawServices.ts'
+import { fromServices } from '../live/rawServices.ts'
 import { list, parseRecord, stackOf, text } from '../engine/fields.ts'
 import { passwordMark } from './passwordMark.ts'
 
@@ -32,32 +32,39 @@ export type MountingService = VolumeService & { readonly passwordMark: string }
 /** Services by the name of the volume they mount; one that mounts it twice is there twice. */
 export type ServiceMounts = ReadonlyMap<string, readonly MountingService[]>
 
-/** GET /services. */
-export async function serviceMounts(engine: Engine, signal: AbortSignal): Promise<ServiceMounts> {
-  return mountsIn(await rawServices(engine, null, signal))
+interface VolumeMount {
+  readonly volume: string
+  readonly by: MountingService
 }
 
-/** @param raw services as the engine lists them */
-export function mountsIn(raw: readonly unknown[]): ServiceMounts {
-  const found = new Map<string, MountingService[]>()
-  for (const each of raw) {
-    const { ID, Spec } = parseRecord(serviceRecord, each, 'a service')
-    for (const given of Spec.TaskTemplate.ContainerSpec?.Mounts ?? []) {
-      const mount = parseRecord(mountRecord, given, `a mount of ${Spec.Name}`)
-      if (mount.Type !== 'volume' || mount.Source === '') continue
-      const driver = mount.VolumeOptions?.DriverConfig
-      const services = found.get(mount.Source) ?? []
-      found.set(mount.Source, services)
-      services.push({
-        id: ID,
-        name: Spec.Name,
-        stack: stackOf(Spec.Labels),
-        target: mount.Target,
-        readOnly: mount.ReadOnly ?? false,
-        options: maskedOptions(driver?.Options ?? {}),
-        passwordMark: passwordMark(driver?.Options ?? {}),
-      })
+/** GET /services. */
+export const serviceMounts = async (engine: Engine, signal: AbortSignal): Promise<ServiceMounts> =>
+  byVolume(await fromServices(engine, volumeMounts, signal))
+
+export const byVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
+  new Map(
+    [...Map.groupBy(mounts, ({ volume }) => volume)].map(([volume, all]) => [
+      volume,
+      all.map(({ by }) => by),
+    ]),
+  )
+
+/** @param raw a service as the engine lists it */
+export function volumeMounts(raw: unknown): readonly VolumeMount[] {
+  const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
+  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((given) => {
+    const mount = parseRecord(mountRecord, given, `a mount of ${Spec.Name}`)
+    if (mount.Type !== 'volume' || mount.Source === '') return []
+    const options = mount.VolumeOptions?.DriverConfig?.Options ?? {}
+    const by = {
+      id: ID,
+      name: Spec.Name,
+      stack: stackOf(Spec.Labels),
+      target: mount.Target,
+      readOnly: mount.ReadOnly ?? false,
+      options: maskedOptions(options),
+      passwordMark: passwordMark(options),
     }
-  }
-  return found
+    return { volume: mount.Source, by }
+  })
 }

@@ -67,21 +67,17 @@ const attachedRecord = z.object({
   Endpoint: z.object({ VirtualIPs: list(z.object({ NetworkID: text, Addr: text })) }).nullish(),
 })
 
-/** The services of a network, which they name by id or by name; the ingress has those that publish through it. */
-export function attachedServices(
+/** The service, if it is on the network, which it names by id or by name; the ingress has those that publish through it. */
+export function attachedService(
   network: { readonly id: string; readonly name: string },
-  raw: readonly unknown[],
+  raw: unknown,
 ): NetworkDetails['services'] {
-  return raw.flatMap((each) => {
-    const { ID, Spec, Endpoint } = parseRecord(attachedRecord, each, 'a service')
-    const named = [...(Spec.TaskTemplate?.Networks ?? []), ...Spec.Networks].filter(
-      ({ Target }) => Target === network.id || Target === network.name,
-    )
-    const vip = Endpoint?.VirtualIPs.find(({ NetworkID }) => NetworkID === network.id)
-    if (named.length === 0 && vip === undefined) return []
-    const aliases = [...new Set(named.flatMap(({ Aliases }) => Aliases))].filter(
-      (alias) => alias !== Spec.Name,
-    )
-    return [{ id: ID, name: Spec.Name, aliases, vip: vip?.Addr ?? '' }]
-  })
+  const { ID, Spec, Endpoint } = parseRecord(attachedRecord, raw, 'a service')
+  const named = [...(Spec.TaskTemplate?.Networks ?? []), ...Spec.Networks].filter(
+    ({ Target }) => Target === network.id || Target === network.name,
+  )
+  const vip = Endpoint?.VirtualIPs.find(({ NetworkID }) => NetworkID === network.id)
+  if (named.length === 0 && vip === undefined) return []
+  const aliases = [...new Set(named.flatMap(({ Aliases }) => Aliases))].filter((alias) => alias !== Spec.Name)
+  return [{ id: ID, name: Spec.Name, aliases, vip: vip?.Addr ?? '' }]
 }

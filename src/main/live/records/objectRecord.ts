@@ -34,59 +34,60 @@ export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObjec
 export const configData = (raw: unknown): string => parseRecord(objectRecord, raw, 'a config').Spec.Data
 
 const file = z.object({ Name: text, UID: text, GID: text, Mode: whole }).nullish()
+const usingSpec = z.object({
+  Name: text,
+  Labels: labelMap,
+  TaskTemplate: z
+    .object({
+      ContainerSpec: z
+        .object({
+          Secrets: list(z.object({ SecretID: text, File: file })),
+          Configs: list(z.object({ ConfigID: text, File: file })),
+          Privileges: z.object({ CredentialSpec: z.object({ Config: text }).nullish() }).nullish(),
+        })
+        .nullish(),
+    })
+    .nullish(),
+})
 const usingRecord = z.object({
   ID: z.string().min(1),
   UpdateStatus: z.object({ State: text }).nullish(),
-  Spec: z.object({
-    Name: text,
-    Labels: labelMap,
-    TaskTemplate: z
-      .object({
-        ContainerSpec: z
-          .object({
-            Secrets: list(z.object({ SecretID: text, File: file })),
-            Configs: list(z.object({ ConfigID: text, File: file })),
-            Privileges: z.object({ CredentialSpec: z.object({ Config: text }).nullish() }).nullish(),
-          })
-          .nullish(),
-      })
-      .nullish(),
-  }),
+  Spec: usingSpec,
+  PreviousSpec: usingSpec.nullish(),
 })
 
-/** Who uses what, by the object's id, services in the order given. @param raw services of GET /services */
-export function objectUsers(
-  kind: ObjectKind,
-  raw: readonly unknown[],
-): ReadonlyMap<string, readonly ObjectUser[]> {
-  const users = new Map<string, ObjectUser[]>()
-  for (const each of raw) {
-    const { ID, Spec, UpdateStatus } = parseRecord(usingRecord, each, 'a service')
-    const paused = UpdateStatus?.State === 'paused'
-    const container = Spec.TaskTemplate?.ContainerSpec
-    const uses =
+export interface ObjectUse {
+  /** Of the secret or config. */
+  readonly id: string
+  readonly user: ObjectUser
+  /** As a rollback would have it. */
+  readonly isPast: boolean
+}
+
+/** What a service uses, and used before its last update. @param raw one of GET /services */
+export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
+  const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(usingRecord, raw, 'a service')
+  const paused = UpdateStatus?.State === 'paused'
+  return [Spec, ...(PreviousSpec ? [PreviousSpec] : [])].flatMap((spec) => {
+    const container = spec.TaskTemplate?.ContainerSpec
+    const files =
       kind === 'secret'
         ? (container?.Secrets ?? []).map(({ SecretID, File }) => ({ id: SecretID, File }))
         : (container?.Configs ?? []).map(({ ConfigID, File }) => ({ id: ConfigID, File }))
     const credential = kind === 'config' ? (container?.Privileges?.CredentialSpec?.Config ?? '') : ''
-    const add = (id: string, as: Pick<ObjectUser, 'target' | 'uid' | 'gid' | 'mode'>): void => {
-      const user = { serviceId: ID, service: Spec.Name, stack: stackOf(Spec.Labels), ...as, paused }
-      users.set(id, [...(users.get(id) ?? []), user])
-    }
-    for (const { id, File } of uses) {
+    const use = (id: string, as: Pick<ObjectUser, 'target' | 'uid' | 'gid' | 'mode'>): ObjectUse => ({
+      id,
+      user: { serviceId: ID, service: spec.Name, stack: stackOf(spec.Labels), ...as, paused },
+      isPast: spec !== Spec,
+    })
+    return [
       // A config without a file is the one that the credential spec names.
-      if (File) add(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode })
-    }
-    if (credential !== '') add(credential, { target: 'credential spec', uid: '', gid: '', mode: null })
-  }
-  return users
-}
-
-const updatedRecord = z.looseObject({ PreviousSpec: z.unknown().optional() })
-
-/** Services as a rollback would have them; those without an earlier spec are left out. @param raw of GET /services */
-export const rolledBack = (raw: readonly unknown[]): unknown[] =>
-  raw.flatMap((each) => {
-    const service = parseRecord(updatedRecord, each, 'a service')
-    return service.PreviousSpec ? [{ ...service, Spec: service.PreviousSpec }] : []
+      ...files.flatMap(({ id, File }) =>
+        File ? use(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode }) : [],
+      ),
+      ...(credential === ''
+        ? []
+        : [use(credential, { target: 'credential spec', uid: '', gid: '', mode: null })]),
+    ]
   })
+}
