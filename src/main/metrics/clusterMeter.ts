@@ -28,6 +28,8 @@ const watchedMs = 5_000
 const unwatchedMs = 60_000
 /** Rates need two readings: the second follows soon. */
 const secondMs = 1_000
+/** Figures that are no older need not be read again. */
+export const freshMs = 10_000
 /** Nodes that answer later than this are shown when they do. */
 const togetherMs = 1_500
 /** While nobody looks, a round waits so long for slow nodes. */
@@ -129,7 +131,8 @@ export class ClusterMeter {
       const pace = this.#watchers > 0 ? paceOf(picture) : unwatchedMs
       const left = (ms: number): number => Math.max(0, began + ms - performance.now())
       if (picture !== null) await this.#pulse.wait(left(pace), signal)
-      await pause(left(secondMs), signal)
+      // Each page that opens asks for a round, which in a large cluster is seconds of work.
+      await pause(left(Math.min(freshMs, paceOf(picture) / 5)), signal)
     }
   }
 
@@ -209,6 +212,7 @@ export class ClusterMeter {
     const tasks = read.flatMap(({ nodeId, span }) => (gone.has(nodeId) ? [] : taskFiguresOf(span, nodeId)))
     this.#latest = {
       at: new Date().toISOString(),
+      paceMs: paceOf(picture),
       nodes: read.map(({ nodeId, span }) => nodeFiguresOf(nodeId, span)),
       services: serviceFiguresOf(tasks, runningByService(picture.services, picture.tasks)),
       tasks,

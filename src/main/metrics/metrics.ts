@@ -17,7 +17,7 @@ import type { ClusterState } from '../live/clusterState.ts'
 import { inspectService } from '../live/services.ts'
 import type { Strain } from '../live/strain.ts'
 import type { AuditLog } from '../store/auditLog.ts'
-import { ClusterMeter } from './clusterMeter.ts'
+import { ClusterMeter, freshMs } from './clusterMeter.ts'
 import { readDisk } from '../engine/nodeLinks/readDisk.ts'
 import { demoPast } from './demoReader.ts'
 import { chartOf, type Charts } from './history/chartOf.ts'
@@ -49,8 +49,6 @@ export interface MetricsParts {
 
 /** Prometheus gives up after 10 s; milliseconds. */
 const patienceMs = 6_000
-/** Figures that are no older need not be read again; milliseconds. */
-const freshMs = 10_000
 /** A reading stands for the time since the one before, but for no longer than this; milliseconds. */
 const longestSpanMs = 90_000
 /** The first one has none before. */

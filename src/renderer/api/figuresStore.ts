@@ -24,6 +24,8 @@ export interface Figures {
   readonly trends: ReadonlyMap<string, readonly TrendPoint[]>
   /** When the program measured, by its clock; null before the first reading. */
   readonly at: number | null
+  /** From one reading to the next. */
+  readonly paceMs: number
   /** When that arrived, by the clock of this page. */
   readonly receivedAt: number
   readonly error: AppErrorData | null
@@ -55,6 +57,7 @@ export const noFigures: Figures = {
   missing: new Map(),
   trends: new Map(),
   at: null,
+  paceMs: 0,
   receivedAt: 0,
   error: null,
 }
@@ -127,6 +130,7 @@ export function withReading(before: Figures, reading: ClusterFigures, now: numbe
       ),
     ]),
     at,
+    paceMs: reading.paceMs,
     receivedAt: now,
     error: null,
   }

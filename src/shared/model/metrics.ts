@@ -62,6 +62,8 @@ export type ServiceFigures = z.infer<typeof serviceFigures>
 /** All figures of a cluster as they are now. */
 export const clusterFigures = z.object({
   at: z.iso.datetime(),
+  /** From one reading to the next while somebody looks: longer in a large cluster. */
+  paceMs: z.number(),
   nodes: z.array(nodeFigures),
   services: z.array(serviceFigures),
   tasks: z.array(taskFigures),

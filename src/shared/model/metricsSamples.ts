@@ -45,6 +45,7 @@ export const sampleServiceFigures = (part: Partial<ServiceFigures> = {}): Servic
 
 export const sampleFigures = (part: Partial<ClusterFigures> = {}): ClusterFigures => ({
   at,
+  paceMs: 5_000,
   nodes: [],
   services: [],
   tasks: [],

@@ -5,7 +5,7 @@ import type { MetricsHistory, NodeFigures, TasksOf } from '../../../shared/model
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useFigures, type TrendPoint } from '../../api/figures.ts'
+import { useFigures, type Figures, type TrendPoint } from '../../api/figures.ts'
 import { percentOf, trendMs } from '../../api/figuresStore.ts'
 import { metricsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
@@ -29,6 +29,7 @@ import { useWarnAt } from './useWarnAt.ts'
 import classes from './FigureCells.module.css'
 
 interface OldProps {
+  readonly figures: Figures
   /** null: with the newest reading. */
   readonly at: string | null
   readonly title?: string | undefined
@@ -36,8 +37,8 @@ interface OldProps {
 }
 
 /** Grey with its age, once it is older than three readings. */
-function Figure({ at, title, children }: OldProps) {
-  const age = useFigureAge(at)
+function Figure({ figures, at, title, children }: OldProps) {
+  const age = useFigureAge(figures, at)
   if (age === null) return <span title={title}>{children}</span>
   return (
     <span className={classes.old} title={`${age} old`}>
@@ -58,7 +59,7 @@ export interface NodeShareProps {
 export function NodeShare({ nodeId, of, trend = false }: NodeShareProps) {
   const figures = useFigures()
   const node = figures.nodes.get(nodeId)
-  const age = useFigureAge(node?.at ?? null)
+  const age = useFigureAge(figures, node?.at ?? null)
   const warnAt = useWarnAt(nodeId)
   const percent = node === undefined ? null : nodePercent(node, of)
   if (node === undefined || percent === null) return <UnknownValue reason={whyNotNode(nodeId, figures)} />
@@ -72,7 +73,9 @@ export function NodeShare({ nodeId, of, trend = false }: NodeShareProps) {
         <span className={classes.age}>{age}</span>
       )}
       <span className={classes.percent} data-level={level} title={shareTitle(node, of)}>
-        <Figure at={node.at}>{formatPercent(percent)}</Figure>
+        <Figure figures={figures} at={node.at}>
+          {formatPercent(percent)}
+        </Figure>
       </span>
       {of === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
@@ -116,7 +119,7 @@ function NodeTrend({ nodeId, of }: NodeTrendProps) {
   return (
     <Spark
       colour={of === 'cpu' ? 1 : 2}
-      widestStep={widestStepMs / trendMs}
+      widestStep={Math.max(widestStepMs, 2.5 * figures.paceMs) / trendMs}
       points={points.map((point) => {
         const value = point[of]
         return { x: Math.max(0, (point.at - from) / trendMs), y: value === null ? null : value / 100 }
@@ -146,7 +149,7 @@ export function NodeNumber({
   const value = node?.[of] ?? null
   if (node === undefined || value === null) return <UnknownValue reason={whyNotNode(nodeId, figures)} />
   return (
-    <Figure at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
+    <Figure figures={figures} at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
       {of === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
     </Figure>
   )
@@ -168,7 +171,15 @@ export function ServicesLoad({
   const figures = useFigures()
   const load = loadOfServices(ids, figures)
   const nodes = running === 0 || load !== null ? [] : [...figures.missing.keys()]
-  return <LoadNumber load={load} of={of} at={null} why={whyNotRunning(running, nodes, figures)} />
+  return (
+    <LoadNumber
+      figures={figures}
+      load={load}
+      of={of}
+      at={null}
+      why={whyNotRunning(running, nodes, figures)}
+    />
+  )
 }
 
 export function TaskLoad({
@@ -186,6 +197,7 @@ export function TaskLoad({
   const why = whyNotRunning(phase === 'running' ? 1 : 0, nodeId === null ? [] : [nodeId], figures)
   return (
     <LoadNumber
+      figures={figures}
       load={own === undefined ? null : loadOfTask(own)}
       limit={own?.memoryLimit ?? null}
       heldBack={own?.throttledPercent ?? 0}
@@ -197,6 +209,7 @@ export function TaskLoad({
 }
 
 interface LoadNumberProps {
+  readonly figures: Figures
   readonly load: Load | null
   /** Of its memory. */
   readonly limit?: number | null
@@ -207,7 +220,7 @@ interface LoadNumberProps {
   readonly why: string
 }
 
-function LoadNumber({ load, limit = null, heldBack = 0, of, at, why }: LoadNumberProps) {
+function LoadNumber({ figures, load, limit = null, heldBack = 0, of, at, why }: LoadNumberProps) {
   const value = load === null ? null : loadValue(load, of)
   if (load === null || value === null) return <UnknownValue reason={why} />
   const isPart = load.measured < load.running
@@ -218,7 +231,7 @@ function LoadNumber({ load, limit = null, heldBack = 0, of, at, why }: LoadNumbe
       ? `Its CPU limit holds it back ${formatPercent(heldBack)} of the time`
       : undefined
   return (
-    <Figure at={at} title={note}>
+    <Figure figures={figures} at={at} title={note}>
       {isPart && '≥ '}
       {of === 'cpu' ? formatLoad(value) : of === 'memory' ? formatBytes(value) : formatRate(value)}
       {percent !== null && (
@@ -249,7 +262,9 @@ export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
               <UnknownValue reason={whyNotNode(nodeId, figures)} />
             ) : (
               <span className={classes.gaugeValue} data-level={shareLevel(percent, warnAt[of])}>
-                <Figure at={node.at}>{formatPercent(percent)}</Figure>
+                <Figure figures={figures} at={node.at}>
+                  {formatPercent(percent)}
+                </Figure>
               </span>
             )}
             <NodeTrend nodeId={nodeId} of={of} />

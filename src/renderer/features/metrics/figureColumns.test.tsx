@@ -55,6 +55,13 @@ it('shows the figures of a node, says why one has none, and how old old ones are
   expect(await screen.findByRole('tooltip')).toHaveTextContent('node3 does not answer. Check its cable.')
 })
 
+it('does not call figures old where a large cluster is read that seldom', async () => {
+  const nodes = [sampleNodeFigures({ nodeId: 'n1', at: new Date(Date.now() - 130_000).toISOString() })]
+  drawCluster(<NodesPage />, { answers: watching(sampleFigures({ at: now(), paceMs: 50_000, nodes })) })
+  await screen.findByText('31 %')
+  expect(await cellsOf('node1')).toContain('31 %')
+})
+
 it('sorts services by what their tasks use, those without figures last', async () => {
   const services = ['web', 'api', 'db'].map((name) => service({ id: name, name, running: 2 }))
   const figures = sampleFigures({

@@ -3,9 +3,6 @@ import type { NodeFigures, ServiceFigures, TaskFigures } from '../../../shared/m
 import type { Figures } from '../../api/figures.ts'
 import { percentOf } from '../../api/figuresStore.ts'
 
-/** Three readings; older figures are grey and say their age. */
-export const oldAfterMs = 15_000
-
 /** Where a bar turns amber while no alert rule watches that figure. */
 export const usualWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
 

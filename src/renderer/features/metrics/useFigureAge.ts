@@ -1,20 +1,18 @@
 // How old a figure is, where that is worth saying.
-import { useFigures } from '../../api/figures.ts'
+import type { Figures } from '../../api/figures.ts'
 import { formatSeconds } from '../../ui/format.ts'
 import { useAtNow } from '../../ui/useNow.ts'
-import { oldAfterMs } from './figureWords.ts'
 
 /**
  * `2 min 5 s`; null while it is one of the last three readings.
  * @param at when it was read, by the program's clock; null: with the newest reading
  */
-export function useFigureAge(at: string | null): string | null {
-  const figures = useFigures()
+export function useFigureAge(figures: Figures, at: string | null): string | null {
   const read = at === null ? figures.at : Date.parse(at)
   // The clocks of the program and of this page may differ; what counts is how long ago the newest reading arrived.
   const here = read === null || figures.at === null ? null : figures.receivedAt - (figures.at - read)
   return useAtNow((now) =>
-    here === null || now - here <= oldAfterMs ? null : formatSeconds(rounded(now - here)),
+    here === null || now - here <= 3 * figures.paceMs ? null : formatSeconds(rounded(now - here)),
   )
 }
 
