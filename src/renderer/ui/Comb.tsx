@@ -9,13 +9,14 @@ import classes from './Comb.module.css'
 
 export interface CombTask {
   readonly id: string
-  /** What hovering shows, as in `shop_api.3, running`. */
   readonly name: string
   readonly phase: TaskPhase
 }
 
-export interface CombProps {
-  readonly tasks: readonly CombTask[]
+export interface CombProps<Task> {
+  readonly tasks: readonly Task[]
+  /** What hovering shows, where that is more than the name. */
+  readonly tip?: (task: Task) => string
   /** 9.2 on nodes (default), 7.1 on cards. */
   readonly radius?: number
   /** Pixels to lay out in; measured where left out. */
@@ -23,11 +24,18 @@ export interface CombProps {
   /** What the tasks are, for screen readers, as in `Tasks of node4`. */
   readonly label: string
   /** A click on a cell. Keyboard users reach the same through the lists that the comb stands beside. */
-  readonly onOpen?: (task: CombTask) => void
+  readonly onOpen?: (task: Task) => void
 }
 
 /** The tasks of a node, service or cluster, one cell each. */
-export function Comb({ tasks, radius = 9.2, width, label, onOpen }: CombProps) {
+export function Comb<Task extends CombTask>({
+  tasks,
+  tip,
+  radius = 9.2,
+  width,
+  label,
+  onOpen,
+}: CombProps<Task>) {
   const { ref, width: measured } = useElementSize()
   const available = width ?? (measured || 200)
   if (tasks.length > 200) return <PhaseBar counts={countPhases(tasks)} label={label} />
@@ -46,14 +54,15 @@ export function Comb({ tasks, radius = 9.2, width, label, onOpen }: CombProps) {
           {tasks.map((task, index) => {
             const centre = layout.centres[index]
             if (centre === undefined) return null
+            const name = tip?.(task) ?? task.name
             return (
               <g
                 key={task.id}
-                data-task={task.name}
+                data-task={name}
                 className={onOpen === undefined ? undefined : classes.clickable}
                 onClick={onOpen === undefined ? undefined : () => onOpen(task)}
               >
-                <title>{task.name}</title>
+                <title>{name}</title>
                 <CombCell phase={task.phase} x={centre.x} y={centre.y} radius={size} />
                 <path className={classes.target} d={hexagonPath(centre.x, centre.y, size)} />
               </g>

@@ -1,5 +1,6 @@
 // Counts tasks by phase and says them in words, for legends, bars and screen readers.
-import type { TaskPhase } from '../../shared/model/task.ts'
+import type { Task, TaskPhase } from '../../shared/model/task.ts'
+import { remembered } from '../../shared/remembered.ts'
 import { phaseWords } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>
@@ -15,12 +16,19 @@ export const phaseOrder: readonly TaskPhase[] = [
   'ended',
 ]
 
+const isPresent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
+
+/** What is there or should be; what has ended is history. */
+export const presentTasks = remembered((tasks: readonly Task[]): readonly Task[] =>
+  tasks.every(isPresent) ? tasks : tasks.filter(isPresent),
+)
+
 /** How many tasks are in each phase; phases without a task are left out. */
-export function countPhases(tasks: readonly { readonly phase: TaskPhase }[]): PhaseCounts {
+export const countPhases = remembered((tasks: readonly { readonly phase: TaskPhase }[]): PhaseCounts => {
   const counts: Partial<Record<TaskPhase, number>> = {}
   for (const task of tasks) counts[task.phase] = (counts[task.phase] ?? 0) + 1
   return counts
-}
+})
 
 /** `57 running, 2 starting`, or `none`. */
 export function phaseSummary(counts: PhaseCounts): string {

@@ -1,15 +1,20 @@
-// The width of an element, known before anything in it is drawn.
+// The size of an element, known before anything in it is drawn: Mantine's `useElementSize` says it a frame later.
 import { useCallback, useState } from 'react'
 
-/** A ref and the width; null until the element is there. */
-export function useWidth(): readonly [(element: HTMLElement | null) => void, number | null] {
+/** A ref, the width and the height; null until the element is there. */
+export function useSize(): readonly [(element: HTMLElement | null) => void, number | null, number | null] {
   const [width, setWidth] = useState<number | null>(null)
+  const [height, setHeight] = useState<number | null>(null)
   const ref = useCallback((element: HTMLElement | null) => {
     if (element === null) return undefined
-    setWidth(element.clientWidth)
-    const observer = new ResizeObserver(() => setWidth(element.clientWidth))
+    const measure = (): void => {
+      setWidth(element.clientWidth)
+      setHeight(element.clientHeight)
+    }
+    measure()
+    const observer = new ResizeObserver(measure)
     observer.observe(element)
     return () => observer.disconnect()
   }, [])
-  return [ref, width]
+  return [ref, width, height]
 }

@@ -8,6 +8,7 @@ import { Comb } from '../../ui/Comb.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { presentTasks } from '../../ui/phases.ts'
 import { placeOf } from '../tasks/taskAt.ts'
 import { availabilityWord } from './nodeWords.ts'
 import classes from './NodePage.module.css'
@@ -20,7 +21,7 @@ export interface NodeFactsProps {
 export function NodeFacts({ node, tasks }: NodeFactsProps) {
   const { connection, servicesById } = useCluster()
   const navigate = useNavigate()
-  const present = tasks.filter((task) => task.phase !== 'ended' && task.phase !== 'complete')
+  const present = presentTasks(tasks)
   const open = (id: string) => {
     const task = tasks.find((each) => each.id === id)
     const service = servicesById.get(task?.serviceId ?? '')

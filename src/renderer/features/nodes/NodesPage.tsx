@@ -2,6 +2,7 @@
 import { useCallback, useMemo, type ReactNode } from 'react'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
+import { remembered } from '../../../shared/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'
@@ -9,6 +10,7 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
+import { presentTasks } from '../../ui/phases.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
@@ -86,7 +88,7 @@ export function NodesPage() {
   const rows = useMemo<readonly NodeRow[]>(
     () =>
       nodes.map((node) => {
-        const tasks = presentTasks(tasksByNode.get(node.id) ?? noTasks)
+        const tasks = loadOf(tasksByNode.get(node.id) ?? noTasks)
         const link = links?.get(node.id) ?? null
         const strain = strains.find((each) => each.link?.id === node.id) ?? null
         return { node, tasks, link, strain, running: tasks.filter((task) => task.phase === 'running').length }
@@ -137,13 +139,7 @@ export function NodesPage() {
 const isStrain = (kind: HealthReason['kind']): boolean =>
   kind === 'diskFull' || kind === 'memoryFull' || kind === 'networkBroken'
 
-const present = new WeakMap<readonly Task[], readonly Task[]>()
-
 /** Tasks that are over are history, not load. The same list for the same tasks, so that a row without news is not drawn again. */
-function presentTasks(tasks: readonly Task[]): readonly Task[] {
-  const known = present.get(tasks)
-  if (known !== undefined) return known
-  const found = tasks.filter(({ phase }) => phase !== 'ended' && phase !== 'complete' && phase !== 'failed')
-  present.set(tasks, found)
-  return found
-}
+const loadOf = remembered((tasks: readonly Task[]) =>
+  presentTasks(tasks).filter(({ phase }) => phase !== 'failed'),
+)

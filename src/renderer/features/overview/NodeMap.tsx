@@ -6,10 +6,10 @@ import type { ClusterPicture } from '../../api/cluster.ts'
 import { CombLegend } from '../../ui/CombLegend.tsx'
 import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { countPhases } from '../../ui/phases.ts'
+import { countPhases, presentTasks } from '../../ui/phases.ts'
 import { placeOf } from '../tasks/taskAt.ts'
 import { NodeTile } from './NodeTile.tsx'
-import { nodeTiles, presentTasks } from './nodeTiles.ts'
+import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
@@ -24,7 +24,7 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
     () => nodeTiles({ nodes, tasksByNode }, nodes.length > mostTiles ? fewTiles : mostTiles),
     [nodes, tasksByNode],
   )
-  const counts = useMemo(() => countPhases(presentTasks(tasks)), [tasks])
+  const counts = countPhases(presentTasks(tasks))
   const hardware = useMemo(
     () => ({
       nanoCpus: nodes.reduce((sum, node) => sum + node.nanoCpus, 0),

@@ -1,5 +1,5 @@
 // One node on the map: name, role, state, hardware, and its tasks as a comb.
-import { memo, useMemo } from 'react'
+import { memo } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -32,16 +32,9 @@ export const NodeTile = memo(DrawnTile, (before, after) => {
   )
 })
 
+const tipOf = (task: Task): string => `${task.name}, ${taskStatus(task).word.toLowerCase()}`
+
 function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: NodeTileProps) {
-  const cells = useMemo(
-    () =>
-      tasks.map((task) => ({
-        id: task.id,
-        name: `${task.name}, ${taskStatus(task).word.toLowerCase()}`,
-        phase: task.phase,
-      })),
-    [tasks],
-  )
   const { manager } = node
   const hasFigures = useStacksBlock() === null
   return (
@@ -66,10 +59,15 @@ function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: Node
           · {formatCores(node.nanoCpus)} · {formatBytes(node.memoryBytes)}
         </span>
       </div>
-      {cells.length === 0 ? (
+      {tasks.length === 0 ? (
         <span className={classes.noTasks}>{withoutTasks(node)}</span>
       ) : (
-        <Comb tasks={cells} label={`Tasks of ${node.hostname}`} onOpen={(cell) => onOpenTask(cell.id)} />
+        <Comb
+          tasks={tasks}
+          tip={tipOf}
+          label={`Tasks of ${node.hostname}`}
+          onOpen={({ id }) => onOpenTask(id)}
+        />
       )}
       {hasFigures && <NodeGauges nodeId={node.id} />}
     </li>

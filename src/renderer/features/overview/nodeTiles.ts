@@ -1,7 +1,8 @@
 // Which nodes the map shows, in which order, and with which tasks. Pure.
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Task, TaskPhase } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/task.ts'
 import { byText, type ClusterObjects } from '../../api/applyChanges.ts'
+import { presentTasks } from '../../ui/phases.ts'
 import { nodeStatus, type StatusAndWord } from '../../ui/status.ts'
 
 export interface NodeTileFacts {
@@ -18,12 +19,6 @@ export interface NodeTiles {
   /** How many of those are not well. */
   readonly leftUnwell: number
 }
-
-const past: ReadonlySet<TaskPhase> = new Set<TaskPhase>(['complete', 'ended'])
-
-/** The tasks of a comb: what is there or should be. */
-export const presentTasks = (tasks: readonly Task[]): readonly Task[] =>
-  tasks.some((task) => past.has(task.phase)) ? tasks.filter((task) => !past.has(task.phase)) : tasks
 
 /**
  * Managers first, then by name. Where there are more than `most`, those that are not well come first, so that none of

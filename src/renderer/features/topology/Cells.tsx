@@ -65,7 +65,8 @@ export function Cells({ tasks, focus, x, y, width, height, radius, fromRight = f
 }
 
 function Bar({ tasks, focus, x, y, width }: Pick<CellsProps, 'tasks' | 'focus' | 'x' | 'y' | 'width'>) {
-  const counts = Map.groupBy(tasks, (task) => weightOf(task, focus))
+  const counts =
+    focus === null ? new Map([['plain', tasks]]) : Map.groupBy(tasks, (task) => weightOf(task, focus))
   const parts = weights.map((weight) => (width * (counts.get(weight)?.length ?? 0)) / tasks.length)
   return (
     <g aria-hidden="true">

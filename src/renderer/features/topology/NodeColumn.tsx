@@ -1,5 +1,6 @@
 // The column of nodes: cards with their tasks and load, or lines where there are many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
 import { useFigures } from '../../api/figures.ts'
 import { formatBytes, formatCores, formatCount, formatPlural } from '../../ui/format.ts'
 import { shareLevel } from '../../ui/ShareBar.tsx'
@@ -250,6 +251,9 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
+/** To `concat` to: `flatMap` takes ten times as long over the tasks of a large zone. */
+const noTasks: readonly Task[] = []
+
 function ZoneHead({
   head,
   isOpen,
@@ -260,7 +264,7 @@ function ZoneHead({
   const { x, width } = layout.nodes
   const middle = head.y + head.height / 2
   const nodes = topology.nodes.filter((node) => zoneOf(topology, node) === head.id)
-  const tasks = nodes.flatMap(({ id }) => topology.tasksOn.get(id) ?? [])
+  const tasks = noTasks.concat(...nodes.map(({ id }) => topology.tasksOn.get(id) ?? []))
   const isBad = nodes.some((node) => nodeStatus(node).status === 'bad')
   return (
     <>
@@ -278,7 +282,7 @@ function ZoneHead({
         focus={focus}
         x={x + width * 0.48}
         y={head.y}
-        width={width * 0.52 - 50}
+        width={width * 0.52 - 26 - 7.5 * Math.max(3, formatCount(tasks.length).length)}
         height={head.height}
         radius={4.6}
       />

@@ -17,7 +17,7 @@ export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox })
   const { head, services, stack, isOpen } = box
   const labelWidth = labelWidthOf(width)
   const rowX = head === null ? (stack === '' ? x + 6 : x + labelWidth) : x
-  const members = drawing.stacks.get(stack) ?? []
+  const members = topology.stacks.get(stack) ?? []
   return (
     <g role="group" aria-label={stack === '' ? 'No stack' : stack}>
       <rect

@@ -79,10 +79,10 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
     onSelect,
     onOpen,
   })
-  const stacks = useMemo(() => Map.groupBy(topology.services, ({ stack }) => stack), [topology])
+  const { stacks } = topology
   const mostTasks = useMemo(() => Math.max(1, ...[...stacks.values()].map(tasksOf)), [stacks])
   const drawn = inSight(layout, props.from, props.to, entry)
-  const drawing: Drawing = { topology, layout, focus, item, stacks, mostTasks }
+  const drawing: Drawing = { topology, layout, focus, item, mostTasks }
   const tasks = [...topology.tasksOn.values()].reduce((sum, each) => sum + each.length, 0)
   return (
     <svg

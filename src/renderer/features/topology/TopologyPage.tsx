@@ -1,11 +1,12 @@
 // What is connected with what: a map of networks, services and nodes, or the same as a table. Filter and selection are part of the
 // address.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
-import { shallowEqual, useElementSize } from '@mantine/hooks'
+import { shallowEqual } from '@mantine/hooks'
 import { IconDownload, IconRefresh, IconSchema, IconTable } from '@tabler/icons-react'
 import { useCallback, useMemo, useRef, useState, type ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 import { useNavigate, useSearchParams } from 'react-router'
+import { remembered } from '../../../shared/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import type { FacetOption } from '../../ui/FacetGroup.tsx'
@@ -14,6 +15,7 @@ import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { TableToolbar } from '../../ui/table/TableToolbar.tsx'
 import { useTableState } from '../../ui/table/useTableState.ts'
+import { useSize } from '../../ui/useSize.ts'
 import { saveSvg } from './exportSvg.ts'
 import { layoutOf } from './layout.ts'
 import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
@@ -129,7 +131,8 @@ function MapView({ topology, facets, end }: ViewProps) {
   const places = useMemo(() => keepPlaces(kept, topology), [kept, topology])
   if (places !== kept) setKept(places)
 
-  const { ref: area, width, height: room } = useElementSize()
+  const [area, areaWidth, areaHeight] = useSize()
+  const [width, room] = [areaWidth ?? 0, areaHeight ?? 0]
   // The tray below comes and goes; a map that followed it would move.
   const [keptHeight, setHeight] = useState(room)
   const height = Math.abs(room - keptHeight) > trayHeight ? room : keptHeight
@@ -228,7 +231,7 @@ function MapView({ topology, facets, end }: ViewProps) {
 
 const trayHeight = 48
 /** Scrolling draws anew each time it has come so far. */
-const sightStep = 400
+const sightStep = 200
 const noneOpen: readonly string[] = []
 
 /** What was opened by a selection stays open while something in another column is selected. */
@@ -289,6 +292,8 @@ function pageOf(connectionId: string, thing: Thing | null): string | null {
   }
 }
 
+const unwellOf = remembered((services: Topology['services']) => services.filter(isUnwell).length)
+
 function optionsOf({ services, nodes }: Topology, facet: string): readonly FacetOption[] {
   const counted = (values: readonly string[]) =>
     [...Map.groupBy(values, (value) => value)]
@@ -296,7 +301,7 @@ function optionsOf({ services, nodes }: Topology, facet: string): readonly Facet
       .sort((a, b) => byName(a.value, b.value))
   if (facet === 'stack') return counted(services.map(({ stack }) => (stack === '' ? noStack : stack)))
   if (facet === 'label') return counted(nodes.flatMap(labelsOf))
-  const unwell = services.filter(isUnwell).length
+  const unwell = unwellOf(services)
   const label = <StatusWord status={unwell === 0 ? 'ok' : 'warn'}>Problems</StatusWord>
   return [{ value: 'problems', label, count: unwell }]
 }

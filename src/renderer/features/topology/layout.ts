@@ -50,7 +50,7 @@ export interface Layout {
     readonly groups: readonly NodeGroup[]
   }
   readonly hasLines: boolean
-  /** The middle of each thing; a service or node that is folded away has its stack's or zone's. */
+  /** The middle of each thing; a node that is folded away has its zone's, a service none. */
   readonly middles: ReadonlyMap<string, number>
   /** What the arrow keys go through, a list for each column. */
   readonly order: readonly (readonly string[])[]
@@ -85,11 +85,6 @@ export function layoutOf(topology: Topology, places: Places, room: Room): Layout
   for (const { head, services } of stacks) {
     for (const row of services) middles.set(keyOf({ kind: 'service', id: row.name }), middleOf(row))
     if (head !== null) middles.set(keyOf({ kind: 'stack', id: idOfGroup(head.id) }), middleOf(head))
-  }
-  for (const { service, stack } of topology.services) {
-    const key = keyOf({ kind: 'service', id: service.name })
-    const folded = middles.get(keyOf({ kind: 'stack', id: idOfGroup(stack) }))
-    if (!middles.has(key) && folded !== undefined) middles.set(key, folded)
   }
   for (const { head, zone, nodes: rows } of nodes.groups) {
     for (const row of rows) middles.set(keyOf({ kind: 'node', id: row.id }), middleOf(row))
@@ -292,7 +287,8 @@ export function linesOf(topology: Topology, layout: Layout, selected: Thing | nu
   }
   const wanted = (kind: Thing['kind'], id: string): boolean => selected?.kind === kind && selected.id === id
   for (const { service, stack, networks: own, places } of topology.services) {
-    const here: Thing = { kind: 'service', id: service.name }
+    const named: Thing = { kind: 'service', id: service.name }
+    const here: Thing = middles.has(keyOf(named)) ? named : { kind: 'stack', id: idOfGroup(stack) }
     const isChosen = wanted('service', service.name) || wanted('stack', idOfGroup(stack))
     for (const { name } of own) {
       const network: Thing = { kind: 'network', id: name }

@@ -11,8 +11,6 @@ export interface Drawing {
   readonly layout: Layout
   readonly focus: Focus | null
   readonly item: (row: Row) => ItemProps
-  /** The services of each stack. */
-  readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
   /** Of the stack that has most: its bar is the longest. */
   readonly mostTasks: number
 }

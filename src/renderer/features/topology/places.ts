@@ -1,5 +1,6 @@
 // Who stands where in the three columns. The order is taken once: while the map is looked at, what is new joins at the end and
 // what is gone leaves its place empty, so that nothing moves under the user's eyes. Pure.
+import { remembered } from '../../../shared/remembered.ts'
 import type { Topology } from './topology.ts'
 
 export interface Place {
@@ -30,7 +31,7 @@ const stacksOf = (services: Topology['services']): readonly StackPlaces[] =>
     services: all.map(({ service }) => ({ id: service.id, name: service.name })),
   }))
 
-export function placesOf({ networks, services, nodes }: Topology): Places {
+export const placesOf = remembered(({ networks, services, nodes }: Topology): Places => {
   const stacks = stacksOf(services)
   return {
     networks: networks.map(({ id, name }) => ({ id, name })),
@@ -43,7 +44,7 @@ export function placesOf({ networks, services, nodes }: Topology): Places {
       nodes: nodes.length,
     },
   }
-}
+})
 
 /** The same places with what is new at the end; the very same object where nothing is. */
 export function keepPlaces(before: Places, topology: Topology): Places {
@@ -53,6 +54,7 @@ export function keepPlaces(before: Places, topology: Topology): Places {
     return added.length === 0 ? kept : [...kept, ...added]
   }
   const now = placesOf(topology)
+  if (now === before) return before
   const networks = join(before.networks, now.networks)
   const nodes = join(before.nodes, now.nodes)
   const known = new Set(before.stacks.flatMap(({ services }) => services.map(({ id }) => id)))

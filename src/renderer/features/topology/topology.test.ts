@@ -152,7 +152,9 @@ test('above 30 services stacks fold, and fifty nodes stand in zones that fold wh
   const places = placesOf(big)
   const wide = layoutOf(big, places, { ...room, openStacks: new Set(['s3']) })
   expect(wide.services.stacks.filter(({ isOpen }) => isOpen).map(({ stack }) => stack)).toEqual(['s3'])
-  expect(wide.middles.get('service:s1_part6')).toBe(wide.middles.get('stack:s1'))
+  // Lines of a service that is folded away end at its stack.
+  const [line] = linesOf(big, wide, { kind: 'service', id: 's1_part6' })
+  expect(line?.ends.map(({ y }) => y)).toContain(wide.middles.get('stack:s1'))
   expect(wide.nodes.groups.map(({ zone, nodes: rows }) => [zone, rows.length])).toEqual([
     ['a', 17],
     ['b', 17],

@@ -6,6 +6,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { remembered } from '../../../shared/remembered.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { byName } from '../../ui/format.ts'
+import { presentTasks } from '../../ui/phases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
@@ -30,6 +31,8 @@ export interface Topology {
   /** The label that parts the nodes into zones, or null. */
   readonly zoneKey: string | null
   readonly servicesById: ReadonlyMap<string, LinkedService>
+  /** By stack, in their order. */
+  readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
   /** By network id. */
   readonly servicesOn: ReadonlyMap<string, readonly LinkedService[]>
   /** By node id, in the order of the services, so that tasks of one service lie side by side. */
@@ -37,8 +40,6 @@ export interface Topology {
 }
 
 type Picture = Pick<ClusterPicture, 'networks' | 'services' | 'nodes' | 'tasksByService'>
-
-const isPresent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
 
 /** Made once for each picture, and again only for services that changed. */
 export const topologyOf = ({ networks, services, nodes, tasksByService }: Picture): Topology =>
@@ -74,6 +75,7 @@ function linkPicture(
     ),
     zoneKey: zoneKeyOf(nodes),
     servicesById: new Map(linked.map((each) => [each.service.id, each])),
+    stacks: Map.groupBy(linked, ({ stack }) => stack),
     servicesOn,
     tasksOn,
   }
@@ -93,11 +95,7 @@ const ingressOf = remembered((networks: ReadonlyMap<string, Network>) =>
 
 const linkedService = remembered(
   (service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>): LinkedService => {
-    const tasks = all
-      .filter(isPresent)
-      .sort((a, b) => (a.slot ?? 0) - (b.slot ?? 0) || byName(a.name, b.name))
-    const places = new Map<string, number>()
-    for (const { nodeId } of tasks) if (nodeId !== null) places.set(nodeId, (places.get(nodeId) ?? 0) + 1)
+    const tasks = presentTasks(all)
     const ingress = service.ports.some(({ mode }) => mode === 'ingress') ? ingressOf(networks) : undefined
     const own = service.networks.flatMap((target) => networks.get(target) ?? [])
     return {
@@ -105,14 +103,23 @@ const linkedService = remembered(
       stack: service.stack ?? '',
       networks: [...new Set(ingress === undefined ? own : [ingress, ...own])],
       tasks,
-      places,
+      get places() {
+        return placesOfTasks(tasks)
+      },
     }
   },
 )
 
+/** Only a selection asks for them. */
+const placesOfTasks = remembered((tasks: readonly Task[]): ReadonlyMap<string, number> => {
+  const places = new Map<string, number>()
+  for (const { nodeId } of tasks) if (nodeId !== null) places.set(nodeId, (places.get(nodeId) ?? 0) + 1)
+  return places
+})
+
 function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
-  const found = lists.get(key) ?? []
-  lists.set(key, found)
+  let found = lists.get(key)
+  if (found === undefined) lists.set(key, (found = []))
   return found
 }
 

@@ -3,6 +3,7 @@
 import { useCallback, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
 import { useNavigate } from 'react-router'
 import { LoadingRows } from '../LoadingRows.tsx'
+import { useSize } from '../useSize.ts'
 import { BulkBar } from './BulkBar.tsx'
 import type { Column, Facet, RowReason, TableSort } from './column.ts'
 import { ColumnMenu } from './ColumnMenu.tsx'
@@ -22,7 +23,6 @@ import { useRowSelection } from './useRowSelection.ts'
 import { useTableModel } from './useTableModel.ts'
 import { useTablePane } from './useTablePane.ts'
 import { useTableState } from './useTableState.ts'
-import { useWidth } from './useWidth.ts'
 import classes from './DataTable.module.css'
 
 declare module 'react' {
@@ -114,7 +114,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const ids = useSteadyOrder(wanted, byId, inUse.isInUse, question)
 
   const Pane = props.pane
-  const [ref, width] = useWidth()
+  const [ref, width, height] = useSize()
   const pane = useTablePane({ ids, hasPane: Pane !== undefined, width })
   const { isBeside, close } = pane
   const inPane = byId.get(pane.id ?? '')
@@ -252,12 +252,14 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   byId={byId}
                   rowName={rowName}
                   columns={shown}
+                  sortedBy={state.sort.column}
                   reason={reason}
                   reasonColumn={reasonColumn}
                   quiet={quiet}
                   isTall={isTall}
                   selected={isSelectable ? state.selected : null}
                   scroller={scroller}
+                  height={height ?? 0}
                   question={question}
                   enter={enter}
                   onToggle={selection.toggle}

@@ -1,9 +1,10 @@
 // The rows of a table: only those in sight are drawn. Scrolling draws this again and nothing else.
-import { useVirtualizer } from '@tanstack/react-virtual'
+import { useVirtualizer, type Range } from '@tanstack/react-virtual'
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObject } from 'react'
 import type { Column, RowReason } from './column.ts'
 import { TableRow } from './TableRow.tsx'
 import { useRowKeys } from './useRowKeys.ts'
+import { useRush } from './useRush.ts'
 import classes from './DataTable.module.css'
 
 export interface TableBodyProps<Row> {
@@ -13,6 +14,8 @@ export interface TableBodyProps<Row> {
   readonly rowName: (row: Row) => string
   /** The columns that are shown. */
   readonly columns: readonly Column<Row>[]
+  /** Id of the one that the rows are sorted by. */
+  readonly sortedBy: string
   readonly reason: ((row: Row) => RowReason | null) | undefined
   readonly reasonColumn: string
   readonly quiet: ((row: Row) => boolean) | undefined
@@ -21,6 +24,8 @@ export interface TableBodyProps<Row> {
   /** null: rows cannot be ticked. */
   readonly selected: ReadonlySet<string> | null
   readonly scroller: RefObject<HTMLDivElement | null>
+  /** Of the table, in pixels. */
+  readonly height: number
   /** Filter, sort and facets: when they change, the rows begin at the top again. */
   readonly question: string
   /** Filled with what moves the focus into the rows. */
@@ -41,16 +46,23 @@ const lineHeight = 28
 const tallHeight = 52
 const reasonHeight = 24
 const headHeight = 30
+/** Rows beyond each end of what is in sight. */
+const overscan = 4
 
 export function TableBody<Row>(props: TableBodyProps<Row>) {
-  const { ids, byId, columns, reason, quiet, selected, scroller, enter } = props
+  const { ids, byId, columns, reason, quiet, selected, scroller, enter, height } = props
   const rowHeight = props.isTall ? tallHeight : lineHeight
   const body = useRef<HTMLTableSectionElement>(null)
   const withReason = useMemo(
-    () => new Set(reason === undefined ? [] : ids.filter((id) => hasReason(reason, byId.get(id)))),
-    [ids, byId, reason],
+    () =>
+      new Set(
+        reason === undefined ? [] : [...byId].filter(([, row]) => reason(row) !== null).map(([id]) => id),
+      ),
+    [byId, reason],
   )
   const wraps = columns.some((column) => column.wrap === true)
+  const rush = useRush(scroller)
+  const brief = useMemo(() => briefColumns(columns, props.sortedBy), [columns, props.sortedBy])
   // oxlint-disable-next-line react/incompatible-library -- it measures the DOM itself; this component is not compiled
   const virtualizer = useVirtualizer({
     count: ids.length,
@@ -58,7 +70,16 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? reasonHeight : 0),
     // With another function, the places of all rows are worked out again.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
-    overscan: 8,
+    // Always as many, so that one row comes and one goes in the same frame, and the next frames have nothing to do.
+    rangeExtractor: useCallback(
+      ({ startIndex, count }: Range) => {
+        const beyond = rush === null ? overscan : 2 * overscan
+        const from = Math.max(0, startIndex - beyond)
+        const to = Math.min(count, startIndex + Math.ceil(height / rowHeight) + beyond)
+        return Array.from({ length: to - from }, (_, index) => from + index)
+      },
+      [rush, height, rowHeight],
+    ),
     initialRect: { width: 1200, height: 800 },
     scrollPaddingEnd: headHeight,
   })
@@ -100,6 +121,10 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     [setActive, onActive],
   )
 
+  const spare = (overscan + 1) * rowHeight
+  // What was drawn before a rush stays as it is, and rows that wrap would change their height.
+  const isWhole = ({ start }: { readonly start: number }): boolean =>
+    rush === null || wraps || (start > rush - spare && start < rush + height + spare)
   const items = virtualizer.getVirtualItems()
   return (
     <tbody
@@ -120,7 +145,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
             name={props.rowName(row)}
             index={item.index}
             rowIndex={item.index + 2}
-            columns={columns}
+            columns={isWhole(item) || keys.activeId === id ? columns : brief}
             reason={reason}
             reasonColumn={props.reasonColumn}
             quiet={quiet?.(row) ?? false}
@@ -140,6 +165,11 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
 }
 
-function hasReason<Row>(reason: (row: Row) => RowReason | null, row: Row | undefined): boolean {
-  return row !== undefined && reason(row) !== null
+/** What one looks for while rows rush by: what they are called, how they are, and what they are sorted by. */
+function briefColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
+  const isKept = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
+    index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
+  return columns
+    .slice(0, columns.findLastIndex(isKept) + 1)
+    .map((column, index) => (isKept(column, index) ? column : { ...column, cell: () => null }))
 }

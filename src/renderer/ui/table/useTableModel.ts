@@ -30,10 +30,11 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
   const textOf = useMemo(() => searchedText(columns, rowName), [columns, rowName])
   const named = useMemo(() => sortedBy(rows, rowName), [rows, rowName])
   useSearchedAhead(rows, textOf, facets)
+  const asked = JSON.stringify([state.filter, state.facets])
   const found = useMemo(
     () => filterRows(named, textOf, facets, state),
     // oxlint-disable-next-line react/exhaustive-deps -- of the state, sorting and ticks change nothing here
-    [named, textOf, facets, state.filter, state.facets],
+    [named, textOf, facets, asked],
   )
   const sorted = columns.find(({ id }) => id === state.sort.column)
   const { get, subscribe } = sorted?.sortSource ?? unchanging
@@ -48,7 +49,8 @@ export function useTableModel<Row extends object>(input: TableModelInput<Row>): 
     () => (under === undefined ? inOrder : nested(inOrder, rowName, under)),
     [inOrder, rowName, under],
   )
-  return useMemo(() => ({ ordered, ...countsIn(found) }), [ordered, found])
+  const counts = useMemo(() => countsIn(found), [found])
+  return useMemo(() => ({ ordered, ...counts }), [ordered, counts])
 }
 
 /** Rows in one go: a few milliseconds. */
@@ -106,12 +108,10 @@ export function filterRows<Row extends object>(
   })
   const shown: Row[] = []
   const withoutFacet = new Map(chosen.map(({ id }): [string, Row[]] => [id, []]))
-  for (const row of rows) {
-    if (!tests.every((test) => test(row))) continue
+  for (const row of tests.reduce((left, test) => left.filter(test), rows)) {
     const lacking = chosen.filter(({ has }) => !has(row))
-    const [only, ...others] = lacking
-    if (only === undefined) shown.push(row)
-    else if (others.length === 0) withoutFacet.get(only.id)?.push(row)
+    if (lacking.length === 0) shown.push(row)
+    else if (lacking.length === 1) withoutFacet.get(lacking[0]?.id ?? '')?.push(row)
   }
   return { rows: shown, withoutFacet }
 }
@@ -164,8 +164,11 @@ function countsIn<Row>({ rows, withoutFacet }: Found<Row>): Pick<TableModel<Row>
       if (before !== undefined) return before
       const counts = new Map<string, number>()
       for (const some of [rows, others(facet)])
-        for (const row of some)
-          for (const value of new Set(listed(facet.of(row)))) counts.set(value, (counts.get(value) ?? 0) + 1)
+        for (const row of some) {
+          const values = facet.of(row)
+          for (const value of typeof values === 'string' ? [values] : new Set(values))
+            counts.set(value, (counts.get(value) ?? 0) + 1)
+        }
       known.set(facet, counts)
       return counts
     },
