@@ -186,6 +186,8 @@ export const theme = createTheme({
     Modal: Modal.extend({
       defaultProps: {
         centered: true,
+        // The page as a whole never scrolls, and the lock has Chromium work out all its styles again.
+        lockScroll: false,
         radius: 'lg',
         size: 520,
         overlayProps: { color: 'var(--sd-overlay)', backgroundOpacity: 1, className: classes.overlay ?? '' },

@@ -15,10 +15,15 @@ export interface StatusGlyphProps {
 
 const shapes: Readonly<Record<Status, ReactNode>> = {
   ok: (
-    <g fill="none" stroke="currentColor" strokeWidth="1.5" strokeLinecap="round" strokeLinejoin="round">
-      <circle cx="8" cy="8" r="6" />
-      <path d="M5.3 8.2 7.2 10l3.5-3.8" />
-    </g>
+    // One element: nearly every row of a list has it.
+    <path
+      fill="none"
+      stroke="currentColor"
+      strokeWidth="1.5"
+      strokeLinecap="round"
+      strokeLinejoin="round"
+      d="M2 8a6 6 0 0 0 12 0A6 6 0 0 0 2 8M5.3 8.2 7.2 10l3.5-3.8"
+    />
   ),
   busy: (
     <g className={classes.turning}>

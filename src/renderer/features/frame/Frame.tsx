@@ -1,6 +1,6 @@
 // The frame around every page: rail, header, sidebar of the cluster at hand, content, terminals, tray; and the palette.
 import { ModalsProvider } from '@mantine/modals'
-import { useEffect, useRef } from 'react'
+import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import { ClusterContext, useLiveCluster, useWireState } from '../../api/cluster.ts'
 import { useShownHost } from '../../api/shownHost.ts'
@@ -23,11 +23,21 @@ import { WireBanner } from './WireBanner.tsx'
 import classes from './Frame.module.css'
 
 export function Frame() {
-  const wire = useWireState()
   const connectionId = useMatch('/c/:connectionId/*')?.params.connectionId ?? null
   const isSetup = useMatch('/setup/*') !== null
-  const host = useShownHost()
   useFrameKeys()
+  return <Parts connectionId={connectionId} isSetup={isSetup} />
+}
+
+interface PartsProps {
+  readonly connectionId: string | null
+  readonly isSetup: boolean
+}
+
+/** Not drawn again for another page, nor for each letter of a filter, which is part of the address. */
+const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
+  const wire = useWireState()
+  const host = useShownHost()
   if (host !== null && (wire.state === 'connecting' || wire.state === 'refused'))
     return <HostUnreached host={host} />
   if (wire.state === 'refused') return <TokenRefused error={wire.error} />
@@ -59,7 +69,7 @@ export function Frame() {
       </ConnectionDialogs>
     </ModalsProvider>
   )
-}
+})
 
 function PlainFrame() {
   return (

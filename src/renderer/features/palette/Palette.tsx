@@ -51,6 +51,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       tagsToIgnore={[]}
       size={560}
       centered={false}
+      lockScroll={false}
       yOffset={90}
       overlayProps={{ blur: 0, color: 'var(--sd-overlay)', backgroundOpacity: 1 }}
       transitionProps={{ transition: 'pop', duration: 120 }}
