@@ -10,9 +10,9 @@ import { token } from '../src/main/api/webHostFixture.ts'
 import { openWebSocketWire } from '../src/renderer/api/webSocketWire.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { table, type Figures } from './parts/figures.ts'
+import { table } from './parts/figures.ts'
 import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeSwarm.ts'
-import { timePages } from './parts/pageTimes.ts'
+import { timePages, type StepTimes } from './parts/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
 
@@ -22,7 +22,7 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   if (executablePath === null) throw new Error('No Chromium was found. CHROMIUM_PATH names one.')
   await ensureBuilt()
   const wanted = process.env['PAGES_SERVICES']
-  const measured = new Map<number, ReadonlyMap<string, Figures>>()
+  const measured = new Map<number, ReadonlyMap<string, StepTimes>>()
   const browser = await chromium.launch({ executablePath, args: chromiumFlags })
   const version = browser.version()
   try {
@@ -59,24 +59,28 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
 }
 
 function report(
-  measured: ReadonlyMap<number, ReadonlyMap<string, Figures>>,
+  measured: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
   rounds: number,
   version: string,
 ): string {
   const all = [...measured]
-  const head = ['', ...all.flatMap(([services]) => [`${services} services`, 'p95'])]
+  const head = ['', ...all.flatMap(([services]) => [`${services} services`, 'p95', 'first'])]
   const rows = [...(all[0]?.[1].keys() ?? [])].map((step) => [
     step,
     ...all.flatMap(([, figures]) => {
-      const { median = NaN, p95 = NaN } = figures.get(step) ?? {}
-      return [`${median.toFixed(0)} ms`, `${p95.toFixed(0)} ms`]
+      const { median = NaN, p95 = NaN, first } = figures.get(step) ?? {}
+      return [
+        `${median.toFixed(0)} ms`,
+        `${p95.toFixed(0)} ms`,
+        first === undefined ? '' : `${first.toFixed(0)} ms`,
+      ]
     }),
   ])
   return `# The pages of a large swarm
 
 ${table(head, rows)}
 
-From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile. While scrolling: from frame to frame, at 4,000 pixels a second. The demo engine with a node for ${servicesPerNode} services, browser host and Chromium on the same machine.
+From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile, and before them the first time, which loads the page's code. While scrolling: from frame to frame, at 1,000 and 4,000 pixels a second, in turn with a page of plain text. The demo engine with a node for ${servicesPerNode} services (at the lowest priority), browser host and Chromium without a GPU on the same machine.
 
 Command: \`npm run bench -- pages --rounds ${rounds}\`. ${machine(`, Chromium ${version}`)}
 `

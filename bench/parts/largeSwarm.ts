@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { get } from 'node:http'
-import { cpus, loadavg, release, tmpdir, totalmem } from 'node:os'
+import { cpus, loadavg, release, setPriority, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { startMeasuredApp } from './measured.ts'
@@ -59,6 +59,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
     await once(createInterface(engine.stdout), 'line')
     // It has caught up with the time that its start took once it answers.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
+    // Beside a browser it stands for a manager, which has processors of its own.
+    if (pages !== undefined && engine.pid !== undefined) setPriority(engine.pid, 19)
     const words = pages === undefined ? [socket] : [socket, pages]
     const started = await startMeasuredApp(words, execArgv)
     app = started.app

@@ -100,11 +100,20 @@ const steps: readonly Step[] = [
   },
 ]
 
-/** Each step by name, then the frames while the services scroll. */
+export interface StepTimes extends Figures {
+  /** With loading the page's code, and working out what is kept afterwards. */
+  readonly first?: number
+}
+
+/** Pixels a second: as a quick hand scrolls, and as fast as rows can still be read. */
+const quickly = 4_000
+const readably = 1_000
+
+/** Each step by name, then the frames while the services scroll, and those of a page of plain text beside them. */
 export async function timePages(
   page: Page,
   options: PageTimesOptions,
-): Promise<ReadonlyMap<string, Figures>> {
+): Promise<ReadonlyMap<string, StepTimes>> {
   const { cluster, rounds, profiles } = options
   const devtools = await page.context().newCDPSession(page)
   await page.goto(`${cluster}/services`)
@@ -112,10 +121,9 @@ export async function timePages(
   // The services are shown before their tasks are read, which keeps the page busy.
   await page.getByText('Reading the tasks').waitFor({ state: 'hidden', timeout: 120_000 })
   await page.waitForTimeout(5_000)
-  const times = new Map<string, Figures>()
+  const times = new Map<string, StepTimes>()
   for (const step of steps) {
     const samples: number[] = []
-    // The first round loads the page's code and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
       await step.before?.(page)
       await page.waitForTimeout(300)
@@ -123,16 +131,35 @@ export async function timePages(
       if (isProfiled) await startProfile(devtools)
       const took = await answerTime(page, step)
       if (isProfiled) await endProfile(devtools, profiles, step.name)
-      if (round > 0) samples.push(took)
+      samples.push(took)
       await step.after?.(page)
     }
-    times.set(step.name, figuresOf(samples))
+    times.set(step.name, { ...figuresOf(samples.slice(1)), first: samples[0]! })
   }
   await openServices(page)
+  const peer = await plainText(page)
+  const scrolls = [
+    { name: 'frame, scrolling readably', of: page, speed: readably, frames: [] as number[] },
+    { name: 'frame, scrolling quickly', of: page, speed: quickly, frames: [] as number[] },
+    { name: 'the same of plain text', of: peer, speed: quickly, frames: [] as number[] },
+  ]
   if (profiles !== null) await startProfile(devtools)
-  times.set('frame while scrolling', figuresOf(await framesOfScrolling(page, devtools)))
-  if (profiles !== null) await endProfile(devtools, profiles, 'frame while scrolling')
+  for (let round = 0; round < rounds; round += 1)
+    for (const { of, speed, frames } of scrolls) frames.push(...(await framesOfScrolling(of, speed)))
+  if (profiles !== null) await endProfile(devtools, profiles, 'scrolling')
+  await peer.close()
+  for (const { name, frames } of scrolls) times.set(name, figuresOf(frames))
   return times
+}
+
+/** What this machine and browser need for scrolling by themselves: lines that are all there, and no script. */
+async function plainText(beside: Page): Promise<Page> {
+  const page = await beside.context().browser()!.newPage({ viewport: beside.viewportSize() })
+  const lines = Array.from({ length: 1_000 }, (_, index) => `Running shop_web_${index} 3/3 `.repeat(5))
+  await page.setContent(
+    `<pre role="grid" style="height: 95vh; overflow: auto; line-height: 28px">${lines.join('\n')}</pre>`,
+  )
+  return page
 }
 
 async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
@@ -166,26 +193,33 @@ async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
   return await answer.evaluate(({ done }) => done)
 }
 
-/** Milliseconds from each frame to the next, with the wheel turning: 4,000 pixels a second, as a quick hand scrolls. */
-async function framesOfScrolling(page: Page, devtools: CDPSession): Promise<readonly number[]> {
-  const box = await page.getByRole('grid', { name: 'Services' }).boundingBox()
+/** Milliseconds from each frame to the next, with the wheel turning for three seconds from the top. */
+async function framesOfScrolling(page: Page, speed: number): Promise<readonly number[]> {
+  const devtools = await page.context().newCDPSession(page)
+  await page.getByRole('grid').evaluate((grid) => {
+    for (const each of [grid, grid.parentElement]) each?.scrollTo({ top: 0 })
+  })
+  await page.waitForTimeout(500)
   const frames = await page.evaluateHandle(() => {
     const times: number[] = []
     const note = (now: number): void => {
       times.push(now)
-      requestAnimationFrame(note)
+      next = requestAnimationFrame(note)
     }
-    requestAnimationFrame(note)
-    return times
+    let next = requestAnimationFrame(note)
+    return { times, end: () => cancelAnimationFrame(next) }
   })
   await devtools.send('Input.synthesizeScrollGesture', {
-    x: (box?.x ?? 0) + 300,
-    y: (box?.y ?? 0) + 200,
-    yDistance: -20_000,
-    speed: 4_000,
+    x: 700,
+    y: 400,
+    yDistance: -3 * speed,
+    speed,
     gestureSourceType: 'mouse',
   })
-  const times = await frames.jsonValue()
+  const times = await frames.evaluate(({ times: all, end }) => {
+    end()
+    return all
+  })
   return times.slice(1).map((time, index) => time - times[index]!)
 }
 
