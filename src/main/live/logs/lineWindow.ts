@@ -12,6 +12,8 @@ export interface Arrived {
 
 /** Milliseconds a line may be late behind one of another node. */
 const lateness = 250
+/** Milliseconds between two takings: each looks through all that wait, and is a message to the reader. */
+const apart = 50
 const capacity = 4_000
 /** Characters. */
 const heaviest = 16_000_000
@@ -20,6 +22,7 @@ export class LineWindow {
   #lines: Arrived[] = []
   #weight = 0
   #closed = false
+  #takenAt = 0
   readonly #filled = new Pulse()
   #waiting: (() => void)[] = []
 
@@ -54,12 +57,13 @@ export class LineWindow {
       await this.#filled.wait(60_000, signal)
       return []
     }
-    const wait = oldest.at + lateness - Date.now()
+    const wait = Math.max(oldest.at + lateness, this.#takenAt + apart) - Date.now()
     if (wait > 0 && !this.#closed && !this.#isFull) await this.#filled.wait(wait, signal)
     return this.#ripe()
   }
 
   #ripe(): Line[] {
+    this.#takenAt = Date.now()
     const all = this.#closed || this.#isFull
     const { ripe, unripe } = splitRipe(this.#lines, all ? Infinity : Date.now() - lateness)
     this.#lines = unripe

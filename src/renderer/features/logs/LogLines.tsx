@@ -65,6 +65,8 @@ export function LogLines(props: LogLinesProps) {
   const readerScrolls = useRef(false)
   /** Keys of the rows in which a selection begins and ends: they stay in the document, or it would be lost. */
   const held = useRef<readonly number[]>([])
+  /** The rows to whose end it has scrolled. */
+  const followed = useRef(rows)
   const [whole, setWhole] = useState<ReadonlySet<number>>(new Set())
   /** Keys of the lines whose fields are all in sight. */
   const [detailed, setDetailed] = useState<ReadonlySet<number>>(new Set())
@@ -76,7 +78,7 @@ export function LogLines(props: LogLinesProps) {
     count: rows.length,
     getScrollElement: () => box.current,
     estimateSize: (index) => (days.has(index) ? lineHeight + dayHeight : lineHeight),
-    overscan: 20,
+    overscan: following ? 4 : 20,
     // Another function tells the list that its rows have changed. Only heights that were measured belong to a certain line.
     getItemKey: useCallback(
       (index: number) => (isMeasured ? (rows[index]?.line.key ?? index) : index),
@@ -84,12 +86,18 @@ export function LogLines(props: LogLinesProps) {
     ),
     rangeExtractor: useCallback(
       (range: Rows) => {
-        const shown = defaultRangeExtractor(range)
+        // It is about to scroll to the new end: what lies before that is not drawn first.
+        const ahead = following && followed.current !== rows ? range.count - 1 - range.endIndex : 0
+        const shown = defaultRangeExtractor({
+          ...range,
+          startIndex: range.startIndex + ahead,
+          endIndex: range.endIndex + ahead,
+        })
         if (held.current.length === 0) return shown
         const kept = held.current.map((key) => rows.findIndex((row) => row.line.key === key))
         return [...new Set([...kept.filter((index) => index >= 0), ...shown])].sort((a, b) => a - b)
       },
-      [rows],
+      [rows, following],
     ),
   })
 
@@ -106,7 +114,8 @@ export function LogLines(props: LogLinesProps) {
   }, [rows])
   // Also in a box that became smaller, as below a terminal.
   const boxHeight = virtual.scrollRect?.height
-  useEffect(() => {
+  useLayoutEffect(() => {
+    followed.current = rows
     if (!following || rows.length === 0) return
     readerScrolls.current = false
     virtual.scrollToIndex(rows.length - 1, { align: 'end' })

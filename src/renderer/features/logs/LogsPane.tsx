@@ -41,7 +41,8 @@ const nothing: ReadonlySet<never> = new Set()
 const noSearch: LogSearch = { text: '', isRegex: false, matchCase: false }
 
 export function LogsPane({ target }: LogsPaneProps) {
-  const { connection, tasks, nodesById, services } = useCluster()
+  const picture = useCluster()
+  const { connection, tasksByNode, nodesById, services } = picture
   const isTogether = target.kind === 'stack' || target.kind === 'services'
   const usualRange = isTogether || target.kind === 'node' ? firstRangeTogether : firstRange
   const [range, setRange] = useState<LogRange>(usualRange)
@@ -87,7 +88,10 @@ export function LogsPane({ target }: LogsPaneProps) {
   const view = useMemo(() => growing.of(lines, filter), [growing, lines, filter])
   const hits = useMemo(() => view.hits.map((index) => view.rows[index]?.line.key), [view])
   const hitAt = hit === null ? -1 : hits.indexOf(hit)
-  const targetServices = useMemo(() => services.filter(isIn(target, tasks)), [services, tasks, target])
+  const targetServices = useMemo(
+    () => services.filter(isIn(target, tasksByNode)),
+    [services, tasksByNode, target],
+  )
   const columns = useColumns(
     target.kind === 'node' ? target.id : (targetServices[0]?.stack ?? targetServices[0]?.name ?? ''),
     lines,
@@ -96,10 +100,7 @@ export function LogsPane({ target }: LogsPaneProps) {
     () => (isSearch ? (line: ShownLine) => filter.hits.has(line.key) : null),
     [isSearch, filter],
   )
-  const tasksById = useMemo(
-    () => new Map([...stream.tasks, ...tasks.map((task) => [task.id, task] as const)]),
-    [stream.tasks, tasks],
-  )
+  const tasksById = { get: (id: string) => picture.tasksById.get(id) ?? stream.tasks.get(id) }
   // Counts of the buffer change with each draw
   const legend = isTogether
     ? serviceItems(stream.buffer, targetServices)
@@ -354,11 +355,11 @@ function Fault({ pattern, fault: { reason, at } }: FaultProps) {
 }
 
 const isIn =
-  (target: LogTarget, tasks: readonly Task[]) =>
+  (target: LogTarget, tasksByNode: ReadonlyMap<string, readonly Task[]>) =>
   (service: Service): boolean => {
     if (target.kind === 'stack') return service.stack === target.id
     if (target.kind === 'node')
-      return tasks.some((task) => task.nodeId === target.id && task.serviceId === service.id)
+      return tasksByNode.get(target.id)?.some((task) => task.serviceId === service.id) === true
     return target.kind === 'services' ? target.ids.includes(service.id) : service.id === target.id
   }
 

@@ -1,5 +1,5 @@
 // Draws the buffer as it fills, the less often the longer that takes, and holds it still while the user has paused.
-import { useEffect, useRef, useState } from 'react'
+import { startTransition, useEffect, useRef, useState } from 'react'
 import type { LogBuffer, ShownLine } from './logBuffer.ts'
 
 export interface BufferedLines {
@@ -17,6 +17,9 @@ const nothing: BufferedLines = { lines: [], waiting: 0 }
 
 /** After a drawing the page rests so many times as long as that took, for whatever else the user does there. */
 const rests = 3
+/** So many new lines at once are a flood that nobody reads: it is drawn in portions, and so many milliseconds apart. */
+const floodLines = 200
+const floodMs = 250
 
 /** @param paused while true the snapshot stays as it is and only `waiting` grows */
 export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLines {
@@ -31,15 +34,22 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
   useEffect(() => {
     let frame: number | null = null
     let timer: ReturnType<typeof setTimeout> | null = null
+    const upTo = () => buffer.dropped + buffer.lines.length
+    const show = () =>
+      setShown((now) =>
+        paused && now.buffer === buffer
+          ? { ...now, waiting: Math.max(0, upTo() - now.upTo) }
+          : { buffer, lines: [...buffer.lines], waiting: 0, upTo: upTo() },
+      )
+    let drawn = 0
+    let isFlood = false
     const draw = () => {
       frame = null
       drawing.current.from = performance.now()
-      const upTo = buffer.dropped + buffer.lines.length
-      setShown((now) =>
-        paused && now.buffer === buffer
-          ? { ...now, waiting: Math.max(0, upTo - now.upTo) }
-          : { buffer, lines: [...buffer.lines], waiting: 0, upTo },
-      )
+      isFlood = drawn > 0 && upTo() - drawn >= floodLines
+      drawn = upTo()
+      if (isFlood) startTransition(show)
+      else show()
     }
     draw()
     const leave = buffer.subscribe(() => {
@@ -51,7 +61,7 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
           timer = null
           frame ??= requestAnimationFrame(draw)
         },
-        Math.max(0, end + rests * (end - from) - now),
+        Math.max(0, end + (isFlood ? floodMs : rests * (end - from)) - now),
       )
     })
     return () => {
