@@ -64,10 +64,10 @@ async function measure(services: number, rounds: number): Promise<Measured> {
       const { count } = z.object({ count: z.number() }).parse(await answer.json())
       if (count !== services) throw new Error(`${count} services were listed, not ${services}`)
     }
-    const pictured = lookOn(client, id, signal).then(() => performance.now() - began)
     await list()
     const firstList = performance.now() - began
-    const firstPicture = await pictured
+    await lookOn(client, id, signal)
+    const firstPicture = performance.now() - began
     await pause(settleMs)
     const before = await spentBy(app)
     await pause(watchMs)
@@ -133,7 +133,7 @@ function report(measured: ReadonlyMap<number, Measured>, rounds: number): string
 
 ${table(['', ...[...measured.keys()].map((services) => `${services} services`), 'ratio'], rows)}
 ${beside}
-The demo engine with a node for ${servicesPerNode} services, in a process of its own; ${rounds} readings of each list, their median. The watcher looks on as the overview does.
+The demo engine with a node for ${servicesPerNode} services, in a process of its own; ${rounds} readings of each list, their median. The watcher comes after the first list, and looks on as the overview does.
 
 ${machine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `

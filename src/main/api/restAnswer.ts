@@ -116,14 +116,17 @@ function sendJson(response: ServerResponse, status: number, body: unknown): void
     response.destroy()
     return
   }
-  const text = Buffer.from(`${JSON.stringify(body)}\n`)
+  const text = Buffer.from(JSON.stringify(body))
   response.writeHead(status, {
     'content-type': 'application/json; charset=utf-8',
-    'content-length': text.length,
+    'content-length': text.length + 1,
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
   })
-  response.end(text)
+  // Not joined to the text, which would copy a list of megabytes once more.
+  response.cork()
+  response.write(text)
+  response.end('\n')
 }
 
 /**

@@ -1,6 +1,7 @@
 // The small schemas that all engine records share: what the engine leaves out or sends as null reads as empty.
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
+import { parseOften } from '../../shared/parseOften.ts'
 import { stackLabel } from '../../shared/stackParts.ts'
 
 /**
@@ -9,7 +10,7 @@ import { stackLabel } from '../../shared/stackParts.ts'
  * @throws AppError `engine.failed` naming the field where the answer has another shape than the Engine API says
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
-  const parsed = record.safeParse(raw)
+  const parsed = parseOften(record, raw)
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const field = issue?.path.join('.') ?? ''
@@ -71,5 +72,7 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
   return name === undefined || name === '' ? null : name
 }
 
+const anyList = list(z.unknown())
+
 /** The items of a list answer; an engine with nothing to list may say null. @throws AppError `engine.failed` */
-export const listOf = (raw: unknown, about: string): unknown[] => parseRecord(list(z.unknown()), raw, about)
+export const listOf = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

@@ -1,6 +1,7 @@
 // Reading services. What runs of one, and why not more, comes from its tasks.
 import { AppError } from '../../shared/errors.ts'
 import type { Service } from '../../shared/model/service.ts'
+import { remembered } from '../../shared/remembered.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
 import type { ClusterState } from './clusterState.ts'
@@ -23,8 +24,13 @@ export const nothing: Remembered = { exits: () => noExits, now: Date.now }
 const usualHistory = 5
 
 /** All services by name, with counts and reasons. */
-export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] =>
-  [...services.values()].sort((a, b) => byName(a.name, b.name))
+export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => [
+  ...sorted(services),
+]
+
+const sorted = remembered((services: ClusterState['services']) =>
+  [...services.values()].sort((a, b) => byName(a.name, b.name)),
+)
 
 /**
  * One service by id or name. GET /services/ID, GET /services?status=true.

@@ -6,6 +6,7 @@ import { admit } from '../access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
+import { parseOften } from '../parseOften.ts'
 import { beyondStacks } from '../stackParts.ts'
 import { abortable } from './flowControl.ts'
 
@@ -144,8 +145,7 @@ function parseInput(
 /**
  * The answer with only what the contract names and the caller may see: whatever else a handler holds (a secret, an internal) never
  * leaves.
- * Done for every answer and every item of a stream, lossless ones too: measured at 0.16 ms for 1000 log lines and 46 ms
- * for 20,000 tasks, about half of what JSON.stringify takes for the same.
+ * Done for every answer and every item of a stream, lossless ones too.
  */
 function stripOutput(
   { name, method }: FoundMethod,
@@ -153,7 +153,7 @@ function stripOutput(
   answer: unknown,
   { caller: { access } }: Pick<HandlerContext, 'caller'>,
 ): unknown {
-  const parsed = method.output.safeParse(answer)
+  const parsed = parseOften(method.output, answer)
   if (parsed.success) {
     const { rules } = method
     if (access === undefined) return parsed.data

@@ -31,6 +31,10 @@ export interface ReadingParts {
 
 /** So long a preview waits for the tasks; milliseconds. */
 const tasksLate = 500
+/** Up to so many, tasks are asked for at once, which saves a round trip; with more they would hold up the services. */
+const fewNodes = 50
+/** So many are sure to be late. */
+const manyTasks = 20_000
 /** Services whose tasks are looked at in one go, so that nobody else waits long. */
 const portion = 500
 
@@ -44,9 +48,9 @@ export async function readCluster(
   signal: AbortSignal,
 ): Promise<FullReading> {
   const info = await askedAnew((each) => clusterInfo(engine, each), signal)
-  const asked = askAllTasks(engine, signal)
+  const early = info.nodes <= fewNodes ? askAllTasks(engine, signal) : null
   // Whoever waits for the others first hears of its failure afterwards.
-  asked.catch(() => {})
+  early?.catch(() => {})
   const [nodes, { services, marks }, networks] = await Promise.all([
     listNodes(engine, signal),
     readServices(engine, signal),
@@ -59,14 +63,18 @@ export async function readCluster(
     exitsOf: exitsOf(info.swarmId),
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
-  const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
-  reading.catch(() => {})
-  const isLate = await Promise.race([reading.then(() => false), pause(tasksLate, signal).then(() => true)])
-  if (isLate && !signal.aborted) {
+  const giveBefore = async (): Promise<void> => {
     const unsettled = services.filter(({ health }) => health !== 'running').slice(0, mostInBatches)
     const read = await listTasksOf(engine, unsettled, base.state.nodes, signal)
     preview(withTasks(base, read, now).picture)
   }
+  const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > manyTasks
+  if (isSlow) await giveBefore()
+  const asked = early ?? askAllTasks(engine, signal)
+  const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
+  reading.catch(() => {})
+  const isLate = await Promise.race([reading.then(() => false), pause(tasksLate, signal).then(() => true)])
+  if (isLate && !isSlow && !signal.aborted) await giveBefore()
   const tasksOf = await reading
   const read = [...tasksOf]
   const parts: Picture[] = []
