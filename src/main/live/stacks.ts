@@ -21,7 +21,11 @@ const worstFirst: readonly ServiceHealth[] = [
 
 /** All stacks by name. */
 export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {
-  return stackNames(services, networks).map((name) => summarize(name, services, networks))
+  const servicesOf = Map.groupBy(services, ({ stack }) => stack)
+  const networksOf = Map.groupBy(networks, ({ stack }) => stack)
+  return stackNames(services, networks).map((name) =>
+    summarize(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []),
+  )
 }
 
 /** One stack with its services. @throws AppError `engine.notFound` */

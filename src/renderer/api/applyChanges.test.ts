@@ -67,6 +67,16 @@ describe('the picture', () => {
     expect(ids(together.shown.tasksByService.get('s1'))).toEqual(['t3', 't2'])
   })
 
+  test('gives a task that waited to its node, and leaves out an older answer about it', () => {
+    const waiting = task({ id: 't3', serviceId: 's1', nodeId: null, version: 1 })
+    const before = apply(first, change({ tasks: [waiting] }))
+    const placed = applyChanges(before, [change({ tasks: [{ ...waiting, nodeId: 'n10', version: 2 }] })])
+    expect([...placed.shown.tasksByNode.keys()]).toEqual(['n2', 'n10'])
+    expect(ids(placed.shown.tasksByNode.get('n10'))).toContain('t3')
+    const late = applyChanges(placed, [change({ tasks: [waiting] })])
+    expect(late.shown.tasksByService).toBe(placed.shown.tasksByService)
+  })
+
   test('drops a group with its last task', () => {
     const after = apply(first, change({ removed: { tasks: ['t2'] } }))
     expect(after.shown.tasksByNode.has('n10')).toBe(false)
@@ -97,7 +107,7 @@ describe('the picture', () => {
     expect(complete.next).toBeNull()
     expect(complete.shown.nodes.map((each) => each.id)).toEqual(['n2'])
     expect(complete.shown.services.map((each) => each.id)).toEqual(['s9'])
-    expect(complete.shown.tasks).toEqual([])
+    expect(complete.shown.tasksByService.size).toBe(0)
   })
 
   test('fills up on the screen when there is nothing older to show', () => {

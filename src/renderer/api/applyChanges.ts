@@ -14,13 +14,13 @@ export interface ClusterObjects {
   readonly health: ClusterHealth | null
   readonly nodes: readonly SwarmNode[]
   readonly services: readonly Service[]
-  readonly tasks: readonly Task[]
   readonly networks: readonly Network[]
   readonly nodesById: ReadonlyMap<string, SwarmNode>
   readonly servicesById: ReadonlyMap<string, Service>
-  readonly tasksById: ReadonlyMap<string, Task>
   readonly networksById: ReadonlyMap<string, Network>
+  /** Tasks stand in groups only: a list or map of all would be copied with each change. */
   readonly tasksByService: ReadonlyMap<string, readonly Task[]>
+  /** Those that have no node yet stand under `-`. */
   readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
@@ -40,11 +40,9 @@ export const noObjects: ClusterObjects = {
   health: null,
   nodes: [],
   services: [],
-  tasks: [],
   networks: [],
   nodesById: new Map(),
   servicesById: new Map(),
-  tasksById: new Map(),
   networksById: new Map(),
   tasksByService: new Map(),
   tasksByNode: new Map(),
@@ -127,22 +125,18 @@ function mergeObjects(base: ClusterObjects, change: ClusterChange): ClusterObjec
   const nodesById = mergeMap(base.nodesById, change.nodes, change.removed?.nodes)
   const servicesById = mergeMap(base.servicesById, change.services, change.removed?.services)
   const networksById = mergeMap<Network>(base.networksById, change.networks, change.removed?.networks)
-  const tasksById = mergeMap(base.tasksById, change.tasks, change.removed?.tasks)
-  const tasksChanged = tasksById !== base.tasksById
-  const touched = tasksChanged ? touchedTasks(base.tasksById, tasksById, change) : []
+  const touched = touchedTasks(base.tasksByService, change)
   return {
     info: change.info ?? base.info,
     health: change.health ?? base.health,
     nodesById,
     servicesById,
     networksById,
-    tasksById,
     nodes: relist(base.nodes, base.nodesById, nodesById, (each) => each.hostname),
     services: relist(base.services, base.servicesById, servicesById, (each) => each.name),
     networks: relist(base.networks, base.networksById, networksById, (each) => each.name),
-    tasks: tasksChanged ? [...tasksById.values()] : base.tasks,
     tasksByService: regroup(base.tasksByService, touched, (each) => each.serviceId),
-    tasksByNode: regroup(base.tasksByNode, touched, (each) => each.nodeId),
+    tasksByNode: regroup(base.tasksByNode, touched, (each) => each.nodeId ?? '-'),
   }
 }
 
@@ -168,33 +162,47 @@ interface TouchedTask {
 }
 
 function touchedTasks(
-  before: ReadonlyMap<string, Task>,
-  after: ReadonlyMap<string, Task>,
+  byService: ClusterObjects['tasksByService'],
   change: ClusterChange,
 ): readonly TouchedTask[] {
-  const ids = new Set([...(change.tasks ?? []).map((each) => each.id), ...(change.removed?.tasks ?? [])])
-  return [...ids].map((id) => ({ before: before.get(id), after: after.get(id) }))
+  const arrived = change.tasks ?? []
+  const removed = new Set(change.removed?.tasks)
+  const before = new Map<string, Task>()
+  for (const serviceId of new Set(arrived.map((each) => each.serviceId)))
+    for (const task of byService.get(serviceId) ?? []) before.set(task.id, task)
+  if (removed.size > 0)
+    for (const tasks of byService.values())
+      for (const task of tasks) if (removed.has(task.id)) before.set(task.id, task)
+  const after = mergeMap(before, arrived, [...removed])
+  return [...new Set([...arrived.map(({ id }) => id), ...removed])]
+    .map((id) => ({ before: before.get(id), after: after.get(id) }))
+    .filter((each) => each.before !== each.after)
+}
+
+/** Each task of the cluster. */
+export function* allTasks(groups: ReadonlyMap<string, readonly Task[]>): Iterable<Task> {
+  for (const tasks of groups.values()) yield* tasks
 }
 
 /** Rebuilds only the groups that a touched task is in or was in; the others keep their identity. */
 function regroup(
   groups: ReadonlyMap<string, readonly Task[]>,
   touched: readonly TouchedTask[],
-  keyOf: (task: Task) => string | null,
+  keyOf: (task: Task) => string,
 ): ReadonlyMap<string, readonly Task[]> {
   if (touched.length === 0) return groups
-  const leaving = new Map<string, Set<string>>()
-  const coming = new Map<string, Task[]>()
-  for (const { before, after } of touched) {
-    const from = before && keyOf(before)
-    const to = after && keyOf(after)
-    if (before && from) leaving.set(from, (leaving.get(from) ?? new Set()).add(before.id))
-    if (after && to) coming.set(to, [...(coming.get(to) ?? []), after])
-  }
+  const leaving = Map.groupBy(
+    touched.flatMap(({ before }) => before ?? []),
+    keyOf,
+  )
+  const coming = Map.groupBy(
+    touched.flatMap(({ after }) => after ?? []),
+    keyOf,
+  )
   const next = new Map(groups)
   for (const key of new Set([...leaving.keys(), ...coming.keys()])) {
-    const gone = leaving.get(key)
-    const stay = (groups.get(key) ?? []).filter((each) => gone?.has(each.id) !== true)
+    const gone = new Set(leaving.get(key))
+    const stay = (groups.get(key) ?? []).filter((each) => !gone.has(each))
     const group = withTasks(stay, coming.get(key) ?? [])
     if (group.length === 0) next.delete(key)
     else next.set(key, group)

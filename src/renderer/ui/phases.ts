@@ -30,6 +30,13 @@ export const countPhases = remembered((tasks: readonly { readonly phase: TaskPha
   return counts
 })
 
+export function sumOfPhases(all: readonly PhaseCounts[]): PhaseCounts {
+  const sums = phaseOrder.map(
+    (phase) => [phase, all.reduce((sum, each) => sum + (each[phase] ?? 0), 0)] as const,
+  )
+  return Object.fromEntries(sums.filter(([, sum]) => sum > 0))
+}
+
 /** `57 running, 2 starting`, or `none`. */
 export function phaseSummary(counts: PhaseCounts): string {
   const parts = phaseOrder.flatMap((phase) => {

@@ -303,8 +303,8 @@ function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: (
   useEffect(() => {
     if (store === null || !enabled) return undefined
     const objects = (): readonly unknown[] => {
-      const { nodes, services, tasks, networks } = store.get()
-      return [nodes, services, tasks, networks]
+      const { nodes, services, tasksByService, networks } = store.get()
+      return [nodes, services, tasksByService, networks]
     }
     let known = objects()
     let timer: ReturnType<typeof setTimeout> | null = null

@@ -41,8 +41,7 @@ const nothing: ReadonlySet<never> = new Set()
 const noSearch: LogSearch = { text: '', isRegex: false, matchCase: false }
 
 export function LogsPane({ target }: LogsPaneProps) {
-  const picture = useCluster()
-  const { connection, tasksByNode, nodesById, services } = picture
+  const { connection, tasksByNode, tasksByService, nodesById, services } = useCluster()
   const isTogether = target.kind === 'stack' || target.kind === 'services'
   const usualRange = isTogether || target.kind === 'node' ? firstRangeTogether : firstRange
   const [range, setRange] = useState<LogRange>(usualRange)
@@ -100,7 +99,10 @@ export function LogsPane({ target }: LogsPaneProps) {
     () => (isSearch ? (line: ShownLine) => filter.hits.has(line.key) : null),
     [isSearch, filter],
   )
-  const tasksById = { get: (id: string) => picture.tasksById.get(id) ?? stream.tasks.get(id) }
+  const tasksById = useMemo(() => {
+    const present = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
+    return new Map([...stream.tasks, ...present.map((task) => [task.id, task] as const)])
+  }, [stream.tasks, targetServices, tasksByService])
   // Counts of the buffer change with each draw
   const legend = isTogether
     ? serviceItems(stream.buffer, targetServices)

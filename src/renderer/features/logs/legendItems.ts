@@ -24,7 +24,7 @@ const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', '
 /** The tasks that have lines here, in order of slot. */
 export function taskItems(
   buffer: LogBuffer,
-  tasks: Pick<ReadonlyMap<string, Task>, 'get'>,
+  tasks: ReadonlyMap<string, Task>,
   hostname: (nodeId: string) => string | undefined,
   shortName: (name: string) => string = withoutStack,
 ): readonly LegendItem[] {

@@ -1,27 +1,39 @@
 // Offers to restart what lies unevenly on the nodes, so that it spreads.
+import { notifications } from '@mantine/notifications'
 import { IconScale } from '@tabler/icons-react'
-import { useMemo } from 'react'
+import { useCallback, useMemo } from 'react'
 import { unevenServices } from '../../../shared/unevenServices.ts'
+import { allTasks } from '../../api/applyChanges.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 
+/** With more services it takes too long to work out with each change, and waits for the click. */
+const mostFollowed = 500
+/** As the action takes them; those with most to move come first. */
+const mostAtOnce = 500
+const balanced = 'Already balanced'
+
 export function RebalanceButton() {
   const { nodes, services, tasksByService } = useCluster()
-  const uneven = useMemo(
-    () => unevenServices(nodes, services, [...tasksByService.values()].flat()),
+  const uneven = useCallback(
+    () => unevenServices(nodes, services, allTasks(tasksByService)).map(({ service }) => service.name),
     [nodes, services, tasksByService],
   )
-  const names = uneven.map(({ service }) => service.name)
+  const isBalanced = useMemo(
+    () => services.length <= mostFollowed && uneven().length === 0,
+    [services, uneven],
+  )
   const act = useAct()
+  const rebalance = (): void => {
+    const names = uneven()
+    if (names.length === 0) notifications.show({ message: balanced })
+    else act({ kind: 'cluster.rebalance', services: names.slice(0, mostAtOnce) })
+  }
   const blocked = useBlocked()
   return (
-    <ToolButton
-      label="Rebalance"
-      reason={blocked ?? (names.length === 0 ? 'Already balanced' : null)}
-      onClick={() => act({ kind: 'cluster.rebalance', services: names })}
-    >
+    <ToolButton label="Rebalance" reason={blocked ?? (isBalanced ? balanced : null)} onClick={rebalance}>
       <IconScale size={16} stroke={1.6} aria-hidden />
     </ToolButton>
   )

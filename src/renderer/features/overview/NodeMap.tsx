@@ -1,12 +1,13 @@
 // Quorum and the nodes with their tasks on them.
 import { useMemo } from 'react'
 import { Link, useNavigate } from 'react-router'
+import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { CombLegend } from '../../ui/CombLegend.tsx'
 import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { countPhases, presentTasks } from '../../ui/phases.ts'
+import { countPhases, presentTasks, sumOfPhases } from '../../ui/phases.ts'
 import { placeOf } from '../tasks/taskAt.ts'
 import { NodeTile } from './NodeTile.tsx'
 import { nodeTiles } from './nodeTiles.ts'
@@ -19,12 +20,15 @@ const fewTiles = 18
 
 export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
   const navigate = useNavigate()
-  const { connection, nodes, tasks, tasksByNode, servicesById, health } = picture
+  const { connection, nodes, tasksByNode, servicesById, health } = picture
   const { tiles, left, leftUnwell } = useMemo(
     () => nodeTiles({ nodes, tasksByNode }, nodes.length > mostTiles ? fewTiles : mostTiles),
     [nodes, tasksByNode],
   )
-  const counts = countPhases(presentTasks(tasks))
+  const counts = useMemo(
+    () => sumOfPhases([...tasksByNode.values()].map((tasks) => countPhases(presentTasks(tasks)))),
+    [tasksByNode],
+  )
   const hardware = useMemo(
     () => ({
       nanoCpus: nodes.reduce((sum, node) => sum + node.nanoCpus, 0),
@@ -32,10 +36,9 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
     }),
     [nodes],
   )
-  const openTask = (taskId: string) => {
-    const task = picture.tasksById.get(taskId)
-    const service = servicesById.get(task?.serviceId ?? '')
-    if (task && service) void navigate(address.task(connection.id, service.name, placeOf(task)))
+  const openTask = (task: Task) => {
+    const service = servicesById.get(task.serviceId)
+    if (service) void navigate(address.task(connection.id, service.name, placeOf(task)))
   }
   return (
     <Panel

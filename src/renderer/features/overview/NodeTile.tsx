@@ -19,7 +19,7 @@ export interface NodeTileProps {
   readonly status: Status
   readonly word: string
   readonly tasks: readonly Task[]
-  readonly onOpenTask: (taskId: string) => void
+  readonly onOpenTask: (task: Task) => void
 }
 
 /** Draws again only when its node or its tasks are other ones; which handler it holds does not matter to what is seen. */
@@ -62,12 +62,7 @@ function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: Node
       {tasks.length === 0 ? (
         <span className={classes.noTasks}>{withoutTasks(node)}</span>
       ) : (
-        <Comb
-          tasks={tasks}
-          tip={tipOf}
-          label={`Tasks of ${node.hostname}`}
-          onOpen={({ id }) => onOpenTask(id)}
-        />
+        <Comb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} onOpen={onOpenTask} />
       )}
       {hasFigures && <NodeGauges nodeId={node.id} />}
     </li>

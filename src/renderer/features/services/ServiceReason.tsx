@@ -8,6 +8,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { placementTable, type PlacementRemedy } from '../../../shared/placementTable.ts'
 import { address } from '../../api/addresses.ts'
+import { allTasks } from '../../api/applyChanges.ts'
 import { useCluster, useConnectionId } from '../../api/cluster.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { formatBytes } from '../../ui/format.ts'
@@ -40,9 +41,9 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
   const placement = useMemo(
     () =>
       isUnplaced && reason !== null
-        ? placementTable(service, picture.nodes, picture.tasks, picture.servicesById)
+        ? placementTable(service, picture.nodes, allTasks(picture.tasksByService), picture.servicesById)
         : null,
-    [isUnplaced, reason, service, picture.nodes, picture.tasks, picture.servicesById],
+    [isUnplaced, reason, service, picture.nodes, picture.tasksByService, picture.servicesById],
   )
   const { memory, healthCheck } = useContainerEnd(service, tasks)
   if (reason === null) return null

@@ -1,6 +1,7 @@
 // Stacks, grouped from the live services: services and networks that share the label com.docker.stack.namespace.
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service, ServiceHealth } from '../../../shared/model/service.ts'
+import { byName } from '../../ui/format.ts'
 
 export interface StackRow {
   readonly name: string
@@ -33,16 +34,12 @@ const worstFirst: readonly ServiceHealth[] = [
 
 /** One row a stack, by name. */
 export function stackRows(services: readonly Service[], networks: readonly Network[]): readonly StackRow[] {
-  const names = new Set([...services, ...networks].flatMap((each) => each.stack ?? []))
-  return [...names]
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-    .map((name) =>
-      rowOf(
-        name,
-        services.filter((service) => service.stack === name),
-        networks.filter((network) => network.stack === name),
-      ),
-    )
+  const servicesOf = Map.groupBy(services, ({ stack }) => stack)
+  const networksOf = Map.groupBy(networks, ({ stack }) => stack)
+  return [...new Set([...servicesOf.keys(), ...networksOf.keys()])]
+    .filter((name) => name !== null)
+    .sort(byName)
+    .map((name) => rowOf(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []))
 }
 
 function rowOf(name: string, services: readonly Service[], networks: readonly Network[]): StackRow {

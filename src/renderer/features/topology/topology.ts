@@ -54,10 +54,14 @@ function linkPicture(
   tasksByService: Picture['tasksByService'],
 ): Topology {
   const known = networksByReference(networks)
-  const named = sortedBy(services, ({ name }) => name).map((service) =>
+  // The picture has them by name.
+  const named = services.map((service) =>
     linkedService(service, tasksByService.get(service.id) ?? noTasks, known),
   )
-  const linked = sortedBy(named, ({ stack }) => (stack === '' ? null : stack))
+  const stacks = new Map(
+    sortedBy([...Map.groupBy(named, ({ stack }) => stack)], ([stack]) => (stack === '' ? null : stack)),
+  )
+  const linked = [...stacks.values()].flat()
   const servicesOn = new Map<string, LinkedService[]>()
   const tasksOn = new Map<string, Task[]>()
   for (const each of linked) {
@@ -75,7 +79,7 @@ function linkPicture(
     ),
     zoneKey: zoneKeyOf(nodes),
     servicesById: new Map(linked.map((each) => [each.service.id, each])),
-    stacks: Map.groupBy(linked, ({ stack }) => stack),
+    stacks,
     servicesOn,
     tasksOn,
   }
@@ -243,8 +247,10 @@ const holds = (text: string, words: string): boolean =>
     .split(/\s+/)
     .every((word) => text.toLowerCase().includes(word))
 
-export const isUnwell = ({ service }: LinkedService): boolean =>
-  ['bad', 'warn'].includes(serviceStatus(service).status)
+export function isUnwell({ service }: LinkedService): boolean {
+  const { status } = serviceStatus(service)
+  return status === 'bad' || status === 'warn'
+}
 
 export const labelsOf = ({ labels }: SwarmNode): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))

@@ -3,6 +3,7 @@ import { Link } from 'react-router'
 import { cutOffServices } from '../../../../shared/cutOffServices.ts'
 import type { BrokenWay } from '../../../../shared/model/networkTest.ts'
 import { address } from '../../../api/addresses.ts'
+import { allTasks } from '../../../api/applyChanges.ts'
 import { useCluster } from '../../../api/cluster.ts'
 import { formatCount, formatList, formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
@@ -18,8 +19,8 @@ export function BrokenServices({
   readonly broken: readonly BrokenWay[]
   readonly names: ReadonlyMap<string, string>
 }) {
-  const { connection, services, tasks } = useCluster()
-  const cut = cutOffServices(broken, services, tasks)
+  const { connection, services, tasksByService } = useCluster()
+  const cut = cutOffServices(broken, services, allTasks(tasksByService))
   const count = new Set(cut.flatMap(({ from, to }) => [from, ...to])).size
   return (
     <Panel
