@@ -61,6 +61,17 @@ const needs = (one: EngineImage, given: Partial<ImageScene>, part: Partial<NodeC
   )
 
 describe('rows', () => {
+  it('name a part of a thousand services on each of very many nodes, those that use the image now first', () => {
+    const services = Array.from({ length: 1_000 }, (_, at) => ({
+      ...(at < 999 ? service(web2, web1) : service(web1)),
+      name: `s${at}`,
+    }))
+    const nodes = Array.from({ length: 500 }, (_, at) => node(`n${at}`, { images: [pulled('a', '1')] }))
+    const last = groupImages(nodes, scene({ services })).images[0]?.on.at(-1)
+    expect(last?.needs).toHaveLength(10)
+    expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
+  })
+
   it('are one for an image that engines know by other ids, named as a service calls it', () => {
     const { images } = groupImages(
       [

@@ -28,20 +28,40 @@ export interface FoundContents {
   readonly answer: NodeContents
 }
 
+/** Of the services that name an image in their spec, each node lists its share of so many, and at least so many. */
+const namedInAll = 5_000
+const fewestNamed = 10
+
 export function groupImages(
   found: readonly FoundContents[],
   scene: ImageScene,
 ): { readonly images: Image[]; readonly spaces: NodeSpace[] } {
   const needed = new ByReference<ImageNeed>()
+  const usesBy = Map.groupBy(scene.uses, ({ service }) => service)
   for (const { name, present, previous, earlier = [] } of scene.services) {
     needed.add(present, { kind: 'present', name })
     for (const image of earlier) if (!isSame(image, present)) needed.add(image, { kind: 'previous', name })
     const before =
-      previous === null || isSame(previous, present) ? lastOther(name, present, scene.uses) : previous
+      previous === null || isSame(previous, present) ? lastOther(present, usesBy.get(name) ?? []) : previous
     if (before !== null) needed.add(before, { kind: 'previous', name })
   }
   const used = new ByReference<string>()
   for (const { image, seenAt } of scene.uses) used.add(image, seenAt)
+  const most = Math.max(fewestNamed, Math.floor(namedInAll / found.length))
+  const known = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
+  /** What the swarm says of an image is the same on each node that has it. */
+  const inSwarm = (image: EngineImage) => {
+    const key = [image.id, ...image.tags, ...image.digests].join(' ')
+    const facts = known.get(key) ?? {
+      needs: needed
+        .of(image)
+        .sort((a, b) => Number(a.kind === 'previous') - Number(b.kind === 'previous'))
+        .slice(0, most),
+      seenAt: latest(used.of(image)),
+    }
+    known.set(key, facts)
+    return facts
+  }
 
   const all = found.flatMap(({ node, answer }) => {
     const starting = new ByReference<ImageNeed>()
@@ -58,12 +78,13 @@ export function groupImages(
     return answer.images.map((image) => {
       const holders = holding.of(image)
       const ends = holders.flatMap(({ id }) => answer.endedAt.get(id) ?? [])
+      const { needs: ofServices, seenAt } = inSwarm(image)
       const needs: ImageNeed[] = [
         ...holders
           .filter(({ ended }) => !ended)
           .map(({ service, name }) => ({ kind: 'running' as const, name: service ?? name })),
         ...starting.of(image),
-        ...needed.of(image),
+        ...ofServices,
       ]
       const onNode: NodeImage = {
         nodeId: node.id,
@@ -75,7 +96,7 @@ export function groupImages(
         createdAt: image.createdAt,
         needs: [...new Map(needs.map((need) => [`${need.kind} ${need.name}`, need])).values()],
         endedContainers: holders.filter(({ ended }) => ended).map(({ id }) => id),
-        lastUsedAt: latest([...used.of(image), ...ends]),
+        lastUsedAt: latest(seenAt === null ? ends : [seenAt, ...ends]),
         pulled: image.digests.length > 0,
       }
       return { image, onNode }
@@ -92,8 +113,8 @@ const latest = (times: readonly string[]): string | null => {
 const isSame = (one: string, other: string): boolean => familiarImage(one) === familiarImage(other)
 
 /** An update that left the image as it was hides the version before it from the engine. */
-function lastOther(service: string, present: string, uses: readonly ImageUse[]): string | null {
-  const others = uses.filter((use) => use.service === service && !isSame(use.image, present))
+function lastOther(present: string, uses: readonly ImageUse[]): string | null {
+  const others = uses.filter((use) => !isSame(use.image, present))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
 }
 

@@ -2,6 +2,7 @@
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { NodeReading } from '../../shared/model/volume.ts'
+import { pause } from '../../shared/pause.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Engine } from '../engine/engine.ts'
 import { Slots } from '../engine/hosts/slots.ts'
@@ -9,6 +10,8 @@ import { toAppError } from '../engine/toAppError.ts'
 
 /** So many nodes are asked at once. */
 const together = 8
+/** What is known is put together anew each time it is told: so many times as long as that took, it is not told again. */
+const rests = 5
 
 export interface NodeQuestion<T> {
   readonly nodes: readonly SwarmNode[]
@@ -27,7 +30,7 @@ export interface NodeAnswers<T> {
   readonly ended: boolean
 }
 
-/** Yields at once and after each node; ends with the last, or when `signal` aborts. A node that fails is an answer. */
+/** Yields at once and as nodes answer; ends with the last, or when `signal` aborts. A node that fails is an answer. */
 export async function* askNodes<T>(
   { nodes: asked, tools, what, patienceMs, ask }: NodeQuestion<T>,
   signal: AbortSignal,
@@ -69,20 +72,21 @@ export async function* askNodes<T>(
     changed()
   }
   try {
-    for (const node of nodes) void one(node)
+    const all = Promise.all(nodes.map(one))
     for (;;) {
       const next = new Promise<void>((resolve) => {
         changed = resolve
         signal.addEventListener('abort', () => resolve(), { once: true })
       })
       const ended = left === 0
+      const told = performance.now()
       yield {
         readings: nodes.flatMap(({ id }) => readings.get(id) ?? []),
         found: nodes.flatMap(({ id }) => found.get(id) ?? []),
         ended,
       }
       if (ended || signal.aborted) return
-      await next
+      await Promise.all([next, Promise.race([all, pause(rests * (performance.now() - told), until)])])
     }
   } finally {
     gone.abort()

@@ -11,7 +11,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { formatBytes } from '../../ui/format.ts'
+import { formatBytes, formatCount } from '../../ui/format.ts'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -37,6 +37,9 @@ const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
 const byName = { column: 'image', descending: false } as const
 const hasNewer = 'Newer'
+/** Of the services that use an image; the filter finds all. */
+const mostLinked = 8
+const mostInTip = 40
 
 export function ImagesPage() {
   const connectionId = useConnectionId()
@@ -258,8 +261,9 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
             <span className={classes.faint}>{rollback}</span>
           )
         return (
-          <span title={users.join('\n')}>
-            {users.map((name, index) => (
+          <span title={[...users.slice(0, mostInTip), ...(users.length > mostInTip ? ['…'] : [])].join('\n')}>
+            {users.length > mostLinked && `${formatCount(users.length)}: `}
+            {users.slice(0, mostLinked).map((name, index) => (
               <span key={name}>
                 {index > 0 && ', '}
                 {services.has(name) ? (
@@ -269,6 +273,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
                 )}
               </span>
             ))}
+            {users.length > mostLinked && ', …'}
           </span>
         )
       },

@@ -1,8 +1,10 @@
 // Images in words: how one stands, what needs it, which newer version there is. Pure.
 import type { Image, ImageNeed, NewerTag } from '../../../shared/model/image.ts'
+import { remembered } from '../../../shared/remembered.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
-const needsOf = ({ on }: Image): ImageNeed[] => on.flatMap(({ needs }) => needs)
+const needsOn = remembered((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
+const needsOf = ({ on }: Image): readonly ImageNeed[] => needsOn(on)
 
 /** `Kept` for what only a rollback needs. */
 export function imageStatus(image: Image): StatusAndWord {
@@ -13,9 +15,11 @@ export function imageStatus(image: Image): StatusAndWord {
 }
 
 /** Services and containers that use it, each once. */
-export const usersOf = (image: Image): string[] => [
-  ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [] : [name]))),
-]
+export const usersOf = (image: Image): readonly string[] => usersIn(needsOf(image))
+
+const usersIn = remembered((needs: readonly ImageNeed[]) => [
+  ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
+])
 
 /** `Rollback of shop_api`; null where none needs it. */
 export function rollbackWords(image: Image): string | null {
