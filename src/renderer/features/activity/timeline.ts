@@ -92,10 +92,12 @@ function textOf(moment: Moment): string {
   return parts.join(' ').toLowerCase()
 }
 
+const fullDay = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })
+
 function dayName(at: Date, now: Date): string {
   const yesterday = new Date(now)
   yesterday.setDate(now.getDate() - 1)
   if (at.toDateString() === now.toDateString()) return 'Today'
   if (at.toDateString() === yesterday.toDateString()) return 'Yesterday'
-  return new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' }).format(at)
+  return fullDay.format(at)
 }

@@ -153,6 +153,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           label="Only on"
           description="Names of nodes, services or stacks. Empty: on all."
           data={[...names]}
+          limit={100}
           value={only}
           onChange={setOnly}
         />

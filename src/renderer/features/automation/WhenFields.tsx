@@ -135,6 +135,7 @@ function AlertSelect({ read: { typed, change } }: { readonly read: WhenRead }) {
       value={typed.alertRule}
       onChange={(alertRule) => change({ alertRule })}
       searchable
+      limit={100}
     />
   )
 }

@@ -157,6 +157,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   onChange={setNode}
                   allowDeselect={false}
                   searchable
+                  limit={100}
                 />
               </div>
               {isUsed && (

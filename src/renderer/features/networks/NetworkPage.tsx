@@ -16,6 +16,7 @@ import { DetailHead } from '../../ui/DetailHead.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
+import { formatList } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -39,9 +40,10 @@ export function NetworkPage() {
       />
     )
   }
-  const users = networkRows([found], services)[0]?.services.map((each) => each.name) ?? []
+  const members = networkRows([found], services)[0]?.services ?? []
+  const users = members.map((each) => each.name)
   const ids = new Map(networks.map(({ id, name }) => [name, id]))
-  const shared = sharedNames(services, (each) => ids.get(each) ?? each).filter(
+  const shared = sharedNames(members, (each) => ids.get(each) ?? each).filter(
     ({ network }) => network === found.id,
   )
   return <Found key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
@@ -65,7 +67,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
   const unfit = predefinedNetworks.has(name)
     ? 'The engine itself made it and keeps it'
     : users.length > 0
-      ? `${users.join(', ')} ${users.length === 1 ? 'is' : 'are'} attached to it`
+      ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
       : null
   return (
     <div className={classes.page} data-fill>

@@ -1,6 +1,7 @@
 // Networks with the services that are attached to them.
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
+import { sortedBy } from '../../ui/sortedBy.ts'
 
 export interface NetworkRow {
   readonly network: Network
@@ -14,18 +15,18 @@ export function networkRows(
   services: readonly Service[],
 ): readonly NetworkRow[] {
   const ingress = networks.flatMap((each) => (each.ingress ? [each.id] : []))
-  const users = new Map<string, Service[]>()
-  for (const service of services) {
+  const rows = networks.map((network) => ({ network, services: [] as Service[] }))
+  const byId = new Map(rows.map((row) => [row.network.id, row]))
+  const byName = Map.groupBy(rows, ({ network }) => network.name)
+  for (const service of sortedBy(services, ({ name }) => name)) {
     const published = service.ports.some(({ mode }) => mode === 'ingress') ? ingress : []
-    for (const target of [...service.networks, ...published])
-      users.set(target, [...(users.get(target) ?? []), service])
+    for (const target of [...service.networks, ...published]) {
+      const known = byId.get(target)
+      for (const row of known === undefined ? (byName.get(target) ?? []) : [known])
+        if (row.services.at(-1) !== service) row.services.push(service)
+    }
   }
-  return networks.map((network) => ({
-    network,
-    services: [...new Set([...(users.get(network.id) ?? []), ...(users.get(network.name) ?? [])])].sort(
-      (a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }),
-    ),
-  }))
+  return rows
 }
 
 /** `attachable, encrypted`: what is special about a network. */

@@ -87,6 +87,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             value={service === '' ? null : service}
             onChange={(value) => setService(value ?? '')}
             searchable
+            limit={100}
             allowDeselect={false}
             data-autofocus
           />

@@ -118,6 +118,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
         placeholder="choose"
         nothingFoundMessage="No such secret"
         searchable
+        limit={100}
       />
     )
   return (

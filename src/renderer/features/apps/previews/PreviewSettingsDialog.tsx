@@ -131,6 +131,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         }
         nothingFoundMessage={`${app.name} has no such variable`}
         searchable
+        limit={100}
       />
       <Input.Wrapper
         label="Own values"
@@ -154,6 +155,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           onChange={(secrets) => change({ secrets })}
           nothingFoundMessage="No such secret: create it on the Secrets page"
           searchable
+          limit={100}
         />
         <NetworksField
           app={app.name}

@@ -22,7 +22,7 @@ import { useBlocked } from '../../actions/useBlocked.ts'
 import { tellFailure } from '../../connections/tellFailure.ts'
 import { BrokenServices } from './BrokenServices.tsx'
 import { EarlierTests } from './EarlierTests.tsx'
-import { cellsOf, pairOf, ports, verdictOf } from './networkMatrix.ts'
+import { cellsOf, pairOf, ports, shownNodes, verdictOf } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { OverlayTest } from './OverlayTest.tsx'
 import { PairAside } from './PairAside.tsx'
@@ -120,6 +120,7 @@ interface ResultProps {
 
 function Result({ state, test }: ResultProps) {
   const cells = useMemo(() => cellsOf(test), [test])
+  const ids = useMemo(() => shownNodes(test), [test])
   const worst = test.broken[0] === undefined ? null : pairOf(test.broken[0])
   // null: the user chose none.
   const [chosen, setChosen] = useState<string | null>()
@@ -132,7 +133,7 @@ function Result({ state, test }: ResultProps) {
   )
   const tried = ports.filter(({ port }) => test.ways[port] !== undefined)
   const dataPort = test.broken.find(({ port }) => port === 'data')?.label.replace('/', ' ')
-  const verdict = verdictOf(test)
+  const verdict = useMemo(() => verdictOf(test), [test])
   return (
     <>
       <h2 className={classes.sentence}>
@@ -156,7 +157,7 @@ function Result({ state, test }: ResultProps) {
         >
           <PairGrid
             label="Who reaches whom"
-            ids={test.nodes.map(({ id }) => id)}
+            ids={ids}
             names={names}
             notes={notes}
             cells={cells}
@@ -170,6 +171,11 @@ function Result({ state, test }: ResultProps) {
                 <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {use}
               </span>
             ))}
+            {ids.length < test.nodes.length && (
+              <span>
+                {ids.length} of {formatCount(test.nodes.length)} nodes are shown, those with a fault first.
+              </span>
+            )}
             {tried.length === 1 && <span>“Test again” tries all ports.</span>}
           </p>
           <Untested test={test} />

@@ -1,7 +1,7 @@
 // The result of a network test in one sentence, and what each cell of its matrix says.
 import { describe, expect, it } from 'vitest'
 import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
-import { cellsOf, runInWords, verdictOf } from './networkMatrix.ts'
+import { cellsOf, runInWords, shownNodes, verdictOf } from './networkMatrix.ts'
 
 const broken = (from: string, to: string): BrokenWay => ({
   from,
@@ -32,6 +32,14 @@ const testOf = (part: Partial<NetworkTest> = {}): NetworkTest => ({
 })
 
 describe('a network test', () => {
+  it('shows thirty of very many nodes, those with a broken way among them', () => {
+    const nodes = Array.from({ length: 500 }, (_, at) => ({ ...testOf().nodes[0]!, id: `n${at}` }))
+    const test = testOf({ nodes, broken: [broken('n400', 'n300')] })
+    expect(shownNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
+    expect(cellsOf(test).size).toBe(30 * 29)
+    expect(cellsOf(test).get('n400>n300')?.state).toBe('blocked')
+  })
+
   it('says that all is well, or what is broken', () => {
     expect(verdictOf(testOf()).lead).toBe('All 6 directions are open.')
     const one = verdictOf(testOf({ broken: [broken('a', 'b')] }))

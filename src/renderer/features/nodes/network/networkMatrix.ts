@@ -33,12 +33,28 @@ export function portsBetween(test: NetworkTest, row: number, column: number): Po
   })
 }
 
+/** Up to so many nodes, all are in the matrix; of more, so many. */
+const mostWhole = 100
+const mostOfMany = 30
+
+/** Ids of the nodes in the matrix, in their order: of very many, those with broken ways, then untested ones, then the first. */
+export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
+  const all = nodes.map(({ id }) => id)
+  if (all.length <= mostWhole) return all
+  const untested = nodes.flatMap(({ id, untested: why }) => (why === '' ? [] : [id]))
+  const first = new Set([...broken.flatMap(({ from, to }) => [from, to]), ...untested, ...all])
+  const chosen = new Set([...first].slice(0, mostOfMany))
+  return all.filter((id) => chosen.has(id))
+}
+
 export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
   const { nodes, latencies, broken } = test
   const brokenBy = Map.groupBy(broken, pairOf)
+  const ids = new Set(shownNodes(test))
+  const shown = [...nodes.entries()].filter(([, { id }]) => ids.has(id))
   return new Map(
-    nodes.flatMap((from, row) =>
-      nodes.flatMap((to, column): [string, PairCell][] => {
+    shown.flatMap(([row, from]) =>
+      shown.flatMap(([column, to]): [string, PairCell][] => {
         if (row === column) return []
         const own = { from: from.id, to: to.id }
         const tried = portsBetween(test, row, column)

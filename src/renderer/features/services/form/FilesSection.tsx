@@ -48,6 +48,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             placeholder={`Choose a ${noun}`}
             className={classes.wide}
             searchable
+            limit={100}
             allowDeselect={false}
             nothingFoundMessage={`There is no such ${noun}.`}
             data={[
