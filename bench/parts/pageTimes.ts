@@ -86,6 +86,8 @@ const steps: readonly Step[] = [
     watched: found,
     after: (page) => page.keyboard.press('Escape'),
   },
+  { name: 'open stacks', before: away, act: (page) => place(page, 'Stacks'), watched: rows },
+  { name: 'open nodes', before: away, act: (page) => place(page, 'Nodes'), watched: rows },
   {
     name: 'open the topology',
     before: away,

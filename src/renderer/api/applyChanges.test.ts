@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { applyChanges, emptyPicture } from './applyChanges.ts'
+import { allTasks, applyChanges, emptyPicture } from './applyChanges.ts'
 import { change, node, service, task } from './fixtures.ts'
 
 const apply = (...changes: ClusterChange[]) => applyChanges(emptyPicture, changes)
@@ -122,7 +122,8 @@ describe('the picture', () => {
     const begun = applyChanges(ahead, [change({ reset: true, synced: false, services: [web] })])
     expect(begun.shown.services).toEqual([api, web])
     const rest = change({ synced: true, services: [api], tasks: [task({ id: 't1' })] })
-    expect(applyChanges(begun, [rest]).shown).toMatchObject({ services: [api, web], tasks: [{ id: 't1' }] })
+    const { services, tasksByService } = applyChanges(begun, [rest]).shown
+    expect([services, ids([...allTasks(tasksByService)])]).toEqual([[api, web], ['t1']])
   })
 
   test('a problem comes and goes, and stays while a change does not speak of it', () => {
