@@ -89,6 +89,24 @@ describe('the live picture', () => {
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
   })
 
+  it('asks a large swarm for its tasks only once its services are given', async () => {
+    const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
+    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
+    fake.answers.set(
+      '/services',
+      web.map((each) => ({ ...each, ServiceStatus: counts })),
+    )
+    let askedBefore: readonly string[] | undefined
+    feed.onDifference((change) => {
+      if (change.services?.length === 1) askedBefore ??= [...fake.requests]
+    })
+    link.connect()
+    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
+    expect(askedBefore).toContain('/services?status=true')
+    expect(askedBefore).not.toContain('/tasks')
+    expect(fake.requests).toContain('/tasks')
+  })
+
   it('shows what an event announces at once, and only that', async () => {
     link.connect()
     await feed.synced(ending.signal)

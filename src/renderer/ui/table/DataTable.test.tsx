@@ -1,5 +1,5 @@
 // The table as its reader uses it: filter, sort, facets, ticks, keys, and rows that hold still.
-import { fireEvent, screen, within } from '@testing-library/react'
+import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import type { ReactNode } from 'react'
 import { Link, useLocation } from 'react-router'
@@ -282,6 +282,21 @@ describe('DataTable', () => {
     expect(screen.getAllByRole('row').length).toBeLessThan(100)
     expect(screen.getByRole('grid')).toHaveAttribute('aria-rowcount', '1001')
     expect(names().slice(0, 3)).toEqual(['apple 0', 'apple 1', 'apple 2'])
+  })
+
+  it('draws only the names of rows that rush by, and all of them once it stands still', async () => {
+    const many = Array.from({ length: 1000 }, (_, index) => fruit(`apple ${index}`, 'pome', index))
+    renderPage(<Page rows={many} />)
+    const scroller = screen.getByRole('grid').parentElement!
+    const clock = vi.spyOn(performance, 'now')
+    for (const step of [1, 2, 3, 4]) {
+      clock.mockReturnValue(step * 40)
+      fireEvent.scroll(scroller, { target: { scrollTop: step * 100 * 28 } })
+    }
+    const row = () => document.querySelector('[data-row="id-apple 400"]')?.textContent
+    expect(row()).toBe('apple 400')
+    clock.mockRestore()
+    await waitFor(() => expect(row()).toBe('apple 400400'))
   })
 
   it('hides a column by choice and remembers it', async () => {

@@ -72,10 +72,13 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
     // Always as many, so that one row comes and one goes in the same frame, and the next frames have nothing to do.
     rangeExtractor: useCallback(
-      ({ startIndex, count }: Range) => {
+      ({ startIndex, endIndex, count }: Range) => {
         const beyond = rush === null ? overscan : 2 * overscan
         const from = Math.max(0, startIndex - beyond)
-        const to = Math.min(count, startIndex + Math.ceil(height / rowHeight) + beyond)
+        const to = Math.min(
+          count,
+          Math.max(endIndex + 1, startIndex + Math.ceil(height / rowHeight)) + beyond,
+        )
         return Array.from({ length: to - from }, (_, index) => from + index)
       },
       [rush, height, rowHeight],
