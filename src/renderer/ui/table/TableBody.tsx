@@ -172,7 +172,9 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
 function briefColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
   const isKept = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
+  const last = columns.findLastIndex(isKept)
+  // The last cell of a row has more room at its right: figures in it would move.
   return columns
-    .slice(0, columns.findLastIndex(isKept) + 1)
+    .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
     .map((column, index) => (isKept(column, index) ? column : { ...column, cell: () => null }))
 }
