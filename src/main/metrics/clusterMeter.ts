@@ -123,12 +123,15 @@ export class ClusterMeter {
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
+    for (let rounds = 0; !signal.aborted;) {
       const began = performance.now()
       // Without a picture there is nothing new to tell; what was told last grows old, and says so.
       const picture = this.#parts.picture()
       if (picture !== null) await this.#round(picture, signal)
-      const pace = this.#watchers > 0 ? paceOf(picture) : unwatchedMs
+      if (picture !== null) rounds += 1
+      // Nodes that were late for the first round have no rates before the second.
+      const watched = rounds === 1 ? watchedMs : paceOf(picture)
+      const pace = this.#watchers > 0 ? watched : unwatchedMs
       const left = (ms: number): number => Math.max(0, began + ms - performance.now())
       if (picture !== null) await this.#pulse.wait(left(pace), signal)
       // Each page that opens asks for a round, which in a large cluster is seconds of work.

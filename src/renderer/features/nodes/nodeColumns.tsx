@@ -65,7 +65,8 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       id: 'name',
       label: 'Name',
       width: 104,
-      characters: ({ node }) => node.hostname.length + 1,
+      // With room to spare: host names are rich in digits, which are wide, and often differ only at their end.
+      characters: ({ node }) => node.hostname.length + 2,
       hideable: false,
       sortBy: ({ node }) => node.hostname,
       cell: ({ node }) => (

@@ -41,12 +41,15 @@ export function useRush(scroller: RefObject<HTMLElement | null>): number | null 
         rushing = !rushing
         setFrom(rushing ? before : null)
       }
+      const moved = steps
       clearTimeout(rest)
-      rest = setTimeout(() => {
-        steps = []
-        rushing = false
-        setFrom(null)
-      }, restMs)
+      // Where a frame takes longer than that, the next step comes only with the next frame.
+      rest = setTimeout(() => requestAnimationFrame(() => steps === moved && stand()), restMs)
+    }
+    const stand = (): void => {
+      steps = []
+      rushing = false
+      setFrom(null)
     }
     // Before the new rows are there: after them, `scrollTop` would have the page laid out.
     element.addEventListener('scroll', onScroll, true)
