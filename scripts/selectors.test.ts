@@ -7,7 +7,10 @@ import { expect, it } from 'vitest'
 const sheets = globSync(join(import.meta.dirname, '../src/renderer/**/*.css'))
 
 it.each([
-  ['styles all rows again when one scrolls in; write :not(:first-child)', /(\b(tr|div)|\*) [+~] (tr|div|\*)/],
+  [
+    'styles all rows again when one scrolls in; write :not(:first-child)',
+    /(\b(t[rdh]|div|span)|[*)]) [+~] ((t[rdh]|div|span)\b|\*|:is)/,
+  ],
   ['gives every element two more styles', /^\s*\*?::(before|after)/m],
 ])('no selector %s', (_, slow) => {
   expect(sheets.length).toBeGreaterThan(0)
