@@ -1,4 +1,4 @@
-// Checks with a schema, and compiles those that turn out to be busy: that takes some ten milliseconds, and makes them four times as fast.
+// Checks with a schema, and compiles those that turn out to be busy: they then check faster, but compiling all would slow the start.
 import { z } from 'zod'
 
 /** Milliseconds that a schema has taken in all. */

@@ -127,8 +127,10 @@ export class ClusterMeter {
       const began = performance.now()
       // Without a picture there is nothing new to tell; what was told last grows old, and says so.
       const picture = this.#parts.picture()
-      if (picture !== null) await this.#round(picture, signal)
-      if (picture !== null) rounds += 1
+      if (picture !== null) {
+        await this.#round(picture, signal)
+        rounds += 1
+      }
       // Nodes that were late for the first round have no rates before the second.
       const watched = rounds === 1 ? watchedMs : paceOf(picture)
       const pace = this.#watchers > 0 ? watched : unwatchedMs

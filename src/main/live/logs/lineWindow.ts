@@ -22,6 +22,7 @@ export class LineWindow {
   #lines: Arrived[] = []
   #weight = 0
   #closed = false
+  /** Of `performance.now()`, which nobody puts back. */
   #takenAt = 0
   readonly #filled = new Pulse()
   #waiting: (() => void)[] = []
@@ -57,13 +58,13 @@ export class LineWindow {
       await this.#filled.wait(60_000, signal)
       return []
     }
-    const wait = Math.max(oldest.at + lateness, this.#takenAt + apart) - Date.now()
+    const wait = Math.max(oldest.at + lateness - Date.now(), this.#takenAt + apart - performance.now())
     if (wait > 0 && !this.#closed && !this.#isFull) await this.#filled.wait(wait, signal)
     return this.#ripe()
   }
 
   #ripe(): Line[] {
-    this.#takenAt = Date.now()
+    this.#takenAt = performance.now()
     const all = this.#closed || this.#isFull
     const { ripe, unripe } = splitRipe(this.#lines, all ? Infinity : Date.now() - lateness)
     this.#lines = unripe

@@ -251,7 +251,7 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
   )
 }
 
-/** To `concat` to: `flatMap` takes ten times as long over the tasks of a large zone. */
+/** To `concat` to: it copies whole lists, where `flatMap` goes through each task of a large zone. */
 const noTasks: readonly Task[] = []
 
 function ZoneHead({
