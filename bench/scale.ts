@@ -15,9 +15,9 @@ import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeS
 import { lookOn } from './parts/lookOn.ts'
 import { spentBy } from './parts/measured.ts'
 
-/** After the first picture, and then as long as the watcher is measured. */
-const settleMs = 8_000
-const watchMs = 20_000
+/** After the first picture, and then as long as the watcher is measured: two readings of the figures of the largest swarm. */
+const settleMs = 30_000
+const watchMs = 100_000
 const run = promisify(execFile)
 
 interface Measured {
@@ -133,7 +133,7 @@ function report(measured: ReadonlyMap<number, Measured>, rounds: number): string
 
 ${table(['', ...[...measured.keys()].map((services) => `${services} services`), 'ratio'], rows)}
 ${beside}
-The demo engine with a node for ${servicesPerNode} services, in a process of its own; ${rounds} readings of each list, their median. The watcher comes after the first list, and looks on as the overview does.
+The demo engine with a node for ${servicesPerNode} services, in a process of its own; ${rounds} readings of each list, their median. The watcher comes after the first list, and looks on as the overview does, figures included; from ${settleMs / 1000} s later it is measured for ${watchMs / 1000} s.
 
 ${machine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `

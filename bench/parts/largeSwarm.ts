@@ -1,7 +1,7 @@
 // A large swarm of the demo engine and the application on it, each in a process of its own.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { get } from 'node:http'
 import { cpus, loadavg, release, setPriority, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
@@ -28,6 +28,10 @@ export interface LargeSwarmOptions {
   /** Options of Node for the application. */
   readonly execArgv?: readonly string[]
 }
+
+/** On Linux each thread has a priority of its own. */
+const threadsOf = (pid: number): readonly number[] =>
+  existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
 
 /** Resolves once both answer. */
 export async function startLargeSwarm(options: LargeSwarmOptions): Promise<LargeSwarm> {
@@ -60,7 +64,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
     // It has caught up with the time that its start took once it answers.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // Beside a browser it stands for a manager, which has processors of its own.
-    if (pages !== undefined && engine.pid !== undefined) setPriority(engine.pid, 19)
+    if (pages !== undefined && engine.pid !== undefined)
+      for (const thread of threadsOf(engine.pid)) setPriority(thread, 19)
     const words = pages === undefined ? [socket] : [socket, pages]
     const started = await startMeasuredApp(words, execArgv)
     app = started.app

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../../src/shared/contract/index.ts'
 
-/** Looks on as the overview does; resolves with the first picture. */
+/** Looks on as the overview does, at the figures too; resolves with the first picture. */
 export async function lookOn(client: Client, connectionId: string, signal: AbortSignal): Promise<void> {
   const look = async (stream: AsyncIterable<unknown>): Promise<void> => {
     for await (const _ of stream);
@@ -25,4 +25,5 @@ export async function lookOn(client: Client, connectionId: string, signal: Abort
     follow().catch(failed)
   })
   again().catch(failed)
+  look(client.metrics.watch({ connectionId, tasksOf: null }, { signal })).catch(failed)
 }

@@ -473,7 +473,15 @@ it('tells what a task uses of its limit, and nothing of a node that is down', ()
       nodes: [sampleNode({ id: 'w1', state })],
       services: [sampleService({ name: 'web', cpuLimit: 2e9 })],
     }
-    const figures = { at, paceMs: 5_000, nodes: [w1], services: [], tasks: [task], missing: [] }
+    const figures = {
+      at,
+      paceMs: 5_000,
+      nodes: [w1],
+      services: [],
+      tasks: [task],
+      tasksOf: () => [task],
+      missing: [],
+    }
     clusters = [{ ...cluster('a', 'prod', part), figures }]
     alerts.look(began)
     return told().map(([text]) => text)

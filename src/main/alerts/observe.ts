@@ -1,9 +1,11 @@
 // What the rules find in a cluster at one moment. Pure.
 import type { AlertRule } from '../../shared/model/alert.ts'
 import type { ClusterHealth } from '../../shared/model/cluster.ts'
-import type { ClusterFigures, TaskFigures } from '../../shared/model/metrics.ts'
+import type { TaskFigures } from '../../shared/model/metrics.ts'
 import type { Service } from '../../shared/model/service.ts'
+import { remembered } from '../../shared/remembered.ts'
 import type { ClusterState } from '../live/clusterState.ts'
+import type { Measured } from '../metrics/clusterMeter.ts'
 import type { Found } from './alertBook.ts'
 import type { Failure } from './failures.ts'
 
@@ -28,7 +30,7 @@ export interface Seen {
   readonly state: ClusterState
   readonly health: ClusterHealth | null
   /** Null where nobody measures. */
-  readonly figures: ClusterFigures | null
+  readonly figures: Measured | null
   /** Operations that failed, and nobody has mended since. */
   readonly failures: () => readonly Failure[]
 }
@@ -183,8 +185,6 @@ function overused(
 export function usedOf({ figures, state: { nodes, services } }: Seen, now: number): Used {
   const byNode = new Map((figures?.nodes ?? []).map((node) => [node.nodeId, node]))
   const isFresh = (at: string | undefined): boolean => at !== undefined && now - Date.parse(at) <= oldMs
-  /** Made when the first rule on services asks. */
-  let byService: ReadonlyMap<string, readonly TaskFigures[]> | null = null
   return (id, figure) => {
     if (nodes.has(id)) {
       const node = byNode.get(id)
@@ -195,29 +195,40 @@ export function usedOf({ figures, state: { nodes, services } }: Seen, now: numbe
         ? share(node.memoryUsed, node.memoryTotal)
         : share(node.diskUsed, node.diskTotal)
     }
-    const service = services.get(id)
-    if (service === undefined || figure === 'disk' || !isFresh(figures?.at)) return null
-    byService ??= Map.groupBy(figures?.tasks ?? [], ({ serviceId }) => serviceId)
-    const shares = sharesOf(service, byService.get(id) ?? [], nodes, figure)
-    return shares.length === 0 ? null : Math.max(...shares)
+    if (figures === null || figure === 'disk' || !isFresh(figures.at)) return null
+    return highestShares(figures.tasks, services, nodes)[figure].get(id) ?? null
   }
 }
 
-/** Percent that each of its tasks uses of its limit, or of all of its node. */
-export const sharesOf = (
+/** By service, the highest share of any of its tasks. */
+const highestShares = remembered(
+  (tasks: Measured['tasks'], services: ClusterState['services'], nodes: ClusterState['nodes']) => {
+    const highest = { cpu: new Map<string, number>(), memory: new Map<string, number>() }
+    for (const task of tasks) {
+      const service = services.get(task.serviceId)
+      if (service === undefined) continue
+      for (const figure of ['cpu', 'memory'] as const) {
+        const used = shareOf(service, task, nodes, figure)
+        if (used !== null && used > (highest[figure].get(service.id) ?? -1))
+          highest[figure].set(service.id, used)
+      }
+    }
+    return highest
+  },
+)
+
+/** Percent that a task uses of its limit, or of all of its node. */
+export function shareOf(
   { cpuLimit }: Pick<Service, 'cpuLimit'>,
-  tasks: readonly TaskFigures[],
+  task: TaskFigures,
   nodes: ClusterState['nodes'],
   figure: 'cpu' | 'memory',
-): number[] =>
-  tasks.flatMap((task) => {
-    const node = nodes.get(task.nodeId)
-    return (
-      (figure === 'cpu'
-        ? share(task.cpuPercent, (cpuLimit || (node?.nanoCpus ?? 0)) / 1e7)
-        : share(task.memoryUsed, task.memoryLimit ?? node?.memoryBytes ?? null)) ?? []
-    )
-  })
+): number | null {
+  const node = nodes.get(task.nodeId)
+  return figure === 'cpu'
+    ? share(task.cpuPercent, (cpuLimit || (node?.nanoCpus ?? 0)) / 1e7)
+    : share(task.memoryUsed, task.memoryLimit ?? node?.memoryBytes ?? null)
+}
 
 const share = (used: number | null, total: number | null): number | null =>
   used === null || !total ? null : (100 * used) / total

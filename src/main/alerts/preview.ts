@@ -97,7 +97,7 @@ export function mostOf(
       ? (nodes.get(id)?.memoryBytes ?? null)
       : (figures?.nodes.find(({ nodeId }) => nodeId === id)?.diskTotal ?? null)
   }
-  const task = figures?.tasks.find(({ serviceId }) => serviceId === id)
+  const task = figures?.tasksOf({ kind: 'service', id })[0]
   const node = nodes.get(task?.nodeId ?? '')
   if (figure === 'cpu') return (services.get(id)?.cpuLimit || (node?.nanoCpus ?? 0)) / 1e7
   return task?.memoryLimit ?? node?.memoryBytes ?? null

@@ -304,7 +304,7 @@ describe('a token for one stack', () => {
         (await asks.cluster.networks(at)).map(({ id }) => asks.networks.get({ ...at, network: id })),
       ),
       volumes: await last(asks.volumes.read(at)),
-      figures: await asks.metrics.now(at),
+      figures: await asks.metrics.now({ ...at, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
       operations: await first(asks.actions.watch()),
       audit: await asks.actions.audit({}),
       rules: await first(asks.automation.watch(at)),

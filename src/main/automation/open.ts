@@ -10,7 +10,7 @@ import { counted } from '../actions/consequence.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
 import { ruleUser, type Failure } from '../alerts/failures.ts'
-import { oldMs, sharesOf } from '../alerts/observe.ts'
+import { oldMs, shareOf } from '../alerts/observe.ts'
 import { mostOf } from '../alerts/preview.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import type { Core } from '../live/core.ts'
@@ -95,8 +95,8 @@ export function openAutomation(
       if (measured === null) return null
       // While tasks start or stop, their load says little.
       if (service.health !== 'running' || Date.now() - Date.parse(measured.at) > oldMs) return null
-      const own = measured.tasks.filter(({ serviceId }) => serviceId === service.id)
-      const shares = sharesOf(service, own, picture.nodes, figure)
+      const own = measured.tasksOf({ kind: 'service', id: service.id })
+      const shares = own.flatMap((task) => shareOf(service, task, picture.nodes, figure) ?? [])
       if (shares.length === 0) return null
       const percent = shares.reduce((sum, each) => sum + each, 0) / shares.length
       const { nodes, services, tasks } = picture

@@ -1,9 +1,8 @@
 // When nodes are read, and what is told of those that cannot be; time is made up.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
-import type { ClusterFigures } from '../../shared/model/metrics.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../live/samples.ts'
-import { ClusterMeter } from './clusterMeter.ts'
+import { ClusterMeter, type Measured } from './clusterMeter.ts'
 import type { MachineCounters, Reading } from './counters.ts'
 import type { Reader } from './reader.ts'
 import { chosenOf, mostNodes, recordInBackground } from './recordInBackground.ts'
@@ -93,9 +92,9 @@ afterEach(() => {
 })
 
 /** Watches for so long. */
-async function watchFor(ms: number): Promise<ClusterFigures[]> {
+async function watchFor(ms: number): Promise<Measured[]> {
   const stop = new AbortController()
-  const seen: ClusterFigures[] = []
+  const seen: Measured[] = []
   const watching = (async () => {
     for await (const figures of meter.watch(stop.signal)) seen.push(figures)
   })()
@@ -129,6 +128,20 @@ describe('a cluster', () => {
     expect(first?.services[0]?.cpuPercent).toBeCloseTo(100)
     meter.record(false)
     expect(closed).toHaveLength(2)
+  })
+
+  it('is read in portions and less often where it is large, however many pages are opened', async () => {
+    const nodes = Array.from({ length: 1000 }, (_, at) => sampleNode({ id: `n${at}` }))
+    present = sampleState({ nodes })
+    await watchFor(50)
+    expect(reads).toHaveLength(20)
+    expect((await watchFor(12_000)).at(-1)).toMatchObject({ paceMs: 20_000, nodes: { length: 1000 } })
+    // The second time for the first rates.
+    expect(reads).toHaveLength(2000)
+    for (let page = 0; page < 3; page++) await watchFor(1000)
+    expect(reads).toHaveLength(2000)
+    await watchFor(10_000)
+    expect(reads).toHaveLength(3000)
   })
 
   it('has no figures of a node that is down', async () => {

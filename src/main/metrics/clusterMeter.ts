@@ -1,14 +1,21 @@
 // The figures of one cluster, read from all its nodes at once for as long as somebody wants them.
-import type { ClusterFigures } from '../../shared/model/metrics.ts'
+import type { ClusterFigures, TaskFigures, TasksOf } from '../../shared/model/metrics.ts'
 import { changesOf } from '../changesOf.ts'
 import { Slots } from '../engine/hosts/slots.ts'
 import { Pulse } from '../engine/pulse.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { nodeFiguresOf, serviceFiguresOf, taskFiguresOf } from './figures.ts'
+import { nodeFiguresOf } from './figures.ts'
 import { NodeMeter } from './nodeMeter.ts'
 import type { ContainerOfTask, Reader } from './reader.ts'
+import { NodeTasks } from './taskFigures.ts'
 import { pause } from '../../shared/pause.ts'
 import { remembered } from '../../shared/remembered.ts'
+
+/** The figures of tasks are made as they are asked for. */
+export interface Measured extends Omit<ClusterFigures, 'tasks'> {
+  readonly tasks: Iterable<TaskFigures>
+  readonly tasksOf: (of: TasksOf) => TaskFigures[]
+}
 
 export interface MeterParts {
   /** Connects, and waits until the live picture is there. @throws AppError what keeps it from that */
@@ -17,7 +24,7 @@ export interface MeterParts {
   readonly picture: () => ClusterState | null
   readonly open: (nodeId: string, signal: AbortSignal) => Promise<Reader>
   /** Told once for each time that all nodes were asked. */
-  readonly onRound: (figures: ClusterFigures, picture: ClusterState) => void
+  readonly onRound: (figures: Measured, picture: ClusterState) => void
   /** Nothing is read any more. */
   readonly onRest: () => void
 }
@@ -28,17 +35,18 @@ const watchedMs = 5_000
 const unwatchedMs = 60_000
 /** Rates need two readings: the second follows soon. */
 const secondMs = 1_000
-/** Figures that are no older need not be read again. */
-export const freshMs = 10_000
-/** Nodes that answer later than this are shown when they do. */
-const togetherMs = 1_500
+/** Of the time between two readings: nodes that answer later than this are shown when they do, those of a tenth of it together. */
+const togetherShare = 0.3
+const soonShare = 0.1
 /** While nobody looks, a round waits so long for slow nodes. */
 const patientMs = 20_000
-const soonMs = 500
-/** Whoever goes from page to page finds the readers still there. */
-const lingerMs = 30_000
+/** Whoever goes from page to page finds the readers still there, for so many readings. */
+const lingerRounds = 6
 /** So many nodes are reached at once. */
 const opening = 12
+/** So many are asked at once, and the next ones so many milliseconds later: their answers would keep the program busy. */
+const asking = 20
+const askingMs = 100
 
 export class ClusterMeter {
   readonly #parts: MeterParts
@@ -50,17 +58,17 @@ export class ClusterMeter {
   #isRecorded = false
   #isTelling = false
   #running: AbortController | null = null
-  #latest: ClusterFigures | null = null
+  #latest: Measured | null = null
 
   constructor(parts: MeterParts) {
     this.#parts = parts
   }
 
   /** All figures again with each reading. @throws AppError what keeps the cluster from being read at all */
-  async *watch(signal: AbortSignal): AsyncGenerator<ClusterFigures, void, undefined> {
+  async *watch(signal: AbortSignal): AsyncGenerator<Measured, void, undefined> {
     await this.#parts.connect(signal)
     const release = this.#hold()
-    let shown: ClusterFigures | null = null
+    let shown: Measured | null = null
     const subscribe = (listener: () => void): (() => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
@@ -76,7 +84,7 @@ export class ClusterMeter {
     }
   }
 
-  get latest(): ClusterFigures | null {
+  get latest(): Measured | null {
     return this.#latest
   }
 
@@ -111,7 +119,7 @@ export class ClusterMeter {
   async #letGo(): Promise<void> {
     const running = this.#running
     if (running === null) return
-    await pause(lingerMs, running.signal)
+    await pause(lingerRounds * paceOf(this.#parts.picture()), running.signal)
     if (this.#watchers > 0 || this.#isRecorded || this.#running !== running) return
     this.close()
   }
@@ -132,12 +140,14 @@ export class ClusterMeter {
         rounds += 1
       }
       // Nodes that were late for the first round have no rates before the second.
-      const watched = rounds === 1 ? watchedMs : paceOf(picture)
+      const lacksRates =
+        rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
+      const watched = lacksRates ? watchedMs : paceOf(picture)
       const pace = this.#watchers > 0 ? watched : unwatchedMs
       const left = (ms: number): number => Math.max(0, began + ms - performance.now())
       if (picture !== null) await this.#pulse.wait(left(pace), signal)
-      // Each page that opens asks for a round, which in a large cluster is seconds of work.
-      await pause(left(Math.min(freshMs, paceOf(picture) / 5)), signal)
+      // Each page that opens asks for a round, which in a large cluster is seconds of work: it comes only a little sooner.
+      await pause(left(watched - watchedMs + secondMs), signal)
     }
   }
 
@@ -148,7 +158,9 @@ export class ClusterMeter {
       this.#nodes.delete(nodeId)
     }
     await this.#read([...picture.nodes.keys()], picture, signal)
-    const young = [...this.#nodes].flatMap(([nodeId, { isYoung }]) => (isYoung ? [nodeId] : []))
+    const young = [...this.#nodes].flatMap(([nodeId, { tasks, hasRates }]) =>
+      tasks !== null && !hasRates ? [nodeId] : [],
+    )
     if (young.length > 0 && !signal.aborted) {
       this.#tell(picture)
       await pause(secondMs, signal)
@@ -163,15 +175,21 @@ export class ClusterMeter {
     const containers = containersByNode(picture.tasks)
     let together = this.#watchers > 0
     const all = Promise.all(
-      nodeIds.map(async (nodeId) => {
-        await this.#node(nodeId).read(containers.get(nodeId) ?? [], signal)
+      nodeIds.map(async (nodeId, at) => {
+        const node = this.#node(nodeId)
+        if (at >= asking) await pause(Math.floor(at / asking) * askingMs, signal)
+        if (signal.aborted) return
+        await node.read(containers.get(nodeId) ?? [], signal)
         if (!together) await this.#tellSoon(picture, signal)
       }),
     )
     const over = new AbortController()
     const until = AbortSignal.any([signal, over.signal])
     // Whoever comes to look ends the patience.
-    await Promise.race([all, together ? pause(togetherMs, until) : this.#pulse.wait(patientMs, until)])
+    await Promise.race([
+      all,
+      together ? pause(togetherShare * paceOf(picture), until) : this.#pulse.wait(patientMs, until),
+    ])
     over.abort()
     together = false
   }
@@ -179,7 +197,7 @@ export class ClusterMeter {
   #node(nodeId: string): NodeMeter {
     const known = this.#nodes.get(nodeId)
     if (known) return known
-    const meter = new NodeMeter(async (signal) => {
+    const meter = new NodeMeter(nodeId, async (signal) => {
       const release = await this.#slots.take(signal)
       try {
         return await this.#parts.open(nodeId, signal)
@@ -195,7 +213,7 @@ export class ClusterMeter {
   async #tellSoon(picture: ClusterState, signal: AbortSignal): Promise<void> {
     if (this.#isTelling || this.#listeners.size === 0) return
     this.#isTelling = true
-    await pause(soonMs, signal)
+    await pause(soonShare * paceOf(picture), signal)
     this.#isTelling = false
     if (!signal.aborted) this.#tell(picture)
   }
@@ -212,15 +230,21 @@ export class ClusterMeter {
     const lacking = [...this.#nodes].flatMap(([nodeId, node]) =>
       node.error === null && node.lacking !== null ? [{ nodeId, error: node.lacking }] : [],
     )
-    const gone = new Set(failed.map(({ nodeId }) => nodeId))
-    // What a node said of its containers before it was lost may no longer be so; its own figures are shown with their age.
-    const tasks = read.flatMap(({ nodeId, span }) => (gone.has(nodeId) ? [] : taskFiguresOf(span, nodeId)))
+    const tasks = read.flatMap(({ nodeId }) => this.#nodes.get(nodeId)?.tasks ?? [])
     this.#latest = {
       at: new Date().toISOString(),
       paceMs: paceOf(picture),
       nodes: read.map(({ nodeId, span }) => nodeFiguresOf(nodeId, span)),
-      services: serviceFiguresOf(tasks, runningByService(picture.services, picture.tasks)),
-      tasks,
+      services: NodeTasks.byService(tasks, runningByService(picture.services, picture.tasks)),
+      tasks: {
+        *[Symbol.iterator]() {
+          for (const node of tasks) yield* node
+        },
+      },
+      tasksOf: ({ kind, id }) =>
+        tasks.flatMap((node) =>
+          kind === 'service' ? node.ofService(id) : node.nodeId === id ? [...node] : [],
+        ),
       missing: [...failed, ...lacking].map(({ nodeId, error }) => ({ nodeId, error: error.toData() })),
     }
     for (const listener of this.#listeners) listener()

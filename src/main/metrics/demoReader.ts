@@ -26,7 +26,6 @@ const answer = z.object({
   containers: z.array(
     z.object({
       taskId: z.string(),
-      serviceId: z.string(),
       cpuSeconds: count,
       periods: count,
       throttledPeriods: count,
@@ -42,9 +41,10 @@ const answer = z.object({
 
 export function demoReader({ simulated }: Pick<Host, 'simulated'>): Reader {
   return {
-    read: async (_, signal) => {
+    read: async (asked, signal) => {
       if (simulated === undefined) throw new AppError('internal', 'This machine is not simulated.')
       const { machine, containers } = parseRecord(answer, await simulated('counters', signal), 'its counters')
+      const counted = new Map(containers.map((container) => [container.taskId, container]))
       const at = Date.now()
       const clock = at / 1000
       const perCore = machine.coreSeconds.map((used) => ({ used, of: clock }))
@@ -58,12 +58,24 @@ export function demoReader({ simulated }: Pick<Host, 'simulated'>): Reader {
           perCore,
           cores: coreSeconds.length,
         },
-        tasks: containers.map(({ periods, throttledPeriods, ...rest }) => ({
-          ...rest,
-          clock,
-          throttled: { used: throttledPeriods, of: periods },
-          oomKills: 0,
-        })),
+        tasks: asked.flatMap(({ taskId, serviceId }) => {
+          const own = counted.get(taskId)
+          if (own === undefined) return []
+          return {
+            taskId,
+            serviceId,
+            clock,
+            cpuSeconds: own.cpuSeconds,
+            throttled: { used: own.throttledPeriods, of: own.periods },
+            memoryUsed: own.memoryUsed,
+            memoryLimit: own.memoryLimit,
+            oomKills: 0,
+            diskRead: own.diskRead,
+            diskWritten: own.diskWritten,
+            networkReceived: own.networkReceived,
+            networkSent: own.networkSent,
+          }
+        }),
         lacking: null,
       }
     },

@@ -9,7 +9,8 @@ import { askJson } from '../engine/ask.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { localDeps } from '../engine/hosts/hostFixture.ts'
 import { openHost } from '../engine/hosts/openHost.ts'
-import { nodeFiguresOf, taskFiguresOf } from './figures.ts'
+import { nodeFiguresOf } from './figures.ts'
+import { NodeTasks } from './taskFigures.ts'
 import { openReader, type ContainerOfTask } from './reader.ts'
 
 let folder = ''
@@ -59,7 +60,7 @@ it('tells of containers what the engine counts, and of the machine why it cannot
     memoryTotal: 17179869184,
     cores: 8,
   })
-  const tasks = taskFiguresOf({ before, now }, 'n1')
+  const tasks = [...new NodeTasks('n1', now.tasks, new NodeTasks('n1', before.tasks, null))]
   expect(tasks).toHaveLength(containers.length)
   for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
     expect(cpuPercent).toBeGreaterThan(0)

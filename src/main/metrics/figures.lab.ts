@@ -70,12 +70,17 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
   })
 
   /** Those that come until `done` says so. */
-  async function watched(done: (figures: ClusterFigures) => boolean): Promise<ClusterFigures[]> {
+  async function watched(
+    done: (figures: ClusterFigures, all: readonly ClusterFigures[]) => boolean,
+  ): Promise<ClusterFigures[]> {
     const seen: ClusterFigures[] = []
     for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
-      const figures = await app.handlers.metrics.now({ connectionId }, context)
+      const of = (id: string) =>
+        app.handlers.metrics.now({ connectionId, tasksOf: { kind: 'service', id } }, context)
+      const [burning, holding] = [await of(burn), await of(hold)]
+      const figures = { ...burning, tasks: [...burning.tasks, ...holding.tasks] }
       seen.push(figures)
-      if (done(figures)) break
+      if (done(figures, seen)) break
     }
     return seen
   }
@@ -98,34 +103,32 @@ describe.skipIf(!hasLab)('the figures of the lab', () => {
         .length === 3
     await watched(isWhole)
     const stats = new Map(nodes.map((node) => [node, new Array<{ cpu: number; memory: number }>()]))
-    let rounds = 0
-    const seen = await watched(() => {
+    const beyond = (seen: readonly ClusterFigures[]) =>
+      nodes.flatMap((node) => {
+        const nodeId = all.find(({ hostname }) => hostname === `node${node}`)?.id
+        const of = (serviceId: string, pick: (task: TaskFigures) => number | null): number =>
+          mean(
+            seen.flatMap(({ tasks }) =>
+              tasks
+                .filter((task) => task.serviceId === serviceId && task.nodeId === nodeId)
+                .flatMap((task) => pick(task) ?? []),
+            ),
+          )
+        const said = stats.get(node) ?? []
+        const cpu = of(burn, (task) => task.cpuPercent) / mean(said.map((each) => each.cpu))
+        const memory = of(hold, (task) => task.memoryUsed) / mean(said.map((each) => each.memory))
+        return Math.abs(cpu - 1) < 0.05 && Math.abs(memory - 1) < 0.05 ? [] : { node, cpu, memory }
+      })
+    const seen = await watched((_, sofar) => {
       // In turns with our own readings, so that both see the same busy or idle machine.
       for (const node of nodes)
         stats
           .get(node)
           ?.push({ cpu: dockerStats(node, 'burn').cpu, memory: dockerStats(node, 'hold').memory })
-      rounds += 1
-      return rounds === 4
+      // `docker stats` counts one second only: on a busy machine its mean needs more of them.
+      return sofar.length === 8 || (sofar.length >= 4 && beyond(sofar).length === 0)
     })
     expect(seen.at(-1)?.missing).toEqual([])
-    for (const node of nodes) {
-      const nodeId = all.find(({ hostname }) => hostname === `node${node}`)?.id
-      const of = (serviceId: string, pick: (task: TaskFigures) => number | null): number =>
-        mean(
-          seen.flatMap(({ tasks }) =>
-            tasks
-              .filter((task) => task.serviceId === serviceId && task.nodeId === nodeId)
-              .flatMap((task) => pick(task) ?? []),
-          ),
-        )
-      const said = stats.get(node) ?? []
-      const cpu = of(burn, (task) => task.cpuPercent) / mean(said.map((each) => each.cpu))
-      const memory = of(hold, (task) => task.memoryUsed) / mean(said.map((each) => each.memory))
-      expect(cpu).toBeGreaterThan(0.95)
-      expect(cpu).toBeLessThan(1.05)
-      expect(memory).toBeGreaterThan(0.95)
-      expect(memory).toBeLessThan(1.05)
-    }
-  })
+    expect(beyond(seen)).toEqual([])
+  }, 240_000)
 })

@@ -1,12 +1,7 @@
 // The figures of all clusters, now and in the past: a meter for each, made when somebody first asks.
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
-import type {
-  ClusterFigures,
-  MetricsHistory,
-  MetricsRange,
-  MetricsSubject,
-} from '../../shared/model/metrics.ts'
+import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../shared/model/metrics.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Activity } from '../activity/activity.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -17,7 +12,7 @@ import type { ClusterState } from '../live/clusterState.ts'
 import { inspectService } from '../live/services.ts'
 import type { Strain } from '../live/strain.ts'
 import type { AuditLog } from '../store/auditLog.ts'
-import { ClusterMeter, freshMs } from './clusterMeter.ts'
+import { ClusterMeter, type Measured } from './clusterMeter.ts'
 import { readDisk } from '../engine/nodeLinks/readDisk.ts'
 import { demoPast } from './demoReader.ts'
 import { chartOf, type Charts } from './history/chartOf.ts'
@@ -49,6 +44,8 @@ export interface MetricsParts {
 
 /** Prometheus gives up after 10 s; milliseconds. */
 const patienceMs = 6_000
+/** Figures that are no older than so many readings need not be read again. */
+const freshRounds = 2
 /** A reading stands for the time since the one before, but for no longer than this; milliseconds. */
 const longestSpanMs = 90_000
 /** The first one has none before. */
@@ -70,20 +67,21 @@ export class Metrics {
     this.#parts = parts
   }
 
-  watch(connectionId: string, signal: AbortSignal): AsyncGenerator<ClusterFigures, void, undefined> {
+  watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Measured, void, undefined> {
     this.#lookedAt.set(connectionId, performance.now())
     return this.#meter(connectionId).watch(signal)
   }
 
   /** Fresh figures of all nodes; of those that answer within some seconds where others are slow. */
-  async now(connectionId: string, signal: AbortSignal): Promise<ClusterFigures> {
+  async now(connectionId: string, signal: AbortSignal): Promise<Measured> {
     await this.#parts.picture(connectionId, signal)
-    const since = new Date(Date.now() - freshMs).toISOString()
+    const asked = Date.now()
     const late = AbortSignal.timeout(patienceMs)
-    let latest: ClusterFigures | null = null
+    let latest: Measured | null = null
     for await (const figures of this.watch(connectionId, AbortSignal.any([signal, late]))) {
       latest = figures
-      const { nodes, missing } = figures
+      const { nodes, missing, paceMs } = figures
+      const since = new Date(asked - freshRounds * paceMs).toISOString()
       const told = new Set([
         ...nodes
           .filter(({ at, cpuPercent }) => at > since && cpuPercent !== null)
@@ -101,7 +99,7 @@ export class Metrics {
     (this.#lookedAt.get(other) ?? 0) - (this.#lookedAt.get(one) ?? 0)
 
   /** As they were read last; null where nobody reads them. */
-  latest(connectionId: string): ClusterFigures | null {
+  latest(connectionId: string): Measured | null {
     return this.#meters.get(connectionId)?.latest ?? null
   }
 
@@ -247,7 +245,7 @@ export class Metrics {
         return { times, used: disk[0]?.values ?? [] }
       },
     })
-    let latest: { readonly figures: ClusterFigures; readonly state: ClusterState } | null = null
+    let latest: { readonly figures: Measured; readonly state: ClusterState } | null = null
     const tell = (): void => {
       // Kills are known also where nobody measures.
       if (latest === null)
@@ -274,7 +272,7 @@ export class Metrics {
         const from = to - last > longestSpanMs ? to - firstSpanMs : last
         const samples = samplesOf(figures, state, new Date(last).toISOString())
         last = to
-        history.add({ connectionId, from, to, samples })
+        history.add({ connectionId, from, to, samples, paceMs: figures.paceMs })
         latest = { figures, state }
         tell()
       },

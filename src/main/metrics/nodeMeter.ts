@@ -3,6 +3,7 @@ import type { AppError } from '../../shared/errors.ts'
 import { toAppError } from '../engine/toAppError.ts'
 import type { Span } from './figures.ts'
 import type { ContainerOfTask, Reader } from './reader.ts'
+import { NodeTasks } from './taskFigures.ts'
 
 /** After a failure it rests for so long, twice as long after each further one; milliseconds. */
 const restMs = 4_000
@@ -15,22 +16,30 @@ const patienceMs = 60_000
 const openingMs = 60_000
 
 export class NodeMeter {
+  readonly #nodeId: string
   readonly #open: (signal: AbortSignal) => Promise<Reader>
   #reader: Reader | null = null
   #span: Span | null = null
+  #tasks: NodeTasks | null = null
   #error: AppError | null = null
   #failures = 0
   #restsUntil = 0
   #readAt = -Infinity
   #busy = false
 
-  constructor(open: (signal: AbortSignal) => Promise<Reader>) {
+  constructor(nodeId: string, open: (signal: AbortSignal) => Promise<Reader>) {
+    this.#nodeId = nodeId
     this.#open = open
   }
 
   /** The latest two readings; they stay while the node cannot be read. */
   get span(): Span | null {
     return this.#span
+  }
+
+  /** Null also while the node cannot be read: what it said of its containers may no longer be so. */
+  get tasks(): NodeTasks | null {
+    return this.#tasks
   }
 
   /** Why it cannot be read now. */
@@ -43,9 +52,9 @@ export class NodeMeter {
     return this.#span?.now.lacking ?? null
   }
 
-  /** Whether it has levels but no rates yet. */
-  get isYoung(): boolean {
-    return this.#span !== null && this.#span.before === null && this.#error === null
+  /** The first reading has levels only. */
+  get hasRates(): boolean {
+    return this.#span !== null && this.#span.before !== null
   }
 
   /** Reads once, unless it is still at it or rests after a failure. Never rejects. */
@@ -55,19 +64,21 @@ export class NodeMeter {
     this.#busy = true
     try {
       this.#reader ??= await this.#open(AbortSignal.any([signal, AbortSignal.timeout(openingMs)]))
-      const reading = await this.#reader.read(
+      const { tasks, ...reading } = await this.#reader.read(
         containers,
         AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
       )
       const last = this.#span?.now ?? null
-      if (reading === last) return
+      if (reading.at === last?.at) return
       this.#span = { before: this.#error === null ? last : null, now: reading }
+      this.#tasks = new NodeTasks(this.#nodeId, tasks, this.#tasks)
       this.#readAt = performance.now()
       this.#error = null
       this.#failures = 0
     } catch (error) {
       this.release()
       if (signal.aborted) return
+      this.#tasks = null
       this.#error = toAppError(error, 'Reading its figures')
       this.#restsUntil = performance.now() + Math.min(restMs * 2 ** this.#failures, longestRestMs)
       this.#failures += 1

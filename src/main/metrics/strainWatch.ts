@@ -1,6 +1,7 @@
 // Finds what strains a cluster in one reading of its figures after the other. A peak is none: it has to last.
-import type { ClusterFigures, TaskFigures } from '../../shared/model/metrics.ts'
+import type { TaskFigures } from '../../shared/model/metrics.ts'
 import type { Strain } from '../live/strain.ts'
+import type { Measured } from './clusterMeter.ts'
 
 interface Rule {
   /** From here on it strains, */
@@ -33,7 +34,7 @@ export class StrainWatch {
   #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
 
   /** What lasts by now. */
-  take({ at, nodes, tasks }: Pick<ClusterFigures, 'at' | 'nodes' | 'tasks'>): Strain[] {
+  take({ at, nodes, tasks }: Pick<Measured, 'at' | 'nodes' | 'tasks'>): Strain[] {
     const now = Date.parse(at)
     const found: Strain[] = []
     const seen = new Set<string>()
@@ -71,7 +72,7 @@ export class StrainWatch {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  #killsOf(tasks: readonly TaskFigures[], now: number): Strain[] {
+  #killsOf(tasks: Iterable<TaskFigures>, now: number): Strain[] {
     const kills = new Map<string, number>()
     const known = new Set<string>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {

@@ -22,16 +22,14 @@ function ownFigures(
   return { ...all, nodes: [], services: all.services.filter(isOwn), tasks: all.tasks.filter(isOwn) }
 }
 
+/** Of tasks, only those that are asked for are told. */
+const asked = onConnection.extend({ tasksOf: tasksOf.nullable().default(null) })
+
 export const metricsContract = {
-  /** About every 5 s while somebody watches; readers are started for that and let go after. Of tasks only those that are asked for. */
-  watch: stream(
-    'latest',
-    onConnection.extend({ tasksOf: tasksOf.nullable().default(null) }),
-    clusterFigures,
-    { stacks: { show: ownFigures } },
-  ),
+  /** About every 5 s while somebody watches; readers are started for that and let go after. */
+  watch: stream('latest', asked, clusterFigures, { stacks: { show: ownFigures } }),
   /** Read once, for scripts: answers when all nodes have, or after a few seconds with those that did. */
-  now: query(onConnection, clusterFigures, { stacks: { show: ownFigures } }),
+  now: query(asked, clusterFigures, { stacks: { show: ownFigures } }),
   history: query(onConnection.extend({ subject: metricsSubject, range: metricsRange }), metricsHistory, {
     stacks: { about: ({ subject: { kind, id } }) => (kind === 'node' ? null : parts(kind, id)) },
   }),

@@ -63,6 +63,15 @@ describe('the history', () => {
     expect(disk[0]?.values.at(-1)).toBe(3)
   })
 
+  it('keeps minutes only of a cluster that is read seldom, and draws the last quarter of an hour from them', () => {
+    const book = new HistoryBook(null)
+    const paceMs = 30_000
+    book.add({ connectionId, from: start, to: start + paceMs, samples: [node(10)], paceMs })
+    book.add({ connectionId, from: start + paceMs, to: start + minute, samples: [node(30)], paceMs })
+    const past = book.read(connectionId, { kind: 'node', nodeId: 'n1' }, '15m', start + minute - 1)
+    expect(past.lines[0]?.values.cpu.slice(-7)).toEqual([NaN, 20, 20, 20, 20, 20, 20])
+  })
+
   it('goes on with a line when its task moves, and shows a node its own share', () => {
     const book = new HistoryBook(null)
     book.add({ connectionId, from: start, to: start + 10_000, samples: [task('1', 'n1', 100), web(100)] })

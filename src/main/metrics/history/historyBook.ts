@@ -66,15 +66,16 @@ export class HistoryBook {
     this.#file = file
   }
 
-  add({ connectionId, from, to, samples }: Batch): void {
+  add({ connectionId, from, to, samples, paceMs = 0 }: Batch): void {
     const lines = this.#clusters.get(connectionId) ?? new Map<string, Line>()
     this.#clusters.set(connectionId, lines)
     for (const { values, ...key } of samples) {
       const id = idOf(key)
       const line = lines.get(id) ?? { key, blocks: [] }
       lines.set(id, line)
-      for (const [grain, { slotMs, keptMs }] of grains.entries()) {
-        if (to + keptMs < Date.now()) continue
+      for (const [grain, { slotMs, keptMs, lasting }] of grains.entries()) {
+        // Slots far finer than the readings would only repeat them: 100 MB for an hour of ten thousand services.
+        if (to + keptMs < Date.now() || (!lasting && paceMs >= 2 * slotMs)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
           fill(line, grain, slot, ms, values)

@@ -32,6 +32,8 @@ export interface Batch {
   readonly from: number
   readonly to: number
   readonly samples: readonly Sample[]
+  /** How far apart the readings of this cluster are at least. */
+  readonly paceMs?: number
 }
 
 /** What a chart is of. */

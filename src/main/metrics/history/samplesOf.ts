@@ -1,6 +1,6 @@
 // What of a cluster's figures goes into its history.
-import type { ClusterFigures } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../../live/clusterState.ts'
+import type { Measured } from '../clusterMeter.ts'
 import type { Sample } from './lines.ts'
 
 /** In a larger cluster only nodes and services are recorded: the past of a hundred thousand tasks takes half a gigabyte. */
@@ -10,11 +10,12 @@ const known = (...values: ReadonlyArray<number | null>): number[] => values.map(
 
 /** @param since ISO time; a node that was not read since then has nothing new to say */
 export function samplesOf(
-  { nodes, services, tasks, missing }: ClusterFigures,
+  { nodes, services, tasks, missing }: Measured,
   picture: ClusterState,
   since: string,
 ): Sample[] {
   const asked = new Set([...nodes, ...missing].map(({ nodeId }) => nodeId))
+  const taskCount = services.reduce((sum, { measured }) => sum + measured, 0)
   return [
     ...nodes
       .filter(({ at }) => at > since)
@@ -32,7 +33,7 @@ export function samplesOf(
       const values = known(cpuPercent, memoryUsed, networkIn, networkOut)
       return [{ kind: 'service', name: service.name, owner: service.stack ?? '', nodeId: '', values }]
     }),
-    ...(tasks.length > mostRecordedTasks ? [] : tasks).flatMap(
+    ...(taskCount > mostRecordedTasks ? [] : [...tasks]).flatMap(
       ({ taskId, serviceId, nodeId, cpuPercent, memoryUsed }): Sample[] => {
         const task = picture.tasks.get(taskId)
         const service = picture.services.get(serviceId)
