@@ -6,6 +6,7 @@ import { listNodeTasks } from '../live/tasks.ts'
 import { availabilityPreview, type NodeScene } from './availabilityPreview.ts'
 import { changeRole } from './changeRole.ts'
 import { demotable } from './demotable.ts'
+import { inPortions } from '../inPortions.ts'
 import { drainNode } from './drainNode.ts'
 import { drainPreview } from './drainPreview.ts'
 import { readDrainScene } from './drainScene.ts'
@@ -91,7 +92,7 @@ export const role = defineAction<'node.role'>({
 
 export const drain = defineAction<'node.drain'>({
   preview: async (wish, { engine, tools, signal }) =>
-    drainPreview(wish, await readDrainScene(engine, await tools.picture(signal), wish, signal)),
+    inPortions(drainPreview(wish, await readDrainScene(engine, await tools.picture(signal), wish, signal))),
   run: async (wish, asked) => {
     await onceLed(asked)
     return drainNode(asked.engine, wish, asked.tools, asked.signal)
@@ -104,7 +105,7 @@ export const remove = defineAction<'node.remove'>({
     const connected = state.info?.nodeId ?? null
     const scene = await readDrainScene(engine, state, wish, signal)
     const reach = scene.node.id === connected ? null : await reachToLeave(tools, scene.node, signal)
-    return removePreview(wish, { ...scene, connected }, reach)
+    return inPortions(removePreview(wish, { ...scene, connected }, reach))
   },
   run: async (wish, asked) => {
     await onceLed(asked)

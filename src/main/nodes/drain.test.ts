@@ -1,6 +1,7 @@
 // What a drain is said to do: which tasks go where, which have no place, and which can have a second one first.
 import { expect, test } from 'vitest'
 import type { Service } from '../../shared/model/service.ts'
+import { atOnce } from '../inPortionsFixture.ts'
 import { drainPlan, type DrainScene } from './drainPlan.ts'
 import { drainPreview } from './drainPreview.ts'
 import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../services/sceneFixture.ts'
@@ -22,13 +23,14 @@ function sceneOf(more: Partial<DrainScene> = {}): DrainScene {
 const drain = (
   scene: DrainScene,
   more: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
-) => drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...more }, scene)
+) => atOnce(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...more }, scene))
 const said = (scene: DrainScene, more = {}) =>
   drain(scene, more).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 /** Of one service named web, whose only task is on node3. */
 const webAsking = (template: Record<string, unknown>, more: Partial<DrainScene> = {}) =>
   sceneOf({ services: byId([serviceOf('web', asking(template))]), ...more })
-const why = (scene: DrainScene) => drainPlan(scene).moves[0]?.why
+const planOf = (scene: DrainScene) => atOnce(drainPlan(scene))
+const why = (scene: DrainScene) => planOf(scene).moves[0]?.why
 
 test('says what moves, what has a gap, and that it takes nothing until it is activated', () => {
   const scene = sceneOf({
@@ -105,7 +107,7 @@ test('cores are counted as memory is, and a node that tells nothing of itself is
   const six = { Resources: { Reservations: { NanoCPUs: 6e9 } } }
   expect(why(webAsking(six))).toMatch(/^node1 has 4 cores free, web reserves 6/)
   const silent = byId([nodeOf('node1', { nanoCpus: 0 }), nodeOf('node3')])
-  expect(drainPlan(webAsking(six, { nodes: silent })).moves[0]?.placed).toBe(1)
+  expect(planOf(webAsking(six, { nodes: silent })).moves[0]?.placed).toBe(1)
 })
 
 test('what one task takes, the next one no longer finds', () => {
@@ -114,7 +116,7 @@ test('what one task takes, the next one no longer finds', () => {
     services: byId([serviceOf('web', { ...three(3), ...half })]),
     tasks: ['web.1', 'web.2', 'web.3'].map((name) => taskOf(name, 'node3')),
   })
-  expect(drainPlan(scene).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
+  expect(planOf(scene).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
   expect(said(scene)[0]).toBe('2 tasks move. web (2)')
   expect(said(scene)[1]).toMatch(
     /^web has no other place for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
@@ -131,7 +133,7 @@ test('generic resources are counted by what nodes have and tasks hold', () => {
     nodes: byId([nodeOf('node1', { generic: { gpu: 4 } }), nodeOf('node2'), nodeOf('node3')]),
     services: byId([serviceOf('web', gpus(2)), serviceOf('train', gpus(3))]),
   })
-  expect(drainPlan(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node1'])
+  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node1'])
   expect(why({ ...scene, tasks: [...scene.tasks, taskOf('train.1', 'node1')] })).toBe(
     'node1 has 1 gpu free, web reserves 2; node2 has no gpu free, web reserves 2.',
   )
@@ -146,7 +148,7 @@ test('a log driver is a plugin that the node must have, where it tells of any', 
     nodeOf('node3'),
   ])
   const to = (Name: string) =>
-    drainPlan(webAsking({ LogDriver: { Name } }, { nodes })).moves[0]?.to.map(({ hostname }) => hostname)
+    planOf(webAsking({ LogDriver: { Name } }, { nodes })).moves[0]?.to.map(({ hostname }) => hostname)
   expect(to('loki')).toEqual(['node2', 'node4'])
   expect(to('none')).toEqual(['node1', 'node2', 'node4'])
 })
@@ -156,7 +158,7 @@ test('a host port that any service holds on a node is taken there', () => {
     services: byId([serviceOf('web', { ports: hostPort }), serviceOf('other', { ports: hostPort })]),
     tasks: [taskOf('web.1', 'node3'), taskOf('other.1', 'node1')],
   })
-  expect(drainPlan(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
+  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
   const full = { ...scene, tasks: [...scene.tasks, taskOf('other.2', 'node2')] }
   expect(why(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
 })
@@ -186,7 +188,7 @@ test('an image for another processor, or a volume plugin that is missing, keeps 
     nodeOf('node2', { plugins: [{ type: 'Volume', name: 'nfs-plugin:latest' }] }),
     nodeOf('node3'),
   ])
-  const plan = drainPlan(webAsking(plugged, { nodes }))
+  const plan = planOf(webAsking(plugged, { nodes }))
   expect(plan.moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
   expect(plan.moves[0]?.leaves).toEqual([])
 })
@@ -267,7 +269,7 @@ test('second tasks first: those that can have one are scaled, and the commands s
       taskOf('free.2', 'node1'),
     ],
   })
-  expect(drainPlan(scene).scaleUps.map(({ name, from, to }) => [name, from, to])).toEqual([
+  expect(planOf(scene).scaleUps.map(({ name, from, to }) => [name, from, to])).toEqual([
     ['api', 2, 3],
     ['web', 1, 2],
   ])
@@ -299,7 +301,7 @@ test('a second task is left out where it would do harm, or finds no place anyway
     ]),
     tasks: ['db', 'edge', 'tied', 'busy', 'reads', 'job', 'once'].map((name) => taskOf(`${name}.1`, 'node3')),
   })
-  const plan = drainPlan(scene)
+  const plan = planOf(scene)
   expect(plan.scaleUps.map(({ name }) => name)).toEqual(['reads'])
   expect(plan.leftOut.map(({ name, why: because }) => `${name}: ${because}`)).toEqual([
     'busy: its update is under way',

@@ -9,6 +9,7 @@ import { nodeInCommands } from './nodeInCommands.ts'
 import { listed } from '../actions/consequence.ts'
 import { changeNode, hostnameOf } from './rawNode.ts'
 import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
+import { inPortions } from '../inPortions.ts'
 import { drainPlan, type DrainPlan } from './drainPlan.ts'
 import { drainCommands, refuseMoved, type DrainAction } from './drainPreview.ts'
 import { readDrainScene } from './drainScene.ts'
@@ -29,7 +30,7 @@ export async function drainNode(
   const { node, together } = scene
   const { id, hostname, availability: was } = node
   refuseMoved(node, action.from)
-  const plan = drainPlan(scene)
+  const plan = await inPortions(drainPlan(scene))
   const scaleUps = action.scaleUpFirst && was !== 'drain' ? plan.scaleUps : []
   const isAtOnce = was === 'drain' || (scaleUps.length === 0 && together.size === 0)
   const first: Availability = isAtOnce ? 'drain' : 'pause'

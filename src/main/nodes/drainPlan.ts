@@ -15,6 +15,7 @@ import {
   type Refused,
 } from '../../shared/placement.ts'
 import { listed } from '../actions/consequence.ts'
+import type { Work } from '../inPortions.ts'
 import { isLive } from '../services/scene.ts'
 import { byName } from '../live/nodes.ts'
 
@@ -85,17 +86,11 @@ export interface DrainPlan {
   readonly several: boolean
 }
 
-export function groundOf(scene: Pick<DrainScene, 'nodes' | 'tasks' | 'services'>): Ground {
-  const { ground, add } = growingGround(scene)
-  for (const task of scene.tasks) add(task)
-  return ground
-}
+/** So many of perhaps a hundred thousand tasks are looked at in one go. */
+const portion = 1_000
 
-/** The same for whoever adds the tasks in portions: there may be a hundred thousand. */
-export function growingGround({ nodes, services }: Pick<DrainScene, 'nodes' | 'services'>): {
-  readonly ground: Ground
-  readonly add: (task: Task) => void
-} {
+export function* groundOf(scene: Pick<DrainScene, 'nodes' | 'tasks' | 'services'>): Work<Ground> {
+  const { nodes, services } = scene
   const loads = new Map<string, Load>()
   const tasks = new Map<string, Map<string, number>>()
   const runsOn = new Map<string, Set<string | null>>()
@@ -105,28 +100,26 @@ export function growingGround({ nodes, services }: Pick<DrainScene, 'nodes' | 's
     suiting.set(service.id, found)
     return found
   }
-  const grow = (task: Task): void => {
+  for (const [at, task] of scene.tasks.entries()) {
+    if (at % portion === 0) yield
     const { nodeId, serviceId, phase } = task
     addTask(loads, task, services)
-    if (!isLive(task)) return
-    if (phase === 'running') {
-      const nodes = runsOn.get(serviceId) ?? new Set()
-      runsOn.set(serviceId, nodes.add(nodeId))
-    }
-    if (nodeId === null) return
+    if (!isLive(task)) continue
+    if (phase === 'running') runsOn.set(serviceId, (runsOn.get(serviceId) ?? new Set()).add(nodeId))
+    if (nodeId === null) continue
     const here = tasks.get(nodeId) ?? new Map<string, number>()
     tasks.set(nodeId, here.set(serviceId, (here.get(serviceId) ?? 0) + 1))
   }
-  return { ground: { loads, tasks, runsOn, suitable }, add: grow }
+  return { loads, tasks, runsOn, suitable }
 }
 
 /** A node without any load refuses only what it can never take, or one task that is larger than itself. */
 const suits = (node: SwarmNode, service: Service): boolean => refusalOf(node, service) === null
 
 /** Computed by what is known now; the scheduler decides when it comes to it. */
-export function drainPlan(scene: DrainScene, ground = groundOf(scene)): DrainPlan {
+export function* drainPlan(scene: DrainScene): Work<DrainPlan> {
   const { together } = scene
-  const moves = movesOf(scene, ground)
+  const moves = yield* movesOf(scene, yield* groundOf(scene))
   const alone = moves.filter(
     ({ alone: isAlone, fate, placed, service }) =>
       isAlone && (placed > 0 || fate === 'ends') && service.mode.kind === 'replicated',
@@ -145,20 +138,24 @@ export function drainPlan(scene: DrainScene, ground = groundOf(scene)): DrainPla
 }
 
 /** Where the tasks of each service on the node would go, by name. */
-export function movesOf(scene: DrainScene, ground: Ground): readonly Move[] {
+export function* movesOf(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
   const { node, nodes, together, services } = scene
   const others = [...nodes.values()].filter(({ id }) => id !== node.id && !together.has(id))
   const room = new Room(ground.loads)
-  const movesFrom = (from: string): Move[] =>
-    [...(ground.tasks.get(from) ?? [])].flatMap(([id, count]) => {
+  function* movesFrom(from: string): Work<Move[]> {
+    const moves: Move[] = []
+    for (const [id, count] of ground.tasks.get(from) ?? []) {
       const service = services.get(id)
-      return service === undefined ? [] : [moveOf(service, count, scene, others, ground, room)]
-    })
+      if (service !== undefined) moves.push(moveOf(service, count, scene, others, ground, room))
+      yield
+    }
+    return moves
+  }
   // They share the room that is left: what those before this one take is taken.
-  for (const id of before(scene)) movesFrom(id)
-  const moves = movesFrom(node.id).sort((a, b) => byName(a.service.name, b.service.name))
+  for (const id of before(scene)) yield* movesFrom(id)
+  const moves = yield* movesFrom(node.id)
   room.giveBack()
-  return moves
+  return moves.sort((a, b) => byName(a.service.name, b.service.name))
 }
 
 /** Those that are emptied together have one order, the same for whoever of them is asked about. */
@@ -168,7 +165,7 @@ const before = ({ node, together }: DrainScene): string[] => [...together].filte
  * The services that run on this node alone. What becomes of one is told without giving out the tasks of all others, where it
  * has a place elsewhere even if everything from this node went there first.
  */
-export function movesOfAlone(scene: DrainScene, ground: Ground): readonly Move[] {
+export function* movesOfAlone(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
   const { node, nodes, services } = scene
   const leaving = ground.loads.get(node.id) ?? emptyLoad()
   const isSure = (service: Service): boolean => {
@@ -179,18 +176,29 @@ export function movesOfAlone(scene: DrainScene, ground: Ground): readonly Move[]
     return false
   }
   let all: readonly Move[] | null = null
-  return [...(ground.tasks.get(node.id) ?? [])].flatMap(([id, count]) => {
+  const moves: Move[] = []
+  for (const [id, count] of ground.tasks.get(node.id) ?? []) {
     const service = services.get(id)
     const runsOn = ground.runsOn.get(id)
-    if (service === undefined || runsOn?.size !== 1 || !runsOn.has(node.id)) return []
+    if (service === undefined || runsOn?.size !== 1 || !runsOn.has(node.id)) continue
     const fate = fateOf(service)
     if (fate === 'moves' && !isSure(service)) {
-      all ??= movesOf(scene, ground)
-      return all.filter((move) => move.service === service)
+      all ??= yield* movesOf(scene, ground)
+      moves.push(...all.filter((move) => move.service === service))
+    } else {
+      const placed = fate === 'moves' ? count : 0
+      moves.push({
+        ...leftBehind(service, fate),
+        tasks: count,
+        placed,
+        to: [],
+        why: '',
+        refused: [],
+        alone: true,
+      })
     }
-    const placed = fate === 'moves' ? count : 0
-    return [{ ...leftBehind(service, fate), tasks: count, placed, to: [], why: '', refused: [], alone: true }]
-  })
+  }
+  return moves
 }
 
 /** What a node would hold at most, as far as it concerns one service. */

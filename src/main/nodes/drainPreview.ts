@@ -7,6 +7,7 @@ import { nodeInCommands } from './nodeInCommands.ts'
 import { lastActive, managerStays } from './availabilityPreview.ts'
 import { consequence, counted } from '../actions/consequence.ts'
 import { liveTasks } from '../services/scene.ts'
+import type { Work } from '../inPortions.ts'
 import { drainPlan, type DrainPlan, type DrainScene } from './drainPlan.ts'
 import { emptying, placesOf } from './drainWords.ts'
 import type { PreviewBody } from '../actions/define.ts'
@@ -14,11 +15,11 @@ import type { PreviewBody } from '../actions/define.ts'
 export type DrainAction = ActionOf<'node.drain'>
 
 /** Errors: `engine.conflict` where the availability is another than `from` by now. */
-export function drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainScene): PreviewBody {
+export function* drainPreview({ from, scaleUpFirst }: DrainAction, scene: DrainScene): Work<PreviewBody> {
   const { node } = scene
   const { hostname } = node
   refuseMoved(node, from)
-  const plan = drainPlan(scene)
+  const plan = yield* drainPlan(scene)
   const here = liveTasks(scene.tasks).filter(({ nodeId }) => nodeId === node.id).length
   const common = {
     subject: hostname,

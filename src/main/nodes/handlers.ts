@@ -4,6 +4,7 @@ import type { NodeLink } from '../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../engine/nodeLinks/nodeLinks.ts'
 import { readDisk } from '../engine/nodeLinks/readDisk.ts'
 import { readMachine } from '../engine/nodeLinks/readMachine.ts'
+import { inPortions } from '../inPortions.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../live/nodes.ts'
 import { listNodeTasks } from '../live/tasks.ts'
@@ -39,7 +40,9 @@ export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
     failure: async ({ connectionId, node }, { signal }) => {
       const engine = await clusters.engine(connectionId, signal)
       const picture = await clusters.get(connectionId).feed.synced(signal)
-      return nodeFailure(picture, picture.nodes.get(node) ?? (await getNode(engine, node, signal)))
+      return inPortions(
+        nodeFailure(picture, picture.nodes.get(node) ?? (await getNode(engine, node, signal))),
+      )
     },
     machine: async ({ connectionId, node }, { signal }) =>
       readMachine(await links.host(connectionId, node, signal), signal),

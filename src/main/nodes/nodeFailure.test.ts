@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
+import { atOnce } from '../inPortionsFixture.ts'
 import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../services/sceneFixture.ts'
 import { nodeFailure, singlePoints } from './nodeFailure.ts'
 
@@ -22,7 +23,7 @@ const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp'
 const failureOf = (name: string, seen: ReturnType<typeof picture>) => {
   const node = seen.nodes.get(`id-${name}`)
   if (node === undefined) throw new Error(`There is no ${name}.`)
-  return nodeFailure(seen, node)
+  return atOnce(nodeFailure(seen, node))
 }
 const said = (name: string, seen: ReturnType<typeof picture>) =>
   failureOf(name, seen).findings.map(({ tone, text }) => `${tone}: ${text}`)

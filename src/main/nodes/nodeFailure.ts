@@ -1,6 +1,5 @@
 // What would happen if a node failed now, and which services and managers depend on one node alone: by the drain's own forecast,
 // over the live picture, without asking any node. Pure.
-import { setImmediate } from 'node:timers/promises'
 import type { Action } from '../../shared/actions/index.ts'
 import { imageLabels } from '../../shared/appRecord.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../shared/constraintMatch.ts'
@@ -8,18 +7,11 @@ import type { FailureCause, FailureFinding, NodeFailure, SinglePoint } from '../
 import type { SwarmNode } from '../../shared/model/node.ts'
 import { hostPortsOf, refusalOf, type Obstacle, type Refused } from '../../shared/placement.ts'
 import { counted, listed } from '../actions/consequence.ts'
+import { inPortions, type Work } from '../inPortions.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { byName } from '../live/nodes.ts'
 import { remembered } from '../../shared/remembered.ts'
-import {
-  groundOf,
-  growingGround,
-  movesOf,
-  movesOfAlone,
-  type DrainScene,
-  type Ground,
-  type Move,
-} from './drainPlan.ts'
+import { groundOf, movesOf, movesOfAlone, type DrainScene, type Ground, type Move } from './drainPlan.ts'
 import { quorumOf, spare } from './quorum.ts'
 import { capital } from '../../shared/words.ts'
 
@@ -188,11 +180,11 @@ function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCause[] {
 }
 
 /** @param node whose failure is asked about */
-export function nodeFailure(picture: Picture, node: SwarmNode): NodeFailure {
+export function* nodeFailure(picture: Picture, node: SwarmNode): Work<NodeFailure> {
   const { nodes } = picture
   const scene = sceneOf(picture, node)
-  const ground = groundOf(scene)
-  const moves = movesOf(scene, ground)
+  const ground = yield* groundOf(scene)
+  const moves = yield* movesOf(scene, ground)
   const quorumLost = breaksQuorum(nodes, node)
   const losses = moves.flatMap((move) => lossOf(move, node, ground, quorumLost) ?? [])
   const of = (outcome: Loss['outcome']): Loss[] => losses.filter((each) => each.outcome === outcome)
@@ -452,14 +444,10 @@ export const singlePoints = ({ nodes, services, tasks }: Picture): Promise<Singl
 
 const pointsOf = remembered(
   (tasks: Picture['tasks'], services: Picture['services'], nodes: Picture['nodes']) =>
-    findSinglePoints({ nodes, services, tasks }),
+    inPortions(findSinglePoints({ nodes, services, tasks })),
 )
 
-/** So many tasks are looked at in one go. */
-const portion = 5_000
-
-/** Others get a turn after each node. */
-async function findSinglePoints(picture: Picture): Promise<SinglePoint[]> {
+function* findSinglePoints(picture: Picture): Work<SinglePoint[]> {
   const { nodes, services } = picture
   const all = [...nodes.values()]
   const takers = all.filter(takesTasks)
@@ -481,17 +469,13 @@ async function findSinglePoints(picture: Picture): Promise<SinglePoint[]> {
     ]
   }
   const tasks = [...picture.tasks.values()]
-  const { ground, add } = growingGround(picture)
-  for (const [at, task] of tasks.entries()) {
-    add(task)
-    if (at % portion === portion - 1) await setImmediate()
-  }
+  const ground = yield* groundOf({ nodes, services, tasks })
   for (const node of all) {
-    await setImmediate()
+    yield
     if (node.state === 'down' || !isAloneFor(node, ground)) continue
     const scene: DrainScene = { node, nodes, services, tasks, together: new Set() }
     const quorumLost = breaksQuorum(nodes, node)
-    for (const move of movesOfAlone(scene, ground)) {
+    for (const move of yield* movesOfAlone(scene, ground)) {
       const loss = lossOf(move, node, ground, false)
       if (loss === null || (loss.outcome !== 'down' && loss.outcome !== 'interrupted')) continue
       const { service } = move

@@ -1,5 +1,6 @@
 // What taking a node out of the swarm is said to do, and when it is refused.
 import { expect, test } from 'vitest'
+import { atOnce } from '../inPortionsFixture.ts'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'
 import type { Reach } from './reach.ts'
 import { removePreview } from './removePreview.ts'
@@ -24,7 +25,7 @@ function sceneOf(at: string, all = [manager('node1'), nodeOf('node2'), nodeOf('n
   }
 }
 const ask = (scene: ReturnType<typeof sceneOf>, reach: Reach | null, force = false) =>
-  removePreview({ kind: 'node.remove', node: scene.node.id, force }, scene, reach)
+  atOnce(removePreview({ kind: 'node.remove', node: scene.node.id, force }, scene, reach))
 const said = (...args: Parameters<typeof ask>) =>
   ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 

@@ -8,6 +8,7 @@ import { takeSteps, type Step } from '../actions/steps.ts'
 import { demotable } from './demotable.ts'
 import type { Standing } from './drainNode.ts'
 import { waiting } from './drainNode.ts'
+import { inPortions } from '../inPortions.ts'
 import { drainPlan } from './drainPlan.ts'
 import { readDrainScene } from './drainScene.ts'
 import { othersClosed } from './othersClosed.ts'
@@ -37,7 +38,7 @@ export async function removeNode(
   const steps: Step[] = [
     ...(plan.demote ? [demoting(node, action.force, at)] : []),
     ...(plan.drain && together.size > 0 ? [draining(node, at, 'pause'), othersClosed(together)] : []),
-    ...(plan.drain ? [draining(node, at), waiting(node, drainPlan(scene), at)] : []),
+    ...(plan.drain ? [draining(node, at), waiting(node, await inPortions(drainPlan(scene)), at)] : []),
     ...(plan.leave === 'told' ? [leaving(node, tools, action.force, at), awaitingDown(node, at)] : []),
     removing(node, action.force, plan, at),
   ].map((step) => unlessGone(step, hostname, at))

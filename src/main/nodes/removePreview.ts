@@ -4,6 +4,7 @@ import { shellLine } from '../../shared/shellQuote.ts'
 import { lastActive } from './availabilityPreview.ts'
 import { nodeInCommands } from './nodeInCommands.ts'
 import { consequence, counted, listed } from '../actions/consequence.ts'
+import type { Work } from '../inPortions.ts'
 import { drainPlan, type DrainScene } from './drainPlan.ts'
 import { emptying, placesOf } from './drainWords.ts'
 import type { PreviewBody } from '../actions/define.ts'
@@ -13,16 +14,16 @@ import { isAnother, type Reach } from './reach.ts'
 import { removePlan, type RemoveAction, type RemovePlan, type RemoveScene } from './removePlan.ts'
 
 /** Errors: those of `removePlan`. */
-export function removePreview(
+export function* removePreview(
   action: RemoveAction,
   scene: DrainScene & RemoveScene,
   reach: Reach | null,
-): PreviewBody {
+): Work<PreviewBody> {
   const { node, nodes } = scene
   const { hostname } = node
   const plan = removePlan(action, scene, reach)
   const demotion = demotionOf(nodes.values(), node.id)
-  const drained = drainPlan(scene)
+  const drained = yield* drainPlan(scene)
   const address = reach?.kind === 'reached' ? reach.address : null
   return {
     subject: hostname,

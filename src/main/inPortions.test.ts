@@ -1,0 +1,26 @@
+// Long work lets others have their turns; short work waits for nobody.
+import { afterEach, expect, test, vi } from 'vitest'
+import { inPortions, type Work } from './inPortions.ts'
+
+afterEach(() => vi.restoreAllMocks())
+
+test.each([
+  { stepMs: 1, order: ['work', 'work', 'work', 'other'] },
+  { stepMs: 6, order: ['work', 'work', 'other', 'work'] },
+])('three steps of $stepMs ms', async ({ stepMs, order }) => {
+  let now = 0
+  vi.spyOn(performance, 'now').mockImplementation(() => now)
+  const done: string[] = []
+  function* work(): Work<string> {
+    for (let step = 0; step < 3; step++) {
+      now += stepMs
+      done.push('work')
+      yield
+    }
+    return 'result'
+  }
+  const other = new Promise((resolve) => setImmediate(() => resolve(done.push('other'))))
+  expect(await inPortions(work())).toBe('result')
+  await other
+  expect(done).toEqual(order)
+})
