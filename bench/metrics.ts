@@ -108,7 +108,7 @@ async function running(host: Host, signal: AbortSignal): Promise<ContainerOfTask
     { path: '/containers/json', query, about: 'containers' },
     signal,
   )
-  return listed.parse(answer).map(({ Id }) => ({ containerId: Id, taskId: Id, serviceId: label }))
+  return listed.parse(answer).map(({ Id }) => ({ containerId: Id, id: Id, serviceId: label }))
 }
 
 /** CPU time of every thread of the node, nanoseconds. */

@@ -1,6 +1,5 @@
 // Builds the whole application without knowing who is asking: the desktop shell and the browser host both call this. Each room
 // opens itself, with what it uses, and gives back its handlers, what its actions use, its work in the background and its end.
-import { setFlagsFromString } from 'node:v8'
 import { contract, type Caller, type Handlers } from '../shared/contract/index.ts'
 import type { Volume } from '../shared/model/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
@@ -52,11 +51,6 @@ const closingMs = 1800
 
 /** Opens the store of `deps.dataDir` and answers every method's handler. Errors: `store.failed`. */
 export async function createApp(deps: AppDeps): Promise<App> {
-  // A large swarm is read as much text that is soon forgotten: where the room for new objects does not grow with it, the
-  // program keeps a quarter less memory, at the same speed. Electron's own switch for such flags reaches its pages only.
-  setFlagsFromString('--semi-space-growth-factor=1')
-  // Left alone, V8 lets garbage grow to three times what is in use before it collects, and keeps that room.
-  setFlagsFromString('--heap-growing-percent=30')
   const core = await openCore(deps, { recorder: (id) => activity.activity.recorder(id), goneAddress })
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...wish) => operations.operations.run(...wish)

@@ -1,5 +1,6 @@
 // The browser host: plain Node, never Electron. The same application behind a web server on this machine, for bastions
 // without a display, for scripts, and for end-to-end tests.
+import './smallHeap.ts'
 import { homedir, hostname, networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { contract, type Handlers } from '../shared/contract/index.ts'

@@ -1,4 +1,5 @@
 // The desktop shell: one instance a data folder, one window, the application behind it over IPC.
+import './smallHeap.ts'
 import { mkdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'

@@ -1,6 +1,6 @@
 // What the containers use, as an engine says it, and what its machine counts: the demo has no /proc to read.
 import { Refusal } from '../refusal.ts'
-import { containerLoad, machineLoad, pastOf } from '../swarm/load.ts'
+import { containerLoad, machineLoad, pastOf, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
 import type { Call, Route } from './router.ts'
 import { tasksHere } from './volumeRoutes.ts'
 
@@ -37,15 +37,43 @@ export const statsRoutes: readonly Route[] = [
     handle: ({ simulation: { cluster }, own }) => {
       if (own === undefined) throw new Refusal(404, 'there is no such node')
       const running = tasksHere(cluster, own).filter(({ state }) => state === 'running')
-      return {
-        json: {
-          machine: machineLoad(cluster, own, running),
-          containers: running.map((task) => containerLoad(cluster, task)),
-        },
-      }
+      const machine = machineLoad(cluster, own, running)
+      const containers = running.map((task) => containerLoad(cluster, task))
+      return { json: { machine, lines: counterLines(machine, containers) } }
     },
   },
 ]
+
+/** As the program says them that counts on a real node; a container's line begins with the id of its task. */
+function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]): string {
+  const { uptimeSeconds: up, coreSeconds, pressure } = machine
+  const kib = (total: number, used: number): number[] =>
+    [total, total - used].map((n) => Math.round(n / 1024))
+  const worked = coreSeconds.reduce((sum, each) => sum + each, 0)
+  return [
+    ['t', up, ...machine.load],
+    ['c', worked, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
+    ['m', ...kib(machine.memoryTotal, machine.memoryUsed), ...kib(machine.swapTotal, machine.swapUsed)],
+    ['n', machine.networkReceived, machine.networkSent],
+    ['p', pressure.cpu, pressure.memory, pressure.io],
+    ['d', ...kib(machine.diskTotal, machine.diskUsed)],
+    ...containers.map((each) => [
+      each.taskId,
+      Math.round(each.cpuSeconds * 1e6),
+      each.memoryUsed,
+      each.memoryLimit ?? '-',
+      each.periods,
+      each.throttledPeriods,
+      0,
+      each.diskRead,
+      each.diskWritten,
+      each.networkReceived,
+      each.networkSent,
+    ]),
+  ]
+    .map((fields) => fields.join(' '))
+    .join('\n')
+}
 
 /** One reading, as `one-shot=true` asks for. */
 function stats({ simulation: { cluster }, own, parts }: Call): { json: object } {

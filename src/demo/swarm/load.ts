@@ -9,7 +9,6 @@ const gib = 1024 ** 3
 
 export interface ContainerLoad {
   readonly taskId: string
-  readonly serviceId: string
   readonly cpuSeconds: number
   /** Periods of 100 ms in which it ran, and those in which its CPU limit held it back. */
   readonly periods: number
@@ -153,7 +152,6 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   const periods = Math.floor((now - began) * 10)
   return {
     taskId: task.id,
-    serviceId: task.serviceId,
     cpuSeconds: cores * worked,
     periods,
     throttledPeriods: heldBack ? Math.floor(periods * 0.18) : 0,
@@ -253,7 +251,7 @@ export function machineLoad(cluster: Cluster, node: DemoNode, running: readonly 
     networkReceived: Math.round(total.received),
     networkSent: Math.round(total.sent),
     pressure: { cpu: 100 * busy ** 3, memory: 0, io: 2.4 * beside * busy },
-    uptimeSeconds: Math.floor(now - Date.parse(node.CreatedAt) / 1000),
+    uptimeSeconds: now - Date.parse(node.CreatedAt) / 1000,
   }
 }
 

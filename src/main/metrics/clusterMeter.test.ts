@@ -49,7 +49,7 @@ const readerOf = (nodeId: string): Reader => ({
       at: Date.now(),
       clock,
       machine,
-      tasks: containers.map(({ taskId, serviceId }) => ({
+      tasks: containers.map(({ id: taskId, serviceId }) => ({
         taskId,
         serviceId,
         clock,

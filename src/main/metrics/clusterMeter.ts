@@ -1,5 +1,6 @@
 // The figures of one cluster, read from all its nodes at once for as long as somebody wants them.
 import type { ClusterFigures, TaskFigures, TasksOf } from '../../shared/model/metrics.ts'
+import type { Task } from '../../shared/model/task.ts'
 import { changesOf } from '../changesOf.ts'
 import { Slots } from '../engine/hosts/slots.ts'
 import { Pulse } from '../engine/pulse.ts'
@@ -260,16 +261,12 @@ const runningByService = remembered(
   },
 )
 
-const containersByNode = remembered((tasks: ClusterState['tasks']): Map<string, ContainerOfTask[]> => {
-  const byNode = new Map<string, ContainerOfTask[]>()
-  for (const { id: taskId, serviceId, containerId, nodeId, phase } of tasks.values()) {
-    if (containerId === null || nodeId === null || (phase !== 'running' && phase !== 'stopping')) continue
-    const own = byNode.get(nodeId) ?? []
-    own.push({ taskId, serviceId, containerId })
-    byNode.set(nodeId, own)
-  }
-  return byNode
-})
+const hasContainer = (task: Task): task is Task & ContainerOfTask =>
+  task.containerId !== null && (task.phase === 'running' || task.phase === 'stopping')
+
+const containersByNode = remembered((tasks: ClusterState['tasks']) =>
+  Map.groupBy([...tasks.values()].filter(hasContainer), ({ nodeId }) => nodeId),
+)
 
 /** Big clusters are read more slowly, so that this never takes more than a small part of the program's time. */
 const paceOf = (picture: ClusterState | null): number =>

@@ -48,7 +48,8 @@ export interface Reading {
   /** Seconds on a clock that never jumps: counters are divided by what passed on it. */
   readonly clock: number
   readonly machine: MachineCounters
-  readonly tasks: readonly TaskCounters[]
+  /** Best made as they are asked for: what a promise hands on is collected late, which a large swarm pays for. */
+  readonly tasks: Iterable<TaskCounters>
   /** Why some of it cannot be told. */
   readonly lacking: AppError | null
 }

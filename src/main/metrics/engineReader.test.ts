@@ -39,10 +39,10 @@ it('tells of containers what the engine counts, and of the machine why it cannot
   )
   const containers = listed.parse(answer).map(({ Id, Labels }): ContainerOfTask => ({
     containerId: Id,
-    taskId: Labels['com.docker.swarm.task.id'] ?? '',
+    id: Labels['com.docker.swarm.task.id'] ?? '',
     serviceId: Labels['com.docker.swarm.service.id'] ?? '',
   }))
-  const gone = { containerId: 'f'.repeat(64), taskId: 'gone', serviceId: 'gone' }
+  const gone = { containerId: 'f'.repeat(64), id: 'gone', serviceId: 'gone' }
   const reader = await openReader(host, signal)
   const before = await reader.read([...containers, gone], signal)
   let now = before
@@ -60,7 +60,7 @@ it('tells of containers what the engine counts, and of the machine why it cannot
     memoryTotal: 17179869184,
     cores: 8,
   })
-  const tasks = [...new NodeTasks('n1', now.tasks, new NodeTasks('n1', before.tasks, null))]
+  const tasks = [...new NodeTasks('n1').take(before.tasks).take(now.tasks)]
   expect(tasks).toHaveLength(containers.length)
   for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
     expect(cpuPercent).toBeGreaterThan(0)

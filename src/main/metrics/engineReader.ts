@@ -93,7 +93,7 @@ export async function countersByStats(
   const found: TaskCounters[] = []
   const work = async (): Promise<void> => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      const { containerId, taskId, serviceId } = next
+      const { containerId, id: taskId, serviceId } = next
       const question = {
         path: `/containers/${containerId}/stats`,
         query: { stream: false, 'one-shot': true },

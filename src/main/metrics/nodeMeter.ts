@@ -71,7 +71,7 @@ export class NodeMeter {
       const last = this.#span?.now ?? null
       if (reading.at === last?.at) return
       this.#span = { before: this.#error === null ? last : null, now: reading }
-      this.#tasks = new NodeTasks(this.#nodeId, tasks, this.#tasks)
+      this.#tasks = (this.#tasks ?? new NodeTasks(this.#nodeId)).take(tasks)
       this.#readAt = performance.now()
       this.#error = null
       this.#failures = 0

@@ -6,9 +6,9 @@ import { demoReader } from './demoReader.ts'
 import { EngineReader } from './engineReader.ts'
 import { shellReader } from './shellReader.ts'
 
-/** A container that the swarm says runs on the node. */
+/** A task whose container runs on the node, as the swarm says. */
 export interface ContainerOfTask {
-  readonly taskId: string
+  readonly id: string
   readonly serviceId: string
   readonly containerId: string
 }

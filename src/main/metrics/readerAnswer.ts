@@ -1,31 +1,35 @@
 // One answer of the program that counts on a node: see readerProgram.ts for its lines.
-import type { MachineCounters, Reading, Share } from './counters.ts'
+import type { MachineCounters, Reading, Share, TaskCounters } from './counters.ts'
 import type { ContainerOfTask } from './reader.ts'
+
+/** What the line of a container begins with. */
+type KeyOf = (container: ContainerOfTask) => string | number | undefined
 
 export class Answer {
   /** KiB; only where it was asked for. */
   disk: { readonly total: number; readonly free: number } | null = null
   /** Whether it knows where containers lie. */
   findsContainers = true
-  readonly #lines = new Map<string, readonly string[]>()
+  readonly #lines = new Map<string, string>()
 
   /** Takes one line; false once the answer is whole. */
   take(line: string): boolean {
-    const [key = '', ...fields] = line.split(' ')
+    const [key = ''] = line.split(' ', 1)
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
-    else if (key === 'd') {
-      const [total, free] = fields.map(Number)
-      if (total && free !== undefined) this.disk = { total, free }
-    } else this.#lines.set(key, fields)
+    else this.#lines.set(key, line)
+    if (key === 'd') {
+      const [total, free] = this.#numbers('d')
+      if (total && typeof free === 'number') this.disk = { total, free }
+    }
     return true
   }
 
-  /** @param numberOf under which number a container was counted @param disk the latest */
+  /** @param disk the latest */
   reading(
     at: number,
     disk: Answer['disk'],
-    numberOf: (containerId: string) => number | undefined,
+    keyOf: KeyOf,
     containers: readonly ContainerOfTask[],
   ): Omit<Reading, 'lacking'> {
     const [uptime = null, ...load] = this.#numbers('t')
@@ -34,27 +38,30 @@ export class Answer {
       at,
       clock,
       machine: this.#machine(uptime, load, disk),
-      tasks: containers.flatMap(({ taskId, serviceId, containerId }) => {
-        const numbers = this.#numbers(String(numberOf(containerId)))
-        // It is gone, or began after this answer did.
-        if (numbers.length < 10) return []
-        const [cpu, memoryUsed, memoryLimit, periods, throttled, ooms, read, written, received, sent] =
-          numbers
-        return {
-          taskId,
-          serviceId,
-          clock,
-          cpuSeconds: typeof cpu === 'number' ? cpu / 1e6 : null,
-          throttled: share(throttled, periods),
-          memoryUsed: memoryUsed ?? null,
-          memoryLimit: memoryLimit ?? null,
-          oomKills: ooms ?? null,
-          diskRead: read ?? null,
-          diskWritten: written ?? null,
-          networkReceived: received ?? null,
-          networkSent: sent ?? null,
-        }
-      }),
+      tasks: { [Symbol.iterator]: () => this.#tasks(clock, keyOf, containers) },
+    }
+  }
+
+  *#tasks(clock: number, keyOf: KeyOf, containers: readonly ContainerOfTask[]): Iterator<TaskCounters> {
+    for (const container of containers) {
+      const numbers = this.#numbers(String(keyOf(container)))
+      // It is gone, or began after this answer did.
+      if (numbers.length < 10) continue
+      const [cpu, memoryUsed, memoryLimit, periods, throttled, ooms, read, written, received, sent] = numbers
+      yield {
+        taskId: container.id,
+        serviceId: container.serviceId,
+        clock,
+        cpuSeconds: typeof cpu === 'number' ? cpu / 1e6 : null,
+        throttled: share(throttled, periods),
+        memoryUsed: memoryUsed ?? null,
+        memoryLimit: memoryLimit ?? null,
+        oomKills: ooms ?? null,
+        diskRead: read ?? null,
+        diskWritten: written ?? null,
+        networkReceived: received ?? null,
+        networkSent: sent ?? null,
+      }
     }
   }
 
@@ -92,10 +99,15 @@ export class Answer {
   }
 
   #numbers(key: string): Array<number | null> {
-    return (this.#lines.get(key) ?? []).map((field) => {
-      const number = field === '' ? NaN : Number(field)
-      return Number.isFinite(number) ? number : null
-    })
+    const line = this.#lines.get(key) ?? ''
+    const numbers: Array<number | null> = []
+    for (let from = line.indexOf(' ') + 1; from > 0;) {
+      const next = line.indexOf(' ', from) + 1
+      const number = parseFloat(next > 0 ? line.slice(from, next - 1) : line.slice(from))
+      numbers.push(Number.isFinite(number) ? number : null)
+      from = next
+    }
+    return numbers
   }
 }
 

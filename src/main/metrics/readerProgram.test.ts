@@ -61,8 +61,8 @@ const machine = {
 }
 const own = '  eth0: 1000 1 0 0 0 0 0 0 2000 1\n  eth1: 10 1 0 0 0 0 0 0 20 1\n    lo: 7 0 0 0 0 0 0 0 7 0\n'
 const containers = [
-  { taskId: 't1', serviceId: 's1', containerId: id },
-  { taskId: 't2', serviceId: 's1', containerId: other },
+  { id: 't1', serviceId: 's1', containerId: id },
+  { id: 't2', serviceId: 's1', containerId: other },
 ]
 
 describe.each(awks)('counted by %s', (awk) => {
@@ -90,7 +90,7 @@ describe.each(awks)('counted by %s', (awk) => {
       [id, 1],
       [other, 2],
     ])
-    const reading = answer.reading(0, answer.disk, (each) => numbers.get(each), containers)
+    const reading = answer.reading(0, answer.disk, ({ containerId }) => numbers.get(containerId), containers)
     expect(reading.clock).toBe(86400.25)
     expect(reading.machine).toMatchObject({
       cores: 2,
@@ -106,7 +106,7 @@ describe.each(awks)('counted by %s', (awk) => {
     expect(reading.machine.perCore).toHaveLength(2)
     expect(reading.machine.diskTotal).toBeGreaterThan(reading.machine.diskUsed ?? Infinity)
     // The second one ended in this moment.
-    expect(reading.tasks).toEqual([
+    expect([...reading.tasks]).toEqual([
       {
         taskId: 't1',
         serviceId: 's1',
@@ -141,7 +141,8 @@ describe.each(awks)('counted by %s', (awk) => {
         '8:0 Read 10\n8:0 Write 20\n8:0 Total 30\n8:16 Read 1\n8:16 Write 0\nTotal 31\n',
     })
     const { answer } = answerOf(awk, [`+ 1 ${id} 4711`, 't'])
-    expect(answer.reading(0, null, () => 1, containers.slice(0, 1))).toMatchObject({
+    const reading = answer.reading(0, null, () => 1, containers.slice(0, 1))
+    expect({ ...reading, tasks: [...reading.tasks] }).toMatchObject({
       machine: { pressure: null, diskTotal: null },
       tasks: [
         {

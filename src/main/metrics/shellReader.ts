@@ -86,7 +86,12 @@ class ShellReader implements Reader {
     while (answer.take(await this.#talk.line(signal)));
     this.#disk = answer.disk ?? this.#disk
     if (!answer.findsContainers) this.#finds = 'never'
-    const reading = answer.reading(Date.now(), this.#disk, (id) => this.#numbers.get(id), containers)
+    const reading = answer.reading(
+      Date.now(),
+      this.#disk,
+      ({ containerId }) => this.#numbers.get(containerId),
+      containers,
+    )
     if (this.#finds !== 'never') return { ...reading, lacking }
     return {
       ...reading,

@@ -18,18 +18,16 @@ const task = (taskId: string, serviceId: string, more: Partial<TaskCounters> = {
   networkSent: 0,
   ...more,
 })
-const before = new NodeTasks('n1', [task('a', 'web'), task('b', 'web', { diskRead: 900 })], null)
+const before = [task('a', 'web'), task('b', 'web', { diskRead: 900 })]
 const busy = { clock: 10, cpuSeconds: 5, throttled: { used: 1, of: 4 } }
 const bytes = { diskRead: 10, diskWritten: 20, networkReceived: 30, networkSent: 40 }
-const now = new NodeTasks(
-  'n1',
-  [
+const now = new NodeTasks('n1')
+  .take(before)
+  .take([
     task('new', 'db', { ...busy, memoryLimit: null }),
     task('b', 'web', { ...busy, ...bytes, throttled: { used: 3, of: 4 } }),
     task('a', 'web', { ...busy, ...bytes, oomKills: 2 }),
-  ],
-  before,
-)
+  ])
 
 test('a task has rates from its own reading before, wherever it stands now; none where it is new or a counter went back', () => {
   const [fresh, b, a] = now
@@ -53,7 +51,10 @@ test('a task has rates from its own reading before, wherever it stands now; none
 })
 
 test('a service adds up what its tasks tell, and has a limit only where each has one', () => {
-  const other = new NodeTasks('n2', [task('c', 'db'), task('d', 'removed')], null)
+  const other = new NodeTasks('n2').take([
+    ...Array.from({ length: 40 }, (_, at) => task(`d${at}`, 'removed')),
+    task('c', 'db'),
+  ])
   const running = new Map(Object.entries({ web: 3, db: 2, idle: 0 }))
   expect(NodeTasks.byService([now, other], running)).toMatchObject([
     { serviceId: 'web', cpuPercent: 100, throttledPercent: 50, memoryLimit: 1000, diskRead: 1, running: 3 },

@@ -26,33 +26,48 @@ const place = {
 } as const
 const width = Object.keys(place).length
 const summed = place.oomKills
+/** Room is made for so many tasks at once. */
+const moreRows = 16
+
+const known = (value = NaN): number | null => (Number.isNaN(value) ? null : value)
 
 export class NodeTasks implements Iterable<TaskFigures> {
   readonly nodeId: string
-  readonly #taskIds: readonly string[]
-  readonly #serviceIds: readonly string[]
-  readonly #rows: Float64Array
+  #taskIds: string[] = []
+  #serviceIds: string[] = []
+  #rows = new Float64Array()
 
-  /** @param before of the reading before; without it there are levels, but no rates */
-  constructor(nodeId: string, tasks: readonly TaskCounters[], before: NodeTasks | null) {
+  constructor(nodeId: string) {
     this.nodeId = nodeId
-    this.#taskIds = tasks.map(({ taskId }) => taskId)
-    this.#serviceIds = tasks.map(({ serviceId }) => serviceId)
-    this.#rows = new Float64Array(tasks.length * width)
-    for (const [row, task] of tasks.entries()) {
-      const earlier = before === null ? -1 : before.#rowOf(task.taskId, row)
-      const was = (at: number): number | null =>
-        before === null || earlier < 0 ? null : before.#at(earlier, at)
-      const put = (at: number, value: number | null = null): void => {
-        this.#rows[row * width + at] = value ?? NaN
-      }
+  }
+
+  /** Takes the next reading in place of the one before; the first has levels, but no rates. */
+  take(tasks: Iterable<TaskCounters>): this {
+    const before = { taskIds: this.#taskIds, rows: this.#rows.slice() }
+    this.#taskIds = []
+    this.#serviceIds = []
+    let row = -1
+    let earlier = -1
+    const was = (at: number): number | null => (earlier < 0 ? null : known(before.rows[earlier * width + at]))
+    const put = (at: number, value: number | null = null): void => {
+      this.#rows[row * width + at] = value ?? NaN
+    }
+    const putBytes = (rate: number, counter: number, bytes: number | null, seconds: number): void => {
+      put(rate, bytesPerSecond(was(counter), bytes, seconds))
+      put(counter, bytes)
+    }
+    for (const task of tasks) {
+      row += 1
+      if (row * width === this.#rows.length) this.#grow()
+      // They mostly come in the same order.
+      earlier =
+        before.taskIds[earlier + 1] === task.taskId ? earlier + 1 : before.taskIds.indexOf(task.taskId)
+      this.#taskIds.push(task.taskId)
+      this.#serviceIds.push(task.serviceId)
       const seconds = task.clock - (was(place.clock) ?? task.clock)
-      const putBytes = (rate: number, counter: number, bytes: number | null): void => {
-        put(rate, bytesPerSecond(was(counter), bytes, seconds))
-        put(counter, bytes)
-      }
       const cores = perSecond(was(place.cpuSeconds), task.cpuSeconds, seconds)
-      const [used, of] = [was(place.throttledPeriods), was(place.periods)]
+      const used = was(place.throttledPeriods)
+      const of = was(place.periods)
       put(place.cpuPercent, cores === null ? null : rounded(cores * 100))
       put(place.throttledPercent, percent(used === null || of === null ? null : { used, of }, task.throttled))
       put(place.memoryUsed, task.memoryUsed)
@@ -62,11 +77,12 @@ export class NodeTasks implements Iterable<TaskFigures> {
       put(place.cpuSeconds, task.cpuSeconds)
       put(place.throttledPeriods, task.throttled?.used)
       put(place.periods, task.throttled?.of)
-      putBytes(place.diskRead, place.bytesRead, task.diskRead)
-      putBytes(place.diskWrite, place.bytesWritten, task.diskWritten)
-      putBytes(place.networkIn, place.bytesReceived, task.networkReceived)
-      putBytes(place.networkOut, place.bytesSent, task.networkSent)
+      putBytes(place.diskRead, place.bytesRead, task.diskRead, seconds)
+      putBytes(place.diskWrite, place.bytesWritten, task.diskWritten, seconds)
+      putBytes(place.networkIn, place.bytesReceived, task.networkReceived, seconds)
+      putBytes(place.networkOut, place.bytesSent, task.networkSent, seconds)
     }
+    return this
   }
 
   *[Symbol.iterator](): Iterator<TaskFigures> {
@@ -86,8 +102,8 @@ export class NodeTasks implements Iterable<TaskFigures> {
     /** How many tasks are in each sum. */
     const counts = new Uint32Array(running.size * summed)
     for (const node of nodes)
-      for (const [row, serviceId] of node.#serviceIds.entries()) {
-        const service = places.get(serviceId)
+      for (let row = 0; row < node.#serviceIds.length; row++) {
+        const service = places.get(node.#serviceIds[row] ?? '')
         if (service === undefined) continue
         measured[service] = (measured[service] ?? 0) + 1
         for (let at = 0, sum = service * summed; at < summed; at++, sum++) {
@@ -119,14 +135,14 @@ export class NodeTasks implements Iterable<TaskFigures> {
     })
   }
 
-  /** -1 where it has none. @param likely tasks mostly come in the same order */
-  #rowOf(taskId: string, likely: number): number {
-    return this.#taskIds[likely] === taskId ? likely : this.#taskIds.indexOf(taskId)
+  #grow(): void {
+    const rows = new Float64Array(this.#rows.length + moreRows * width)
+    rows.set(this.#rows)
+    this.#rows = rows
   }
 
   #at(row: number, at: number): number | null {
-    const value = this.#rows[row * width + at] ?? NaN
-    return Number.isNaN(value) ? null : value
+    return known(this.#rows[row * width + at])
   }
 
   #figures(row: number): TaskFigures {

@@ -92,7 +92,7 @@ const simulatedRecord = z.object({
 function simulatedFacts(answer: unknown): ShellFacts {
   const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(simulatedRecord, answer, 'its counters').machine
   const disk = { totalBytes: diskTotal, freeBytes: diskTotal - diskUsed }
-  return { kernel: null, ipvs: null, uptimeSeconds, disk, clockOffsetMs: null }
+  return { kernel: null, ipvs: null, uptimeSeconds: Math.floor(uptimeSeconds), disk, clockOffsetMs: null }
 }
 
 /** Loaded, loadable, built in; or told by the kernel's own configuration. Silent where nothing tells. */

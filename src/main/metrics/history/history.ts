@@ -8,7 +8,7 @@ import { threadFile } from '../../threadFile.ts'
 import type { PastRange } from './grains.ts'
 import { HistoryBook, type Past } from './historyBook.ts'
 import type { Batch, Subject } from './lines.ts'
-import type { FromHistory, ToHistory } from './messages.ts'
+import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
 import { pause } from '../../../shared/pause.ts'
 
 export interface History {
@@ -141,7 +141,7 @@ class HistoryThread implements History {
   #thread(): Worker | null {
     try {
       return new Worker(this.#file, {
-        workerData: { path: this.#path, longestBytes },
+        workerData: { path: this.#path, longestBytes } satisfies HistoryFile,
         // Messages are soon garbage: without this they would be let lie until they fill 50 MB.
         resourceLimits: { maxYoungGenerationSizeMb: 4 },
       })

@@ -3,6 +3,12 @@ import type { PastRange } from './grains.ts'
 import type { Past } from './historyBook.ts'
 import type { Batch, Subject } from './lines.ts'
 
+/** What the thread starts with. */
+export interface HistoryFile {
+  readonly path: string
+  readonly longestBytes: number
+}
+
 export type ToHistory =
   | { readonly kind: 'add'; readonly batch: Batch }
   | {

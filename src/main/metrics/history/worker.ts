@@ -1,9 +1,8 @@
 // Keeps the history in a thread of its own: SQLite waits for the disk, and the app must not.
 import { parentPort, workerData } from 'node:worker_threads'
-import { z } from 'zod'
 import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
 import { HistoryBook } from './historyBook.ts'
-import type { ToHistory, FromHistory } from './messages.ts'
+import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
 
 /** What is new is written so often; a program that is killed loses no more. Milliseconds. */
 const writtenMs = 10 * 60_000
@@ -11,7 +10,8 @@ const writtenMs = 10 * 60_000
 const tidiedMs = 60_000
 
 const port = parentPort
-const { path, longestBytes } = z.object({ path: z.string(), longestBytes: z.number() }).parse(workerData)
+// oxlint-disable-next-line typescript/no-unsafe-assignment -- a schema would load its library into this thread, too
+const { path, longestBytes }: HistoryFile = workerData
 if (port === null) throw new Error('The history runs in a worker.')
 
 const tell = (message: FromHistory): void => port.postMessage(message)

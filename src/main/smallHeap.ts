@@ -1,0 +1,9 @@
+// Has V8 keep little memory. The first import of each program: loading the others already makes the heap grow. Electron's own switch
+// for such flags reaches its pages only.
+import { setFlagsFromString } from 'node:v8'
+
+// A large swarm is read as much text that is soon forgotten: where the room for new objects does not grow with it, the program keeps
+// a quarter less memory, at the same speed.
+setFlagsFromString('--semi-space-growth-factor=1')
+// Left alone, V8 lets garbage grow to three times what is in use before it collects, and keeps that room.
+setFlagsFromString('--heap-growing-percent=30')
