@@ -6,7 +6,7 @@ import { createRoot } from 'react-dom/client'
 import { App } from './App.tsx'
 import { createLiveApi } from './api/liveApi.ts'
 import { connectShown, ShownHostContext } from './api/shownHost.ts'
-import { createRouter } from './routes.tsx'
+import { createRouter, loadAhead } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
 
 // The address of another run, pasted into this tab: its token is read when the page loads, and is no page to open.
@@ -28,4 +28,6 @@ if (root) {
       </ShownHostContext>
     </StrictMode>,
   )
+  // A page that cannot be loaded says so when it is opened.
+  loadAhead().catch(() => {})
 }

@@ -1,5 +1,5 @@
 // The address of every page. A hash router: one file serves every address in both hosts, the token's place behind the # is
-// the page's too, and back, forward, reload and a copied link work the same. Pages load when they are first opened.
+// the page's too, and back, forward, reload and a copied link work the same. Pages load when they are first opened, the busiest ones ahead.
 import { createHashRouter, Navigate, type RouteObject } from 'react-router'
 import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { Frame } from './features/frame/Frame.tsx'
@@ -204,6 +204,19 @@ const routes: RouteObject[] = [
     ],
   },
 ]
+
+const loadedAhead = ['overview', 'services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
+
+/** Loads the pages that nearly everybody opens, one by one while nothing else is to do. */
+export async function loadAhead(): Promise<void> {
+  for (const path of loadedAhead) {
+    await new Promise((resolve) =>
+      'requestIdleCallback' in window ? requestIdleCallback(resolve) : setTimeout(resolve, 200),
+    )
+    const { lazy } = clusterPages.find((route) => route.path === path) ?? {}
+    if (typeof lazy === 'function') await lazy()
+  }
+}
 
 /** Made only when the address holds a page: the token that it may begin with is taken out before. */
 export const createRouter = () => createHashRouter(routes)

@@ -97,6 +97,13 @@ describe('a right request', () => {
     expect((await ask('DELETE', '/api/connections/only')).json).toEqual({ success: true, data: null })
   })
 
+  it('gives a list whole that is written in portions', async () => {
+    const ids = Array.from({ length: 250 }, (_, at) => `größe-${at}`)
+    answers.set('services.list', () => ids.map((id) => sampleService({ id })))
+    const { json } = await ask('GET', '/api/swarm/services')
+    expect(json).toMatchObject({ success: true, count: 250, data: ids.map((id) => ({ id })) })
+  })
+
   it('gives a long list page by page', async () => {
     answers.set('services.list', () => ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })))
     const page = async (query: string) => {

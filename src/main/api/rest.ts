@@ -69,7 +69,7 @@ export async function answerRest(
     const whole = await route.run(asked)
     const answer = route.method === 'GET' ? pageOf(whole, url.searchParams) : whole
     if (answer.kind === 'text') await sendText(response, answer.pieces)
-    else sendData(response, answer.status ?? 200, answer.data, answer.beside)
+    else await sendData(response, answer.status ?? 200, answer.data, answer.beside)
   } catch (error) {
     if (gone.signal.aborted) return
     const shown = asAppError(error, `${request.method} ${url.pathname}`)

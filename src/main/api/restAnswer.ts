@@ -1,6 +1,7 @@
 // The envelope of every REST answer, and the HTTP status of every error code. Scripts rest on both.
 import type { ServerResponse } from 'node:http'
 import type { AppError, ErrorCode } from '../../shared/errors.ts'
+import { inPortions, type Work } from '../inPortions.ts'
 
 /** What keeps a machine or its engine from being reached is never the caller's: 502. */
 type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
@@ -83,15 +84,29 @@ const isWayCode = (code: ErrorCode): code is WayCode => /^(?:ssh|docker|tls)\./.
 export const statusOf = (code: ErrorCode): number => (isWayCode(code) ? 502 : statuses[code])
 
 /** `{"success":true,"data":…,"count":n}`, count on lists. */
-export function sendData(
+export async function sendData(
   response: ServerResponse,
   status: number,
   data: unknown,
   beside: Readonly<Record<string, unknown>> = {},
-): void {
-  const value = data ?? null
-  const count = Array.isArray(value) ? { count: value.length } : {}
-  sendJson(response, status, { success: true, data: value, ...count, ...beside })
+): Promise<void> {
+  const pieces = Array.isArray(data)
+    ? await inPortions(listPieces(data, beside))
+    : [JSON.stringify({ success: true, data: data ?? null, ...beside })]
+  sendJson(response, status, pieces)
+}
+
+/** Items of a list that are written at once: ten thousand services are 10 MB. */
+const portion = 100
+
+function* listPieces(items: readonly unknown[], beside: object): Work<Array<string | Buffer>> {
+  const pieces: Array<string | Buffer> = ['{"success":true,"data":[']
+  for (let from = 0; from < items.length; from += portion) {
+    const inner = JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
+    pieces.push(Buffer.from(from === 0 ? inner : `,${inner}`))
+    yield
+  }
+  return [...pieces, `],${JSON.stringify({ count: items.length, ...beside }).slice(1)}`]
 }
 
 /** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */
@@ -100,7 +115,7 @@ export function sendError(
   error: AppError & { readonly data?: unknown },
   status = statusOf(error.code),
 ): void {
-  sendJson(response, status, {
+  const body = {
     success: false,
     error: error.message,
     code: error.code,
@@ -108,24 +123,23 @@ export function sendError(
     ...(error.field === undefined ? {} : { field: error.field }),
     ...(error.details === undefined ? {} : { details: error.details }),
     ...(error.data === undefined ? {} : { data: error.data }),
-  })
+  }
+  sendJson(response, status, [JSON.stringify(body)])
 }
 
-function sendJson(response: ServerResponse, status: number, body: unknown): void {
+function sendJson(response: ServerResponse, status: number, pieces: ReadonlyArray<string | Buffer>): void {
   if (response.headersSent || response.destroyed) {
     response.destroy()
     return
   }
-  const text = Buffer.from(JSON.stringify(body))
   response.writeHead(status, {
     'content-type': 'application/json; charset=utf-8',
-    'content-length': text.length + 1,
+    'content-length': pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 1),
     'cache-control': 'no-store',
     'x-content-type-options': 'nosniff',
   })
-  // Not joined to the text, which would copy a list of megabytes once more.
   response.cork()
-  response.write(text)
+  for (const piece of pieces) response.write(piece)
   response.end('\n')
 }
 

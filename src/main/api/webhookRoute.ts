@@ -26,7 +26,7 @@ export async function answerWebhook(
     return sendError(response, new AppError('rpc.forbidden', 'A webhook is not called from a page.'), 403)
   try {
     const result = await receive(connectionId, request.headers, (most) => readBytes(request, most))
-    sendData(response, 202, { result })
+    await sendData(response, 202, { result })
   } catch (error) {
     if (request.errored !== null) return
     if (!(error instanceof AppError)) throw error
