@@ -1,6 +1,6 @@
 // Events of the cluster and deeds from here by day, newest first. A chart's mark leads to one change among them.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
-import { useClusterSelect } from '../../api/cluster.ts'
+import { useClusterSelect, type ClusterPicture } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { AuditRow } from './AuditRow.tsx'
@@ -54,10 +54,14 @@ export function Timeline({ moments, connectionId, at }: TimelineProps) {
   )
 }
 
+const stackNames = ({ services }: ClusterPicture): string =>
+  [...new Set(services.map(({ stack }) => stack))]
+    .filter((stack) => stack !== null)
+    .sort()
+    .join(' ')
+
 export function useTimelineRows(moments: readonly Moment[]): readonly TimelineRow[] {
-  const running = useClusterSelect(({ services }) =>
-    [...new Set(services.flatMap(({ stack }) => stack ?? []))].sort().join(' '),
-  )
+  const running = useClusterSelect(stackNames)
   return useMemo(() => {
     const deployed = moments.flatMap((moment) =>
       moment.kind === 'deed' && moment.entry.what.startsWith('stack.') ? [moment.entry.target] : [],

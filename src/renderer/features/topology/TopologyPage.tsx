@@ -43,8 +43,8 @@ const facetIds = ['stack', 'label', 'state'] as const
 const byStack = { column: 'name', descending: false } as const
 
 /** The same questions for the map and for the table. */
-const facetsOf = (topology: Topology): readonly Facet<LinkedService>[] => {
-  const labels = new Map(topology.nodes.map((node) => [node.id, labelsOf(node)]))
+const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => {
+  const labels = new Map(nodes.map((node) => [node.id, labelsOf(node)]))
   return [
     { id: 'stack', label: 'Stack', kind: 'menu', of: ({ stack }) => (stack === '' ? noStack : stack) },
     {
@@ -72,7 +72,7 @@ export function TopologyPage() {
     () => topologyOf({ networks, services, nodes, tasksByService }),
     [networks, services, nodes, tasksByService],
   )
-  const facets = useMemo(() => facetsOf(topology), [topology])
+  const facets = useMemo(() => facetsOf(nodes), [nodes])
   const [search, setSearch] = useSearchParams()
   const isTable = search.get('view') === 'table'
   const toggle = () =>

@@ -286,7 +286,8 @@ export function linesOf(topology: Topology, layout: Layout, selected: Thing | nu
     })
   }
   const wanted = (kind: Thing['kind'], id: string): boolean => selected?.kind === kind && selected.id === id
-  for (const { service, stack, networks: own, places } of topology.services) {
+  for (const linked of topology.services) {
+    const { service, stack, networks: own } = linked
     const named: Thing = { kind: 'service', id: service.name }
     const here: Thing = middles.has(keyOf(named)) ? named : { kind: 'stack', id: idOfGroup(stack) }
     const isChosen = wanted('service', service.name) || wanted('stack', idOfGroup(stack))
@@ -295,9 +296,9 @@ export function linesOf(topology: Topology, layout: Layout, selected: Thing | nu
       if (layout.hasLines) draw(network, here, 0)
       if (isChosen || wanted('network', name)) draw(network, here, 1)
     }
-    for (const [id, tasks] of places) {
-      if (wanted('service', service.name) || wanted('node', id)) draw(here, { kind: 'node', id }, tasks)
-    }
+    if (wanted('service', service.name) || linked.tasks.some(({ nodeId }) => wanted('node', nodeId ?? '')))
+      for (const [id, tasks] of linked.places)
+        if (wanted('service', service.name) || wanted('node', id)) draw(here, { kind: 'node', id }, tasks)
   }
   return [...made.values()].sort((a, b) => a.strength - b.strength)
 }

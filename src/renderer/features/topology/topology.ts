@@ -11,15 +11,27 @@ import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
 /** A service with its networks, and where its tasks are. */
-export interface LinkedService {
+export class LinkedService {
   readonly service: Service
   /** The service's stack; empty where it belongs to none. */
   readonly stack: string
   readonly networks: readonly Network[]
   /** Those that have not ended, by slot. */
   readonly tasks: readonly Task[]
-  /** How many of them each node has. */
-  readonly places: ReadonlyMap<string, number>
+
+  constructor(service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) {
+    const ingress = service.ports.some(({ mode }) => mode === 'ingress') ? ingressOf(networks) : undefined
+    const own = new Set([ingress, ...service.networks.map((target) => networks.get(target))])
+    this.service = service
+    this.stack = service.stack ?? ''
+    this.networks = [...own].filter((each) => each !== undefined)
+    this.tasks = presentTasks(all)
+  }
+
+  /** How many of its tasks each node has. Counted only when it is asked for. */
+  get places(): ReadonlyMap<string, number> {
+    return placesOfTasks(this.tasks)
+  }
 }
 
 export interface Topology {
@@ -98,23 +110,10 @@ const ingressOf = remembered((networks: ReadonlyMap<string, Network>) =>
 )
 
 const linkedService = remembered(
-  (service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>): LinkedService => {
-    const tasks = presentTasks(all)
-    const ingress = service.ports.some(({ mode }) => mode === 'ingress') ? ingressOf(networks) : undefined
-    const own = service.networks.flatMap((target) => networks.get(target) ?? [])
-    return {
-      service,
-      stack: service.stack ?? '',
-      networks: [...new Set(ingress === undefined ? own : [ingress, ...own])],
-      tasks,
-      get places() {
-        return placesOfTasks(tasks)
-      },
-    }
-  },
+  (service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) =>
+    new LinkedService(service, all, networks),
 )
 
-/** Only a selection asks for them. */
 const placesOfTasks = remembered((tasks: readonly Task[]): ReadonlyMap<string, number> => {
   const places = new Map<string, number>()
   for (const { nodeId } of tasks) if (nodeId !== null) places.set(nodeId, (places.get(nodeId) ?? 0) + 1)

@@ -85,6 +85,8 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     ),
     initialRect: { width: 1200, height: 800 },
     scrollPaddingEnd: headHeight,
+    // New rows are made between two frames, while they are still out of sight.
+    useFlushSync: false,
   })
   // Heights that are known without measuring are computed again when a reason comes or goes.
   const heights = [...withReason].join(' ')
