@@ -181,6 +181,31 @@ test(
   },
 )
 
+test('whoever scrolls up in a flood stays where they were, and finds all lines above', async ({
+  cluster,
+  docker,
+}) => {
+  const awk =
+    'BEGIN{for(i=1;i<=150000;i++){print "flood " i; if(i%300==0){fflush(); system("usleep 100000")}}}'
+  const quiet = ['--detach', '--quiet', '--stop-grace-period', '0s']
+  await docker('node1', 'service', 'create', ...quiet, '--name', 'flood', chatty, '/bin/busybox', 'awk', awk)
+  const { page } = await cluster.open('services/flood/logs')
+  const logs = new Logs(page)
+  const drawn = async (): Promise<number[]> =>
+    (await logs.lines.getByText(/^flood \d+$/).allTextContents()).map((text) => Number(text.slice(6)))
+  await expect(logs.lines).toBeVisible(pulled)
+  await expect.poll(async () => (await drawn()).length).toBeGreaterThan(0)
+  const [early = 0] = await drawn()
+  await expect.poll(async () => (await drawn())[0], pulled).toBeGreaterThan(early + 9_000)
+  await logs.lines.hover()
+  const [last = 0] = await drawn()
+  await page.mouse.wheel(0, -100)
+  await expect(logs.waiting).toBeVisible()
+  expect((await drawn())[0]).toBeGreaterThan(last - 100)
+  await logs.lines.press('Home')
+  await expect.poll(async () => (await drawn())[0]).toBeLessThanOrEqual(early)
+})
+
 test('fields of lines stand as columns, and a node has one log of all its tasks', async ({
   cluster,
   docker,

@@ -101,6 +101,14 @@ export function LogLines(props: LogLinesProps) {
     ),
   })
 
+  const noteTop = useCallback(() => {
+    const scrollTop = box.current?.scrollTop ?? 0
+    const item = virtual.getVirtualItemForOffset(scrollTop)
+    const line = item === undefined ? undefined : rows[item.index]?.line
+    if (item !== undefined && line !== undefined)
+      top.current = { key: line.key, ms: line.ms, into: scrollTop - item.start }
+  }, [virtual, rows])
+
   useEffect(() => virtual.measure(), [wrap, hasColumns, virtual])
   useLayoutEffect(() => {
     if (following || rows.length === 0) return
@@ -119,7 +127,9 @@ export function LogLines(props: LogLinesProps) {
     if (!following || rows.length === 0) return
     readerScrolls.current = false
     virtual.scrollToIndex(rows.length - 1, { align: 'end' })
-  }, [following, rows, boxHeight, virtual])
+    // As many rows as before do not scroll, but are others.
+    noteTop()
+  }, [following, rows, boxHeight, virtual, noteTop])
   useEffect(() => {
     if (place === null || rows.length === 0) return
     const index =
@@ -202,11 +212,7 @@ export function LogLines(props: LogLinesProps) {
         }
       }}
       onScroll={(event) => {
-        const { scrollTop } = event.currentTarget
-        const item = virtual.getVirtualItemForOffset(scrollTop)
-        const line = item === undefined ? undefined : rows[item.index]?.line
-        if (item !== undefined && line !== undefined)
-          top.current = { key: line.key, ms: line.ms, into: scrollTop - item.start }
+        noteTop()
         if (readerScrolls.current && !following && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
     >

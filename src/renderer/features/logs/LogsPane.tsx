@@ -37,6 +37,9 @@ export interface LogsPaneProps {
   readonly target: LogTarget
 }
 
+/** Of a flood, so many are laid out until the user leaves its end: all of them would take megabytes with each drawing. */
+const tailRows = 1_000
+
 const nothing: ReadonlySet<never> = new Set()
 const noSearch: LogSearch = { text: '', isRegex: false, matchCase: false }
 
@@ -74,7 +77,7 @@ export function LogsPane({ target }: LogsPaneProps) {
   ])
 
   const stream = useLogStream(connection.id, target, range)
-  const { lines, waiting } = useBufferedLines(stream.buffer, !following)
+  const { lines, waiting, isFlood } = useBufferedLines(stream.buffer, !following)
   const found = useLineSearch(stream.buffer, lines, search)
   const isSearch = search.text !== ''
   const isPast = range.found !== undefined
@@ -85,6 +88,9 @@ export function LogsPane({ target }: LogsPaneProps) {
   )
   const [growing] = useState(() => new GrowingView())
   const view = useMemo(() => growing.of(lines, filter), [growing, lines, filter])
+  const isAtEnd = following && span === null
+  const isTail = isAtEnd && isFlood
+  const rows = useMemo(() => (isTail ? view.rows.slice(-tailRows) : view.rows), [isTail, view])
   const hits = useMemo(() => view.hits.map((index) => view.rows[index]?.line.key), [view])
   const hitAt = hit === null ? -1 : hits.indexOf(hit)
   const targetServices = useMemo(
@@ -290,7 +296,7 @@ export function LogsPane({ target }: LogsPaneProps) {
             )}
             {view.rows.length === 0 && <p className={classes.nothing}>No lines match.</p>}
             <LogLines
-              rows={view.rows}
+              rows={rows}
               columns={columns.shown}
               onFind={(text) => {
                 setSearch({ text, isRegex: false, matchCase: true })
@@ -307,7 +313,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               hits={filter.hits}
               current={hit}
               place={place}
-              following={following && span === null}
+              following={isAtEnd}
               wrap={display.wrap}
               stamps={display.stamps}
               taskName={taskName}

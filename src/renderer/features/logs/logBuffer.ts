@@ -66,7 +66,11 @@ export class LogBuffer {
   private place(line: LogLine): void {
     const { text, colours } = terminalLine(line.text)
     const shown: ShownLine = {
-      ...line,
+      // One by one: a spread is slower, and ten thousand lines may come each second.
+      seq: line.seq,
+      at: line.at,
+      stream: line.stream,
+      cut: line.cut,
       taskId: this.oneOf(line.taskId),
       serviceId: this.oneOf(line.serviceId),
       nodeId: this.oneOf(line.nodeId),

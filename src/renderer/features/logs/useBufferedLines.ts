@@ -7,13 +7,15 @@ export interface BufferedLines {
   readonly lines: readonly ShownLine[]
   /** Lines that came since the pause. */
   readonly waiting: number
+  /** They come far faster than anybody reads. */
+  readonly isFlood: boolean
 }
 
 interface Shown extends BufferedLines {
   readonly buffer: LogBuffer
   readonly upTo: number
 }
-const nothing: BufferedLines = { lines: [], waiting: 0 }
+const nothing: BufferedLines = { lines: [], waiting: 0, isFlood: false }
 
 /** After a drawing the page rests so many times as long as that took, for whatever else the user does there. */
 const rests = 3
@@ -35,24 +37,25 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
     let frame: number | null = null
     let timer: ReturnType<typeof setTimeout> | null = null
     const upTo = () => buffer.dropped + buffer.lines.length
+    let drawn = 0
+    let isFlood = false
     const show = () =>
       setShown((now) =>
         paused && now.buffer === buffer
           ? { ...now, waiting: Math.max(0, upTo() - now.upTo) }
-          : { buffer, lines: [...buffer.lines], waiting: 0, upTo: upTo() },
+          : { buffer, lines: [...buffer.lines], waiting: 0, isFlood, upTo: upTo() },
       )
-    let drawn = 0
-    let isFlood = false
     const draw = () => {
       frame = null
       drawing.current.from = performance.now()
       isFlood = drawn > 0 && upTo() - drawn >= floodLines
       drawn = upTo()
-      if (isFlood) startTransition(show)
-      else show()
+      if (!isFlood) return show()
+      startTransition(show)
+      // Its end is drawn, too.
+      drawSoon()
     }
-    draw()
-    const leave = buffer.subscribe(() => {
+    const drawSoon = () => {
       const now = performance.now()
       const { from, to } = drawing.current
       const end = to < from ? now : to
@@ -63,7 +66,9 @@ export function useBufferedLines(buffer: LogBuffer, paused: boolean): BufferedLi
         },
         Math.max(0, end + (isFlood ? floodMs : rests * (end - from)) - now),
       )
-    })
+    }
+    draw()
+    const leave = buffer.subscribe(drawSoon)
     return () => {
       leave()
       if (timer !== null) clearTimeout(timer)
