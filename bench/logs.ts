@@ -67,6 +67,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     await host?.stop()
     folders.remove()
     await lab.exec('node1', 'docker', 'service', 'rm', ...services).catch(() => '')
+    await giveWay(lab, 0).catch(() => '')
     inUse.down()
   }
 }
@@ -77,6 +78,15 @@ async function write(lab: Lab, name: string, program: string): Promise<void> {
   const awk = `BEGIN{${program}; fflush(); system("sleep 1000000")}`
   await lab.exec('node1', 'docker', ...words, '/bin/busybox', 'awk', awk)
 }
+
+/** A real node has processors of its own. Linux shares them out among sessions first; the one of this command is ours. */
+const giveWay = (lab: Lab, nice: number): Promise<string> =>
+  lab.exec(
+    'node1',
+    'sh',
+    '-c',
+    `ours=$(cat /proc/self/autogroup); for each in /proc/[0-9]*/autogroup; do [ "$(cat $each)" = "$ours" ] || echo ${nice} >$each; done 2>/dev/null; true`,
+  )
 
 async function measurePast(
   lab: Lab,
@@ -144,6 +154,7 @@ async function measurePage(page: Page, lab: Lab, id: string): Promise<readonly [
   const each = `if(i%${step}==0){fflush(); system("usleep 30000")} if(i%${linesPerSecond}==0){${rest}}`
   const printed = `now=systime(); for(i=1;i<=${linesPerSecond * (liveSeconds + 30)};i++){printf "${text}\\n",i,i*7%1000,i%90; ${each}}`
   await write(lab, 'bench-live', printed)
+  await giveWay(lab, 19)
   await visit('bench-live')
   await lines.getByText('request ').first().waitFor()
   await pause(5000)
@@ -228,7 +239,7 @@ ${table(
   ],
 )}
 
-\`npm run bench -- logs\`: ${rounds} readings a way, in turn in one run. Swarmdeck reads over SSH, up to a client at its WebSocket; \`docker service logs\` runs on the node itself.
+\`npm run bench -- logs\`: ${rounds} readings a way, in turn in one run. Swarmdeck reads over SSH, up to a client at its WebSocket; \`docker service logs\` runs on the node itself. While new lines come, the node runs at the lowest priority, on the same processors as program and browser.
 
 ${machine(`, Engine ${engine}, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `

@@ -1,7 +1,7 @@
 // A large swarm of the demo engine and the application on it, each in a process of its own.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { cpus, loadavg, release, setPriority, tmpdir, totalmem } from 'node:os'
 import { join } from 'node:path'
@@ -29,9 +29,12 @@ export interface LargeSwarmOptions {
   readonly execArgv?: readonly string[]
 }
 
-/** On Linux each thread has a priority of its own. */
-const threadsOf = (pid: number): readonly number[] =>
-  existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
+/** Linux shares processors out among sessions first, and then among threads. @param pid of a session of its own */
+function giveWay(pid: number): void {
+  const threads = existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
+  for (const thread of threads) setPriority(thread, 19)
+  if (existsSync(`/proc/${pid}/autogroup`)) writeFileSync(`/proc/${pid}/autogroup`, '19')
+}
 
 /** Resolves once both answer. */
 export async function startLargeSwarm(options: LargeSwarmOptions): Promise<LargeSwarm> {
@@ -41,6 +44,8 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
   const engine = spawn(
     process.execPath,
     [
+      // In a session of its own, Ctrl-C does not reach it.
+      '--import=data:text/javascript,process.once("disconnect", () => process.exit())',
       join(import.meta.dirname, '..', '..', 'src', 'demo', 'main.ts'),
       `--nodes=${services / servicesPerNode}`,
       `--services=${services}`,
@@ -48,7 +53,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
       '--seed=1',
       '--calm',
     ],
-    { stdio: ['ignore', 'pipe', 'inherit'] },
+    { stdio: ['ignore', 'pipe', 'inherit', 'ipc'], detached: true },
   )
   let app: ChildProcess | null = null
   const close = async (): Promise<void> => {
@@ -60,12 +65,11 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
     rmSync(folder, { recursive: true, force: true })
   }
   try {
-    await once(createInterface(engine.stdout), 'line')
+    await once(createInterface(engine.stdout!), 'line')
     // It has caught up with the time that its start took once it answers.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // Beside a browser it stands for a manager, which has processors of its own.
-    if (pages !== undefined && engine.pid !== undefined)
-      for (const thread of threadsOf(engine.pid)) setPriority(thread, 19)
+    if (pages !== undefined && engine.pid !== undefined) giveWay(engine.pid)
     const words = pages === undefined ? [socket] : [socket, pages]
     const started = await startMeasuredApp(words, execArgv)
     app = started.app
