@@ -1,5 +1,5 @@
 // How serious the state of a service is. Lists, findings, alerts, badges and REST all follow from this.
-import type { Service } from './model/service.ts'
+import { isJob, type Service } from './model/service.ts'
 
 /** null: well, or changing on purpose. */
 export function serviceSeverity({
@@ -9,8 +9,7 @@ export function serviceSeverity({
   overdue,
 }: Pick<Service, 'health' | 'mode' | 'running' | 'overdue'>): 'degraded' | 'critical' | null {
   if (health === 'crashLooping') return 'critical'
-  const isJob = mode.kind === 'replicated-job' || mode.kind === 'global-job'
   // An update that leaves nothing running is as bad as any other cause.
-  if (!isJob && running === 0 && overdue > 0) return 'critical'
+  if (!isJob({ mode }) && running === 0 && overdue > 0) return 'critical'
   return health === 'degraded' || health === 'paused' ? 'degraded' : null
 }

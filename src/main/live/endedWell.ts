@@ -1,8 +1,7 @@
 // A service that runs once, as a migration does: a place whose task ended well is as asked, and the engine starts none there
 // again, but goes on counting it as missing.
-import type { Service } from '../../shared/model/service.ts'
+import { isJob, type Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { isJob } from './serviceHealth.ts'
 import { placeOf } from './taskOrder.ts'
 
 /** The newest task of each place that is done. None for jobs: the engine counts those itself. */

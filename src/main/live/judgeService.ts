@@ -2,12 +2,12 @@
 // engine's own counts are not enough: they take tasks on a dead node for running, and hide missing replicas behind surplus ones.
 import { fittingNodes } from '../../shared/constraintMatch.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
-import type { Service, WithoutData } from '../../shared/model/service.ts'
+import { isJob, type Service, type WithoutData } from '../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../shared/model/task.ts'
 import { endedWell } from './endedWell.ts'
 import { serviceReason } from './reason.ts'
 import { crashLoopOf, presentExits, restartsOf, type Exits } from './restarts.ts'
-import { isJob, serviceHealthOf } from './serviceHealth.ts'
+import { serviceHealthOf } from './serviceHealth.ts'
 import { placeOf } from './taskOrder.ts'
 
 export interface Circumstances {

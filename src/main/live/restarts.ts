@@ -1,10 +1,9 @@
 // Restarts of a service's tasks that nobody asked for, and the crash loops among them. Swarm keeps only the latest tasks of
 // each slot (task history limit, 5 by default), so those that were seen before are remembered here.
 import type { SwarmNode } from '../../shared/model/node.ts'
-import type { CrashLoop, Service } from '../../shared/model/service.ts'
+import { isJob, type CrashLoop, type Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { failureInWords } from './failureInWords.ts'
-import { isJob } from './serviceHealth.ts'
 import { placeOf } from './taskOrder.ts'
 
 /** One task that ended without being told to. Times in milliseconds. */

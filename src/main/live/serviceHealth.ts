@@ -35,6 +35,3 @@ export function serviceHealthOf(service: Counted): ServiceHealth {
   if (running >= desired) return 'running'
   return service.overdue > 0 ? 'degraded' : 'starting'
 }
-
-export const isJob = (service: Pick<Service, 'mode'>): boolean =>
-  service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'

@@ -2,22 +2,9 @@
 import { AppError } from '../../shared/errors.ts'
 import type { StackSummary } from '../../shared/contract/stacks.ts'
 import type { Network } from '../../shared/model/network.ts'
-import type { Service, ServiceHealth } from '../../shared/model/service.ts'
+import type { Service } from '../../shared/model/service.ts'
+import { stackTotals } from '../../shared/stackTotals.ts'
 import { byName } from './nodes.ts'
-import { isJob } from './serviceHealth.ts'
-
-/** From bad to well: a stack is as its worst service. */
-const worstFirst: readonly ServiceHealth[] = [
-  'crashLooping',
-  'degraded',
-  'paused',
-  'starting',
-  'rollingBack',
-  'updating',
-  'running',
-  'complete',
-  'stopped',
-]
 
 /** All stacks by name. */
 export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {
@@ -58,15 +45,10 @@ export function summarize(
 ): StackSummary {
   const members = services.filter((service) => service.stack === name)
   const own = networks.filter((network) => network.stack === name)
-  const lasting = members.filter((service) => !isJob(service))
-  const times = [...members.map((service) => service.updatedAt), ...own.map((network) => network.createdAt)]
   return {
     name,
     services: members.length,
-    running: lasting.reduce((total, service) => total + service.running, 0),
-    desired: lasting.reduce((total, service) => total + service.desired, 0),
-    health: worstFirst.find((health) => members.some((service) => service.health === health)) ?? 'stopped',
+    ...stackTotals(members, own),
     networks: own.map((network) => network.name).sort(byName),
-    updatedAt: times.sort().at(-1) ?? '',
   }
 }

@@ -1,8 +1,8 @@
 // The cluster in figures, counted from the live picture.
+import { isJob } from '../../shared/model/service.ts'
 import type { ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
 import { remembered } from '../../shared/remembered.ts'
-import { isJob } from './serviceHealth.ts'
 import { stackNames } from './stacks.ts'
 
 /** Replicas are those of services; a job's tasks come and go and count as tasks only. */

@@ -22,6 +22,7 @@ import {
   Tabs,
   Tooltip,
 } from '@mantine/core'
+import { searched } from '../ui/searched.ts'
 import { variantColorResolver } from './variantColors.ts'
 import classes from './mantine.module.css'
 
@@ -153,7 +154,11 @@ export const theme = createTheme({
     Select: Select.extend({
       defaultProps: { ...dropdown, size: 'sm', checkIconPosition: 'right', allowDeselect: false },
     }),
-    MultiSelect: MultiSelect.extend({ ...dropdown, defaultProps: { checkIconPosition: 'right' } }),
+    MultiSelect: MultiSelect.extend({
+      ...dropdown,
+      defaultProps: { checkIconPosition: 'right', limit: searched.limit },
+    }),
+    TagsInput: { defaultProps: { limit: searched.limit } },
     Checkbox: Checkbox.extend({
       defaultProps: { size: 'sm', iconColor: 'var(--sd-on-accent)', color: 'var(--sd-accent)' },
       classNames: { body: classes.checkboxBody, input: classes.checkboxInput, label: classes.checkboxLabel },

@@ -156,3 +156,6 @@ export const service = z.object({
   updatedAt: z.string(),
 })
 export type Service = z.infer<typeof service>
+
+export const isJob = (service: Pick<Service, 'mode'>): boolean =>
+  service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'

@@ -153,7 +153,6 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           label="Only on"
           description="Names of nodes, services or stacks. Empty: on all."
           data={[...names]}
-          limit={100}
           value={only}
           onChange={setOnly}
         />

@@ -213,7 +213,6 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
             error={errors['secrets']}
             nothingFoundMessage="No such secret: create it on the Secrets page"
             searchable
-            limit={100}
           />
           <Input.Wrapper
             label="Volumes"

@@ -52,7 +52,6 @@ export function NetworksField(props: NetworksFieldProps) {
       error={error}
       nothingFoundMessage="No such overlay network: create it on the Networks page"
       searchable
-      limit={100}
     />
   )
 }

@@ -6,6 +6,7 @@ import { mayRepeat, offers, partsOf, type ActionInput } from '../../../shared/ac
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { FirstWhen } from './useWhen.ts'
+import { searched } from '../../ui/searched.ts'
 import form from '../../ui/DialogForm.module.css'
 
 export interface NewRuleProps {
@@ -57,14 +58,7 @@ export function NewRule({ picture, begin, first = 'schedule', onTitle, onClose }
         }}
       />
       {chosen !== undefined && chosen.names.length > 0 && (
-        <Select
-          label={chosen.on}
-          data={[...chosen.names]}
-          value={name}
-          onChange={setName}
-          searchable
-          limit={100}
-        />
+        <Select label={chosen.on} data={[...chosen.names]} value={name} onChange={setName} {...searched} />
       )}
       <div className={form.foot}>
         <span className={form.note}>The same choice stands in the dialog of each of these actions.</span>

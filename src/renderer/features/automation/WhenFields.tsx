@@ -2,6 +2,7 @@
 import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { byLoad } from '../../../shared/model/automation.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
+import { searched } from '../../ui/searched.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { formatDay, inTime } from './whenWords.ts'
 import { LoadPreview, type Scaled } from './LoadPreview.tsx'
@@ -134,8 +135,7 @@ function AlertSelect({ read: { typed, change } }: { readonly read: WhenRead }) {
       data={choices}
       value={typed.alertRule}
       onChange={(alertRule) => change({ alertRule })}
-      searchable
-      limit={100}
+      {...searched}
     />
   )
 }

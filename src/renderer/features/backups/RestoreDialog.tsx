@@ -9,6 +9,7 @@ import { useLiveCluster } from '../../api/cluster.ts'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { searched } from '../../ui/searched.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useAct } from '../actions/useAct.tsx'
@@ -156,8 +157,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   value={node}
                   onChange={setNode}
                   allowDeselect={false}
-                  searchable
-                  limit={100}
+                  {...searched}
                 />
               </div>
               {isUsed && (

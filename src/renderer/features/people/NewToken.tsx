@@ -103,7 +103,6 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
               : 'Empty: all stacks, and the nodes. A stack need not be deployed yet.'
           }
           data={known}
-          limit={100}
           value={stacks}
           onChange={setStacks}
           splitChars={[',', ' ']}

@@ -31,7 +31,6 @@ export function LogsPage() {
             value={chosen.map((service) => service.name)}
             maxValues={most}
             searchable
-            limit={100}
             onChange={(names) =>
               setParams(new URLSearchParams(names.map((name) => ['service', name])), { replace: true })
             }

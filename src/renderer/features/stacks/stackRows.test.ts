@@ -5,7 +5,7 @@ import { stackRows } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 describe('stackRows', () => {
-  it('groups services by stack, sums their tasks and takes the worst word', () => {
+  it('groups services by stack, sums their tasks without those of jobs and takes the worst word', () => {
     const [auth, shop] = stackRows(
       [
         service({
@@ -17,6 +17,7 @@ describe('stackRows', () => {
           updatedAt: '2026-01-02',
         }),
         service({ id: '2', name: 'shop_db', stack: 'shop', running: 0, desired: 1, health: 'degraded' }),
+        service({ id: 'job', stack: 'shop', running: 0, desired: 5, mode: { kind: 'global-job' } }),
         service({ id: '3', name: 'auth_api', stack: 'auth' }),
         service({ id: '4', name: 'lonely', stack: null }),
       ],

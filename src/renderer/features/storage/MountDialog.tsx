@@ -8,6 +8,7 @@ import { containerPath } from '../../../shared/model/serviceSpec.ts'
 import { volumeName } from '../../../shared/actions/storage.ts'
 import { passwordPlace, shareOptions } from '../../../shared/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { searched } from '../../ui/searched.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'
@@ -86,8 +87,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             data={[...services]}
             value={service === '' ? null : service}
             onChange={(value) => setService(value ?? '')}
-            searchable
-            limit={100}
+            {...searched}
             allowDeselect={false}
             data-autofocus
           />

@@ -6,6 +6,7 @@ import type { AppPlan } from '../../../../shared/model/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
+import { searched } from '../../../ui/searched.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import type { FieldErrors } from '../../actions/readAction.ts'
 import classes from './NewApp.module.css'
@@ -117,8 +118,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
         onChange={(next) => onChange({ ...variable, value: next ?? '' })}
         placeholder="choose"
         nothingFoundMessage="No such secret"
-        searchable
-        limit={100}
+        {...searched}
       />
     )
   return (

@@ -131,7 +131,6 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         }
         nothingFoundMessage={`${app.name} has no such variable`}
         searchable
-        limit={100}
       />
       <Input.Wrapper
         label="Own values"
@@ -155,7 +154,6 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           onChange={(secrets) => change({ secrets })}
           nothingFoundMessage="No such secret: create it on the Secrets page"
           searchable
-          limit={100}
         />
         <NetworksField
           app={app.name}

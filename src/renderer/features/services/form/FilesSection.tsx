@@ -1,6 +1,7 @@
 // Secrets and configs, as files in the container. What they hold is never read here.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/serviceSettings.ts'
+import { searched } from '../../../ui/searched.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
@@ -47,8 +48,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             label={noun === 'secret' ? 'Secret' : 'Config'}
             placeholder={`Choose a ${noun}`}
             className={classes.wide}
-            searchable
-            limit={100}
+            {...searched}
             allowDeselect={false}
             nothingFoundMessage={`There is no such ${noun}.`}
             data={[

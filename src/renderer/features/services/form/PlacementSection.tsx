@@ -37,7 +37,6 @@ export function NetworksSection({ form, networks }: NetworksSectionProps) {
             placeholder={joined.length === 0 ? 'none' : ''}
             data={[...new Set([...names, ...joined])].sort()}
             searchable
-            limit={100}
             clearable
             {...form.getInputProps('networks')}
           />
