@@ -1,5 +1,6 @@
 // The databases that can be added to an app: their images, versions and addresses. Pure.
 import { z } from 'zod'
+import { byName } from './byName.ts'
 
 export const databaseEngine = z.enum(['postgres', 'mariadb', 'redis', 'mongodb'])
 export type DatabaseEngine = z.infer<typeof databaseEngine>
@@ -94,10 +95,9 @@ export function whyNotRaised(engine: DatabaseEngine, from: string, to: string): 
   if (will === null) return noVersion(engine)
   if (was === null) return null
   const { title } = engines[engine]
-  if (will.localeCompare(was, 'en', { numeric: true }) < 0)
-    return `${title} ${will} is older than ${was}, and may not load its dump.`
+  if (byName(will, was) < 0) return `${title} ${will} is older than ${was}, and may not load its dump.`
   const next = `${parseInt(was, 10) + 1}.0`
-  return engine === 'mongodb' && will.localeCompare(next, 'en', { numeric: true }) > 0
+  return engine === 'mongodb' && byName(will, next) > 0
     ? `${title} goes up one major version at a time. Raise it to ${next} first.`
     : null
 }

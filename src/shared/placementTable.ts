@@ -1,4 +1,5 @@
 // Why a service's tasks find no node: every node against every rule, nearest first, and what would help. Pure.
+import { byName } from './byName.ts'
 import { labelKeyOf } from './constraintMatch.ts'
 import type { ActionInput } from './actions/index.ts'
 import type { SwarmNode } from './model/node.ts'
@@ -76,8 +77,7 @@ export function placementTable(
   )
   const shown = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
   const sorted = judged.toSorted(
-    (a, b) =>
-      distance(a) - distance(b) || a.node.hostname.localeCompare(b.node.hostname, 'en', { numeric: true }),
+    (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
   return {
     rules: shown(all).map(({ label }) => label),

@@ -1,4 +1,5 @@
 // The cluster as a whole: figures and health come from the live picture, which is as true as a reading of its own.
+import { byName } from '../../shared/byName.ts'
 import type { HandlerContext, Handlers } from '../../shared/contract/index.ts'
 import type { SwarmEvent } from '../../shared/model/cluster.ts'
 import { parts, type OwnStacks } from '../../shared/stackParts.ts'
@@ -9,7 +10,6 @@ import type { ClusterState } from '../live/clusterState.ts'
 import { clusterHealth } from '../live/health.ts'
 import { clusterInfo } from '../live/info.ts'
 import { listNetworks } from '../live/networks.ts'
-import { byName } from '../live/nodes.ts'
 import { pictureFor, watchOwn } from '../live/ownPicture.ts'
 import { clusterStatistics } from '../live/statistics.ts'
 import { singlePoints } from '../nodes/nodeFailure.ts'

@@ -1,10 +1,11 @@
 // One network in full: its services from the manager, its containers from every node that has a link.
+import { byName } from '../../shared/byName.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { NetworkDetails } from '../../shared/model/network.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { askJson } from '../engine/ask.ts'
-import { byName, isIdPrefix, listNodes } from './nodes.ts'
+import { isIdPrefix, listNodes } from './nodes.ts'
 import { fromServices } from './rawServices.ts'
 import { normalizeNetwork } from './records/networkRecord.ts'
 import { attachedService, networkFacts } from './records/networkDetailsRecord.ts'

@@ -1,8 +1,8 @@
 // Reading networks.
+import { byName } from '../../shared/byName.ts'
 import type { Network } from '../../shared/model/network.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
-import { byName } from './nodes.ts'
 import { listOf } from '../engine/fields.ts'
 import { normalizeNetwork } from './records/networkRecord.ts'
 

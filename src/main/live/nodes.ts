@@ -1,4 +1,5 @@
 // Reading nodes.
+import { byName } from '../../shared/byName.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -40,6 +41,3 @@ export async function inspectNode(engine: Engine, reference: string, signal: Abo
 /** Ids may be shortened as this app itself shows them, but not down to a letter or two. */
 export const isIdPrefix = (id: string, reference: string): boolean =>
   reference.length >= 8 && id.startsWith(reference)
-
-const collator = new Intl.Collator('en', { numeric: true })
-export const byName = (a: string, b: string): number => collator.compare(a, b)

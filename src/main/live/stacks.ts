@@ -1,10 +1,10 @@
 // Stacks: services and networks grouped by the label com.docker.stack.namespace. The engine knows no stacks of its own.
+import { byName } from '../../shared/byName.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackSummary } from '../../shared/contract/stacks.ts'
 import type { Network } from '../../shared/model/network.ts'
 import type { Service } from '../../shared/model/service.ts'
 import { stackTotals } from '../../shared/stackTotals.ts'
-import { byName } from './nodes.ts'
 
 /** All stacks by name. */
 export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {

@@ -1,9 +1,10 @@
 // Reading secrets and configs, with the services that use them.
+import { byName } from '../../shared/byName.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../shared/model/swarmObject.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
-import { byName, isIdPrefix } from './nodes.ts'
+import { isIdPrefix } from './nodes.ts'
 import { fromServices } from './rawServices.ts'
 import { listOf } from '../engine/fields.ts'
 import { configData, normalizeObject, objectUses } from './records/objectRecord.ts'

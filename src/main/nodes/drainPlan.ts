@@ -1,4 +1,5 @@
 // What becomes of the tasks on a node that is drained, and which services can have a second task elsewhere first. Pure.
+import { byName } from '../../shared/byName.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
@@ -17,7 +18,6 @@ import {
 import { listed } from '../actions/consequence.ts'
 import type { Work } from '../inPortions.ts'
 import { isLive } from '../services/scene.ts'
-import { byName } from '../live/nodes.ts'
 
 export interface DrainScene {
   readonly node: SwarmNode

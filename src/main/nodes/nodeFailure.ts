@@ -1,5 +1,6 @@
 // What would happen if a node failed now, and which services and managers depend on one node alone: by the drain's own forecast,
 // over the live picture, without asking any node. Pure.
+import { byName } from '../../shared/byName.ts'
 import type { Action } from '../../shared/actions/index.ts'
 import { imageLabels } from '../../shared/appRecord.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../shared/constraintMatch.ts'
@@ -9,7 +10,6 @@ import { hostPortsOf, refusalOf, type Obstacle, type Refused } from '../../share
 import { counted, listed } from '../actions/consequence.ts'
 import { inPortions, type Work } from '../inPortions.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { byName } from '../live/nodes.ts'
 import { remembered } from '../../shared/remembered.ts'
 import { groundOf, movesOf, movesOfAlone, type DrainScene, type Ground, type Move } from './drainPlan.ts'
 import { quorumOf, spare } from './quorum.ts'

@@ -1,4 +1,5 @@
 // What rotating a secret or config comes to: the new version's name, who moves, what stays and what goes. Pure.
+import { byName } from '../../shared/byName.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { ActionOf } from '../../shared/actions/index.ts'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../shared/model/swarmObject.ts'
@@ -110,7 +111,7 @@ function moversOf(versions: readonly SwarmObject[], to: SwarmObject | null): Mov
   for (const { serviceId: id, service: name, stack, paused } of to?.users ?? []) {
     if (paused && !movers.has(id)) movers.set(id, { id, name, stack, uses: [] })
   }
-  return [...movers.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  return [...movers.values()].sort((a, b) => byName(a.name, b.name))
 }
 
 function find(kind: ObjectKind, all: readonly SwarmObject[], reference: string): SwarmObject {

@@ -1,5 +1,6 @@
 // Volumes of the plan. The swarm makes none: each node makes its own when a task first mounts it there, and what a node has
 // under the name is used as it is, whatever the file says of its options.
+import { byName } from '../../shared/byName.ts'
 import { volumeKind } from '../../shared/shareOptions.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../shared/model/stack.ts'
@@ -156,7 +157,7 @@ function placesOf(
       const state = read === undefined ? 'unread' : 'absent'
       return fit.has(id) ? [{ hostname, state, options: {}, differs: [] }] : []
     })
-    .toSorted((a, b) => a.hostname.localeCompare(b.hostname, 'en', { numeric: true }))
+    .toSorted((a, b) => byName(a.hostname, b.hostname))
 }
 
 /** Keys of options, and `password` for what those hide; none where the stack does not make the volume. */

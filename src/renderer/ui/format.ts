@@ -128,7 +128,3 @@ function twoUnits(value: number, size: number, unit: string, smallerSize: number
   const rest = Math.floor((value % size) / smallerSize)
   return `${formatCount(Math.floor(value / size))} ${unit}${rest === 0 ? '' : ` ${rest} ${smaller}`}`
 }
-
-const nameOrder = new Intl.Collator('en', { numeric: true })
-/** Names as people sort them: node2 before node10. */
-export const byName = (a: string, b: string): number => nameOrder.compare(a, b)

@@ -1,4 +1,5 @@
 // How a swarm without quorum stands, as far as one of its engines and the links to the others tell. Needs no leader.
+import { byName } from '../../../shared/byName.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import { majority } from '../../../shared/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -148,7 +149,7 @@ function lastKnown(standing: Standing, known: readonly Known[]): ManagerToAsk[] 
     if (own || nodeId === '') continue
     found.set(nodeId, { nodeId, name: names.get(nodeId) ?? hostOf(address), address })
   }
-  return [...found.values()].sort((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }))
+  return [...found.values()].sort((one, other) => byName(one.name, other.name))
 }
 
 /** @param seen the same node as it was last seen over this connection */

@@ -1,4 +1,5 @@
 // The nodes of one connection as last seen, and how each was reached: kept true by the live picture, kept in the database.
+import { byName } from '../../../shared/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeWay } from '../../../shared/model/nodeLink.ts'
@@ -21,7 +22,7 @@ export class KnownNodes {
 
   /** By host name. */
   all(): readonly LinkRow[] {
-    return [...this.#rows.values()].sort(byName)
+    return [...this.#rows.values()].sort(byHostname)
   }
 
   find(nodeId: string): LinkRow | null {
@@ -107,5 +108,5 @@ export function addressIn(node: Pick<SwarmNode, 'address' | 'manager'>): string 
   return address
 }
 
-const byName = (one: LinkRow, other: LinkRow): number =>
-  one.hostname.localeCompare(other.hostname, 'en', { numeric: true }) || (one.nodeId < other.nodeId ? -1 : 1)
+const byHostname = (one: LinkRow, other: LinkRow): number =>
+  byName(one.hostname, other.hostname) || (one.nodeId < other.nodeId ? -1 : 1)

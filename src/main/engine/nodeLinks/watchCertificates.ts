@@ -1,6 +1,7 @@
 // How long each node's certificate lasts, read on all nodes at once, and which are signed by the swarm's present root.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
+import { byName } from '../../../shared/byName.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../engine.ts'
 import { toAppError } from '../toAppError.ts'
@@ -163,5 +164,5 @@ async function readSigned(engine: Engine, signal: AbortSignal): Promise<Signed[]
         issuer: `${tls?.CertIssuerPublicKey ?? ''} ${tls?.TrustRoot ?? ''}`,
       }
     })
-    .sort((one, other) => one.hostname.localeCompare(other.hostname, 'en', { numeric: true }))
+    .sort((one, other) => byName(one.hostname, other.hostname))
 }

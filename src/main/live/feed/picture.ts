@@ -34,17 +34,16 @@ export function withServices(
   present: Pick<ReadonlySet<string>, 'has'> | null,
   now: number,
 ): Picture {
-  const gone = present === null ? [] : [...picture.state.services.keys()].filter((id) => !present.has(id))
-  if (changed.length === 0 && gone.length === 0) return picture
-  const services = new Map(picture.state.services)
-  for (const service of changed) {
-    services.set(service.id, keepSame(services.get(service.id), explain(picture, service, now)))
-  }
+  const before = picture.state.services
+  const gone = present === null ? [] : [...before.keys()].filter((id) => !present.has(id))
+  const renewed = changed
+    .map((service) => keepSame(before.get(service.id), explain(picture, service, now)))
+    .filter((service) => service !== before.get(service.id))
+  if (renewed.length === 0 && gone.length === 0) return picture
+  const services = new Map(before)
+  for (const service of renewed) services.set(service.id, service)
   for (const id of gone) services.delete(id)
-  const same =
-    gone.length === 0 &&
-    changed.every((each) => picture.state.services.get(each.id) === services.get(each.id))
-  return same ? picture : withoutTasks(withState(picture, { services }), gone)
+  return withoutTasks(withState(picture, { services }), gone)
 }
 
 /**
@@ -57,8 +56,7 @@ export function withTasks(
   now: number,
   all?: ReadonlyMap<string, readonly Task[]>,
 ): { readonly picture: Picture; readonly changed: ReadonlySet<string> } {
-  const changed = new Set<string>()
-  const tasksOf = new Map(picture.tasksOf)
+  const renewed = new Map<string, readonly Task[]>()
   const exitsOf = new Map(picture.exitsOf)
   const { nodes, info } = picture.state
   const history = info?.taskHistory ?? 5
@@ -67,7 +65,7 @@ export function withTasks(
     for (const list of (all ?? read).values()) yield* list
   }
   for (const [id, newest] of read) {
-    const before = tasksOf.get(id)
+    const before = picture.tasksOf.get(id)
     const list = withStarts(newest, before)
     const service = picture.state.services.get(id)
     const exits = exitsOf.get(id) ?? noExits
@@ -76,12 +74,15 @@ export function withTasks(
     // Most services have none, and there may be thousands of them.
     if (known !== noExits) exitsOf.set(id, known)
     const after = keepSameList(before, withRestarts(list, known))
-    if (after === before) continue
-    changed.add(id)
-    tasksOf.set(id, after)
+    if (after !== before) renewed.set(id, after)
   }
-  const known =
-    changed.size === 0 ? picture : withKept({ ...picture, tasksOf, exitsOf }, changed, picture.tasksOf)
+  const changed = new Set(renewed.keys())
+  let known = picture
+  if (changed.size > 0) {
+    const tasksOf = new Map(picture.tasksOf)
+    for (const [id, tasks] of renewed) tasksOf.set(id, tasks)
+    known = withKept({ ...picture, tasksOf, exitsOf }, changed, picture.tasksOf)
+  }
   // Whether it is still starting, or crash looping, changes by mere passing of time
   const explained = [...read.keys()]
     .map((id) => known.state.services.get(id))

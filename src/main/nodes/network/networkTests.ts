@@ -1,5 +1,6 @@
 // Tests the network between the nodes of all clusters, again and again in one program at a time, and by hand. What several tests in a
 // row found broken stands in the cluster's health, in every program.
+import { byName } from '../../../shared/byName.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
@@ -194,7 +195,7 @@ export class NetworkTests {
         address: addressIn(node),
         manager: node.role === 'manager',
       }))
-      .toSorted((one, other) => one.name.localeCompare(other.name, 'en', { numeric: true }))
+      .toSorted((one, other) => byName(one.name, other.name))
     const wish: TestWish = {
       nodes,
       host: (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),

@@ -2,6 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { byName } from '../../../shared/byName.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { gitIn, type GitDeps } from '../files/cloneGit.ts'
 import { merged } from '../files/newestFiles.ts'
@@ -12,7 +13,7 @@ type Origin = NonNullable<StackSource['template']>
 
 /** An older Swarmdeck has older templates: it offers none of them. */
 export const isNewer = ({ entry, digest }: Template, made: Origin): boolean =>
-  digest !== made.digest && entry.version.localeCompare(made.version, 'en', { numeric: true }) >= 0
+  digest !== made.digest && byName(entry.version, made.version) >= 0
 
 /**
  * Passwords stay, and so do variables. Where both changed a line of the compose file, the template's counts; another file that

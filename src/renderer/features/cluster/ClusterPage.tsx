@@ -3,6 +3,7 @@ import { Button } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
+import { byName } from '../../../shared/byName.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 import { address } from '../../api/addresses.ts'
@@ -181,5 +182,5 @@ export function engineCounts(nodes: readonly SwarmNode[]): readonly EngineCount[
   }
   return [...counts]
     .map(([version, of]) => ({ version, nodes: of }))
-    .sort((a, b) => b.version.localeCompare(a.version, 'en', { numeric: true }))
+    .sort((a, b) => byName(b.version, a.version))
 }

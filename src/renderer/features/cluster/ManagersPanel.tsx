@@ -2,6 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link, useNavigate } from 'react-router'
+import { byName } from '../../../shared/byName.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -169,9 +170,7 @@ export function managerRows(
         },
       ]
     })
-    .sort(
-      (a, b) => Number(b.leader) - Number(a.leader) || a.name.localeCompare(b.name, 'en', { numeric: true }),
-    )
+    .sort((a, b) => Number(b.leader) - Number(a.leader) || byName(a.name, b.name))
 }
 
 /** As in `Quorum holds, 1 may be lost`. */

@@ -1,4 +1,5 @@
 // What the backups say together with the managers: how old the last one is, and which manager to copy next. Pure.
+import { byName } from '../../../shared/byName.ts'
 import { majority } from '../../../shared/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -58,7 +59,7 @@ export function backupChoices(
       const reference = isAlone ? node.hostname : node.id
       return [{ id: node.id, name: node.hostname, reference, reachable, note: notes.join('; '), rank }]
     })
-    .sort((a, b) => a.rank - b.rank || a.name.localeCompare(b.name, 'en', { numeric: true }))
+    .sort((a, b) => a.rank - b.rank || byName(a.name, b.name))
     .map(({ id, name, reference, reachable, note }) => ({ id, name, reference, reachable, note }))
 }
 

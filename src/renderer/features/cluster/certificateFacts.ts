@@ -1,4 +1,5 @@
 // How long the certificates of the nodes last: the bars, the next to expire, and when to worry. Pure.
+import { byName } from '../../../shared/byName.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 
@@ -53,7 +54,7 @@ export function certificateRows(
         error: each.error,
       }
     })
-    .sort((a, b) => a.hostname.localeCompare(b.hostname, 'en', { numeric: true }))
+    .sort((a, b) => byName(a.hostname, b.hostname))
 }
 
 const clamp = (value: number): number => Math.min(1, Math.max(0, value))

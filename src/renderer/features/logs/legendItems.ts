@@ -1,4 +1,5 @@
 // What has lines in a log, each with its colour: the tasks of one service, or the services of a log of several.
+import { byName } from '../../../shared/byName.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { formatPlural, shortId } from '../../ui/format.ts'
@@ -29,7 +30,7 @@ export function taskItems(
   shortName: (name: string) => string = withoutStack,
 ): readonly LegendItem[] {
   const ids = [...buffer.byTask.keys()].sort((a, b) =>
-    (tasks.get(a)?.name ?? a).localeCompare(tasks.get(b)?.name ?? b, 'en', { numeric: true }),
+    byName(tasks.get(a)?.name ?? a, tasks.get(b)?.name ?? b),
   )
   return ids.map((id, index) => {
     const task = tasks.get(id)

@@ -1,4 +1,5 @@
 // What the charts of a node, service or stack show, made from its history. Pure: drawing is for MetricsPane.
+import { byName } from '../../../shared/byName.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { highestOf, roundBytesTop, roundTop } from '../../ui/chart/chartScale.ts'
@@ -292,8 +293,6 @@ export function restartsView(
       (exits.list.at(-1)?.number ?? exits.before) - exits.before + known.filter(({ isBad }) => isBad).length,
   }
 }
-
-const byName = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true })
 
 /** What a mark is called in a chart: the version, where it names one. */
 export function markLabel(text: string): string {

@@ -1,6 +1,7 @@
 // Opens a terminal: in a row of tasks, on the page of a service, on the page of a node.
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
+import { byName } from '../../../shared/byName.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -60,7 +61,7 @@ export function ServiceTerminalButton({ serviceId }: { readonly serviceId: strin
       </Menu.Target>
       <Menu.Dropdown mah={360} style={{ overflowY: 'auto' }}>
         {tasks
-          .toSorted((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+          .toSorted((a, b) => byName(a.name, b.name))
           .map(({ id, name, nodeId }) => (
             <Menu.Item key={id} onClick={() => open(connectionId, { kind: 'task', id })}>
               {name} on {nodes.get(nodeId ?? '')?.hostname ?? 'its node'}

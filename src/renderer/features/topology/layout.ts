@@ -1,5 +1,6 @@
 // Where everything on the map is drawn, in pixels: three columns that fill the height there is, tighter where there is much, and
 // folded where even that does not fit. Pure.
+import { byName } from '../../../shared/byName.ts'
 import type { Places, StackPlaces } from './places.ts'
 import { idOfGroup, keyOf, zoneOf, type Thing, type Topology } from './topology.ts'
 
@@ -207,7 +208,7 @@ function nodeGroups(
   const height = isFolded ? 16 : clamp((space - forGaps) / planned.nodes, 14, 26)
   let y = headHeight
   const groups = [...zones]
-    .sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }))
+    .sort(([a], [b]) => byName(a, b))
     .map(([zone, members]): NodeGroup => {
       const top = y
       const key = keyOf({ kind: 'zone', id: idOfGroup(zone) })

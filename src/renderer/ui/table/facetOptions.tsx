@@ -1,6 +1,6 @@
 // The values a facet offers, in order, with their counts. What is chosen stays offered even where nothing has it now.
+import { byName } from '../../../shared/byName.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
-import { byName } from '../format.ts'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'
 import type { TableState } from './useTableState.ts'

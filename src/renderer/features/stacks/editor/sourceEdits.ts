@@ -1,4 +1,5 @@
 // What can be done to a stack's files besides typing: add, rename, remove, merge order, values, profiles. Pure.
+import { byName } from '../../../../shared/byName.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
 export const emptyFile = `services:
@@ -93,7 +94,7 @@ export function orderedFiles(source: StackSource): readonly StackFile[] {
   const merged = source.compose.flatMap((path) => fileOf(source, path) ?? [])
   const others = source.files
     .filter((file) => !source.compose.includes(file.path))
-    .sort((a, b) => a.path.localeCompare(b.path, 'en', { numeric: true }))
+    .sort((a, b) => byName(a.path, b.path))
   return [...merged, ...others]
 }
 

@@ -1,4 +1,5 @@
 // The items of a plan by kind, with the sign of what is done to each; one is chosen, and its fields are shown beside.
+import { byName } from '../../../../shared/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { itemRemark, kindHeads, nameInFile, planCounts, planStays, verbWord } from './planWords.ts'
@@ -78,5 +79,4 @@ function worstOf(findings: readonly PlanFinding[]): 'error' | 'warning' | null {
 
 const verbOrder: readonly PlanItem['verb'][] = ['update', 'replace', 'create', 'remove', 'leave']
 const byVerb = (a: PlanItem, b: PlanItem): number =>
-  verbOrder.indexOf(a.verb) - verbOrder.indexOf(b.verb) ||
-  a.name.localeCompare(b.name, 'en', { numeric: true })
+  verbOrder.indexOf(a.verb) - verbOrder.indexOf(b.verb) || byName(a.name, b.name)
