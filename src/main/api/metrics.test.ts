@@ -3,8 +3,11 @@ import { expect, it } from 'vitest'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../live/samples.ts'
+import { atOnce } from '../inPortionsFixture.ts'
 import { metricsText } from './metrics.ts'
 import type { NamedFigures } from './restMetrics.ts'
+
+const textOf = (all: Parameters<typeof metricsText>[0]): string => atOnce(metricsText(all))
 
 const asOf = '2026-01-01T00:00:00.000Z'
 const health: ClusterHealth = {
@@ -98,7 +101,7 @@ const network: NetworkTest = {
 }
 
 it('holds the figures with the name of the connection', () => {
-  const text = metricsText([{ name: 'prod', health, statistics, members, figures, network }])
+  const text = textOf([{ name: 'prod', health, statistics, members, figures, network }])
   for (const line of [
     'swarmdeck_up{connection="prod"} 1',
     'swarmdeck_health{connection="prod",state="degraded"} 1',
@@ -130,7 +133,7 @@ it('holds the figures with the name of the connection', () => {
 })
 
 it('says each metric once, its samples together, and ends with a line feed', () => {
-  const text = metricsText([
+  const text = textOf([
     { name: 'a', health, statistics, members, figures, network },
     { name: 'b', health, statistics, members, figures, network },
   ])
@@ -145,7 +148,7 @@ it('says each metric once, its samples together, and ends with a line feed', () 
 })
 
 it('shows a cluster that does not answer as down, and nothing else of it', () => {
-  const text = metricsText([
+  const text = textOf([
     { name: 'lost', health: null, statistics: null, members: null, figures: null, network: null },
   ])
   expect(text).toBe(
@@ -154,7 +157,7 @@ it('shows a cluster that does not answer as down, and nothing else of it', () =>
 })
 
 it('escapes what a name may hold', () => {
-  const text = metricsText([
+  const text = textOf([
     { name: 'a"b\\c\nd', health: null, statistics: null, members: null, figures: null, network: null },
   ])
   expect(text).toContain('{connection="a\\"b\\\\c\\nd"} 0')

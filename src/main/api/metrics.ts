@@ -3,6 +3,7 @@ import type { Client } from '../../shared/contract/index.ts'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
+import { inPortions, type Work } from '../inPortions.ts'
 import { chosenOf } from '../metrics/recordInBackground.ts'
 import { membersOf, namedFigures, type Members, type NamedFigures } from './restMetrics.ts'
 
@@ -58,27 +59,30 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
       return { ...known, figures }
     }),
   )
-  return metricsText(scraped)
+  return inPortions(metricsText(scraped))
 }
+
+/** Samples that are written in one go. */
+const portion = 500
 
 type Labels = Readonly<Record<string, string>>
 type Sample = readonly [Labels, number]
 
 /** The figures as text: each metric once, with HELP and TYPE before its samples. */
-export function metricsText(all: readonly Scraped[]): string {
-  const of = (pick: (each: Scraped) => readonly Sample[]): Sample[] =>
-    all.flatMap((each) =>
-      pick(each).map(([labels, value]): Sample => [{ connection: each.name, ...labels }, value]),
-    )
-  const figures = (pick: (statistics: ClusterStatistics) => readonly Sample[]): Sample[] =>
+export function* metricsText(all: readonly Scraped[]): Work<string> {
+  function* of(pick: (each: Scraped) => readonly Sample[]): Iterable<Sample> {
+    for (const each of all)
+      for (const [labels, value] of pick(each)) yield [{ connection: each.name, ...labels }, value]
+  }
+  const figures = (pick: (statistics: ClusterStatistics) => readonly Sample[]): Iterable<Sample> =>
     of(({ statistics }) => (statistics === null ? [] : pick(statistics)))
-  const health = (pick: (health: ClusterHealth) => readonly Sample[]): Sample[] =>
+  const health = (pick: (health: ClusterHealth) => readonly Sample[]): Iterable<Sample> =>
     of((each) => (each.health === null ? [] : pick(each.health)))
   const measured = <T extends object>(
     labels: (each: T) => Labels,
     pick: (figures: NamedFigures) => readonly T[],
     figure: (each: T) => number | null,
-  ): Sample[] =>
+  ): Iterable<Sample> =>
     of(({ figures: read }) =>
       (read === null ? [] : pick(read)).flatMap((each): Sample[] => {
         const value = figure(each)
@@ -88,20 +92,24 @@ export function metricsText(all: readonly Scraped[]): string {
   type Node = NamedFigures['nodes'][number]
   type Service = NamedFigures['services'][number]
   // A machine that joined again is there twice under its name.
-  const nodes = (figure: (node: Node) => number | null): Sample[] =>
+  const nodes = (figure: (node: Node) => number | null): Iterable<Sample> =>
     measured(
       ({ id, name }) => ({ node: name, node_id: id }),
       (read) => read.nodes,
       figure,
     )
-  const services = (figure: (service: Service) => number | null): Sample[] =>
+  const services = (figure: (service: Service) => number | null): Iterable<Sample> =>
     measured(
       ({ name }) => ({ service: name }),
       (read) => read.services,
       figure,
     )
   /** 1 on the one of these that holds. */
-  const oneOf = <T extends string>(label: string, all: readonly T[], is: (node: SwarmNode) => T): Sample[] =>
+  const oneOf = <T extends string>(
+    label: string,
+    all: readonly T[],
+    is: (node: SwarmNode) => T,
+  ): Iterable<Sample> =>
     of(({ members }) =>
       (members?.nodes ?? []).flatMap((node) =>
         all.map((each): Sample => [
@@ -110,16 +118,16 @@ export function metricsText(all: readonly Scraped[]): string {
         ]),
       ),
     )
-  const replicas = (count: (service: Members['services'][number]) => number): Sample[] =>
+  const replicas = (count: (service: Members['services'][number]) => number): Iterable<Sample> =>
     of(({ members }) =>
       (members?.services ?? []).map((service): Sample => [{ service: service.name }, count(service)]),
     )
-  const network = (pick: (test: NetworkTest) => readonly Sample[]): Sample[] =>
+  const network = (pick: (test: NetworkTest) => readonly Sample[]): Iterable<Sample> =>
     of(({ network: test }) => (test === null ? [] : pick(test)))
   const by = (label: string, counts: Readonly<Record<string, number>>): Sample[] =>
     Object.entries(counts).map(([value, count]) => [{ [label]: value }, count])
 
-  return [
+  const gauges = [
     gauge(
       'up',
       'Whether the cluster answered this scrape.',
@@ -317,16 +325,20 @@ export function metricsText(all: readonly Scraped[]): string {
       'Unplanned restarts since the service was created or updated.',
       services((service) => service.restarts),
     ),
-  ].join('')
+  ]
+  let text = ''
+  for (const each of gauges) text += yield* each
+  return text
 }
 
-function gauge(name: string, help: string, samples: readonly Sample[]): string {
-  if (samples.length === 0) return ''
+function* gauge(name: string, help: string, samples: Iterable<Sample>): Work<string> {
   const full = `swarmdeck_${name}`
-  const lines = samples.map(([labels, value]) => {
+  const lines: string[] = []
+  for (const [labels, value] of samples) {
     const inner = Object.entries(labels).map(([label, text]) => `${label}="${escapeLabel(text)}"`)
-    return `${full}{${inner.join(',')}} ${value}`
-  })
+    if (lines.push(`${full}{${inner.join(',')}} ${value}`) % portion === 0) yield
+  }
+  if (lines.length === 0) return ''
   return [`# HELP ${full} ${help}`, `# TYPE ${full} gauge`, ...lines, ''].join('\n')
 }
 

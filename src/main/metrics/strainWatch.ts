@@ -57,14 +57,19 @@ export class StrainWatch {
       if (amount < rules[kind].until) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
-    for (const { serviceId, memoryUsed, memoryLimit, throttledPercent } of tasks) {
+    const killed: TaskFigures[] = []
+    const read = new Set<string>()
+    for (const task of tasks) {
+      const { serviceId, memoryUsed, memoryLimit, throttledPercent } = task
+      read.add(task.nodeId)
+      if ((task.oomKills ?? 0) > 0) killed.push(task)
       note('memoryNearLimit', serviceId, share(memoryUsed, memoryLimit))
       note('throttled', serviceId, throttledPercent ?? 0)
     }
     for (const kind of ['memoryNearLimit', 'throttled'] as const)
       for (const [serviceId, amount] of worst[kind]) look(kind, serviceId, amount)
     for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
-    return [...found, ...this.#killsOf(tasks, now)]
+    return [...found, ...this.#killsOf(killed, read, now)]
   }
 
   /** The kernel killed the main process of a task: its counter went with the container. @param at milliseconds */
@@ -72,19 +77,18 @@ export class StrainWatch {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
-  #killsOf(tasks: Iterable<TaskFigures>, now: number): Strain[] {
+  /** @param tasks those that had any @param read nodes whose tasks were read */
+  #killsOf(tasks: readonly TaskFigures[], read: ReadonlySet<string>, now: number): Strain[] {
     const kills = new Map<string, number>()
-    const known = new Set<string>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
-      known.add(nodeId)
-      if (oomKills === null || oomKills === 0) continue
+      if (oomKills === null) continue
       kills.set(taskId, oomKills)
       const count = oomKills - (this.#kills.get(taskId) ?? 0)
       // What was killed before this program looked may be long ago.
       if (count > 0 && this.#known.has(nodeId)) this.#killed.push({ serviceId, at: now, count })
     }
     this.#kills = kills
-    this.#known = known
+    this.#known = read
     this.#killed = this.#killed.filter((kill) => now - kill.at < killsToldFor)
     return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
       kind: 'outOfMemory' as const,

@@ -65,7 +65,8 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   return {
     id: record.ID,
     version: record.Version,
-    name: place === null ? serviceName : `${serviceName}.${place}`,
+    // Joined, it is kept as one string; from a template, as three.
+    name: place === null ? serviceName : [serviceName, place].join('.'),
     serviceId: shared(record.ServiceID),
     slot,
     nodeId,
