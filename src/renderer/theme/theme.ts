@@ -156,7 +156,11 @@ export const theme = createTheme({
     }),
     MultiSelect: MultiSelect.extend({
       ...dropdown,
-      defaultProps: { checkIconPosition: 'right', limit: searched.limit },
+      defaultProps: {
+        checkIconPosition: 'right',
+        limit: searched.limit,
+        nothingFoundMessage: searched.nothingFoundMessage,
+      },
     }),
     TagsInput: { defaultProps: { limit: searched.limit } },
     Checkbox: Checkbox.extend({

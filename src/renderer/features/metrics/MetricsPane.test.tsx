@@ -76,6 +76,13 @@ it('leads from a mark to the history of the service, at that change', async () =
   expect(path()).toBe('/c/c1/services/web/history')
 })
 
+it('calls a sum a sum where tasks are not recorded one by one', async () => {
+  drawCluster(<MetricsPane subject={{ kind: 'service', id: 's1' }} name="web" />, {
+    answers: { 'metrics.history': () => ({ ...history, cpu: history.cpu.slice(0, 1) }) },
+  })
+  expect(await screen.findByRole('region', { name: 'CPU' })).toHaveTextContent('cores in all')
+})
+
 it('says so where nothing was recorded yet', async () => {
   draw(() => sampleHistory({ times: [start], cpu: [{ name: '', values: [null] }] }))
   expect(await screen.findByRole('heading', { name: 'Nothing recorded yet' })).toBeVisible()

@@ -103,8 +103,10 @@ function Charts({
   const other = useOtherProgram()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
-  const isSum = lines === 'sum' && line === undefined
-  const isByNode = lines === 'node' && line === undefined
+  // The tasks of a large swarm are not recorded one by one.
+  const hasParts = [...history.cpu, ...history.memory].some((series) => series.name !== '')
+  const isSum = (lines === 'sum' || !hasParts) && line === undefined
+  const isByNode = lines === 'node' && hasParts && line === undefined
   const nodes = useClusterSelect((picture) => picture.nodesById)
   const nodeOfTask = useMemo(
     () =>

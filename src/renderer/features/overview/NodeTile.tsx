@@ -48,7 +48,7 @@ function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: Node
             {manager.leader ? 'Leader' : 'Manager'}
           </span>
         )}
-        <span className={classes.tileStatus}>
+        <span className={classes.tileStatus} data-well={status === 'ok' || undefined}>
           <StatusWord status={status}>{word}</StatusWord>
         </span>
       </div>

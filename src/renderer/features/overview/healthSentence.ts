@@ -2,7 +2,7 @@
 import type { ClusterHealth, HealthReason } from '../../../shared/model/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
-import { formatPlural } from '../../ui/format.ts'
+import { formatCount, formatPlural } from '../../ui/format.ts'
 
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'hold'
 
@@ -135,7 +135,7 @@ function lead(
   if (expected.length === 0) return services.length === 0 ? `No services${scope} yet` : 'No problems'
   return expected.length === 1
     ? `1 service${scope} running`
-    : `All ${expected.length} services${scope} running`
+    : `All ${formatCount(expected.length)} services${scope} running`
 }
 
 const linkTo = (

@@ -48,7 +48,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
   const node: Column<Task> = {
     id: 'node',
     label: 'Node',
-    width: 110,
+    width: 120,
     characters: (task) => nodesById.get(task.nodeId ?? '')?.hostname.length ?? 0,
     sortBy: (task) => nodesById.get(task.nodeId ?? '')?.hostname ?? null,
     cell: (task) =>
@@ -125,6 +125,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       id: 'since',
       label: 'Since',
       width: 84,
+      priority: 1,
       sortBy: (task) => -Date.parse(task.since),
       cell: (task) => <RelativeTime at={task.since} />,
     },

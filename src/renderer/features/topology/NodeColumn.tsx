@@ -266,6 +266,9 @@ function ZoneHead({
   const nodes = topology.nodes.filter((node) => zoneOf(topology, node) === head.id)
   const tasks = noTasks.concat(...nodes.map(({ id }) => topology.tasksOn.get(id) ?? []))
   const isBad = nodes.some((node) => nodeStatus(node).status === 'bad')
+  const note = formatPlural(nodes.length, 'node')
+  const afterNote = width * 0.29 + 6.2 * note.length + 6
+  const cellsFrom = Math.max(width * 0.48, afterNote + (isBad ? 20 : 0))
   return (
     <>
       <rect className={classes.target} x={x} y={head.y} width={width} height={head.height} rx={6} />
@@ -274,15 +277,15 @@ function ZoneHead({
         {fitText(head.name === '' ? 'No zone' : head.name, width * 0.25 - 20, 13, 600)}
       </text>
       <text className={classes.note} x={x + width * 0.29} y={middle + 4}>
-        {formatPlural(nodes.length, 'node')}
+        {note}
       </text>
-      {isBad && <Glyph status="bad" x={x + width * 0.29 + 52} y={middle} />}
+      {isBad && <Glyph status="bad" x={x + afterNote} y={middle} />}
       <Cells
         tasks={tasks}
         focus={focus}
-        x={x + width * 0.48}
+        x={x + cellsFrom}
         y={head.y}
-        width={width * 0.52 - 26 - 7.5 * Math.max(3, formatCount(tasks.length).length)}
+        width={width - cellsFrom - 26 - 7.5 * Math.max(3, formatCount(tasks.length).length)}
         height={head.height}
         radius={4.6}
       />

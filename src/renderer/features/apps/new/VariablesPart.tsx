@@ -117,8 +117,8 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
         value={value === '' ? null : value}
         onChange={(next) => onChange({ ...variable, value: next ?? '' })}
         placeholder="choose"
-        nothingFoundMessage="No such secret"
         {...searched}
+        nothingFoundMessage="No such secret"
       />
     )
   return (
