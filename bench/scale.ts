@@ -17,7 +17,7 @@ import { spentBy } from './parts/measured.ts'
 
 /** After the first picture, and then as long as the watcher is measured: two readings of the figures of the largest swarm. */
 const settleMs = 30_000
-const watchMs = 100_000
+const watchMs = 125_000
 const run = promisify(execFile)
 
 interface Measured {

@@ -270,4 +270,4 @@ const containersByNode = remembered((tasks: ClusterState['tasks']) =>
 
 /** Big clusters are read more slowly, so that this never takes more than a small part of the program's time. */
 const paceOf = (picture: ClusterState | null): number =>
-  Math.max(watchedMs, (picture?.nodes.size ?? 0) * 20, (picture?.tasks.size ?? 0) * 0.5)
+  Math.max(watchedMs, (picture?.nodes.size ?? 0) * 20, (picture?.tasks.size ?? 0) * 0.6)

@@ -48,7 +48,7 @@ export interface Reading {
   /** Seconds on a clock that never jumps: counters are divided by what passed on it. */
   readonly clock: number
   readonly machine: MachineCounters
-  /** Best made as they are asked for: what a promise hands on is collected late, which a large swarm pays for. */
+  /** Read once, and best made only then: what a promise hands on is collected late, which a large swarm pays for. */
   readonly tasks: Iterable<TaskCounters>
   /** Why some of it cannot be told. */
   readonly lacking: AppError | null

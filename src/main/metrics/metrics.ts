@@ -46,7 +46,7 @@ export interface MetricsParts {
 const patienceMs = 6_000
 /** Figures that are no older than so many readings need not be read again. */
 const freshRounds = 2
-/** A reading stands for the time since the one before, but for no longer than this; milliseconds. */
+/** A reading stands for the time since the one before, but for no longer than this, unless they are that far apart; milliseconds. */
 const longestSpanMs = 90_000
 /** The first one has none before. */
 const firstSpanMs = 5_000
@@ -269,7 +269,7 @@ export class Metrics {
       },
       onRound: (figures, state) => {
         const to = Date.parse(figures.at)
-        const from = to - last > longestSpanMs ? to - firstSpanMs : last
+        const from = to - last > Math.max(longestSpanMs, 1.5 * figures.paceMs) ? to - firstSpanMs : last
         const samples = samplesOf(figures, state, new Date(last).toISOString())
         last = to
         history.add({ connectionId, from, to, samples, paceMs: figures.paceMs })

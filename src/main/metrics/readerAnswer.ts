@@ -38,11 +38,11 @@ export class Answer {
       at,
       clock,
       machine: this.#machine(uptime, load, disk),
-      tasks: { [Symbol.iterator]: () => this.#tasks(clock, keyOf, containers) },
+      tasks: this.#tasks(clock, keyOf, containers),
     }
   }
 
-  *#tasks(clock: number, keyOf: KeyOf, containers: readonly ContainerOfTask[]): Iterator<TaskCounters> {
+  *#tasks(clock: number, keyOf: KeyOf, containers: readonly ContainerOfTask[]): Iterable<TaskCounters> {
     for (const container of containers) {
       const numbers = this.#numbers(String(keyOf(container)))
       // It is gone, or began after this answer did.
@@ -63,6 +63,7 @@ export class Answer {
         networkSent: sent ?? null,
       }
     }
+    this.#lines.clear()
   }
 
   #machine(

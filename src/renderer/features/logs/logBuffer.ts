@@ -101,8 +101,8 @@ export class LogBuffer {
   }
 
   private trim(): void {
-    // A tenth at a time: cutting one line off the front for each new one would move the whole array every time.
-    if (this.lines.length <= this.kept * 1.1 && this.characters <= keptCharacters * 1.1) return
+    // A fiftieth at a time: cutting one line off the front for each new one would move the whole array every time.
+    if (this.lines.length <= this.kept * 1.02 && this.characters <= keptCharacters * 1.02) return
     let count = 0
     while (this.lines.length - count > this.kept || this.characters > keptCharacters) {
       const line = this.lines[count]
