@@ -80,7 +80,7 @@ function report(
 
 ${table(head, rows)}
 
-From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile, and before them the first time, which loads the page's code. While scrolling: from frame to frame, at 1,000 and 4,000 pixels a second, in turn with a page of plain text. The demo engine with a node for ${servicesPerNode} services (at the lowest priority), browser host and Chromium without a GPU on the same machine.
+From the click or key to the frame that shows what it asked for; ${rounds} rounds, their median and 95th percentile, and before them the first time, when nothing is worked out or compiled yet. While scrolling: from frame to frame, at 1,000 and 4,000 pixels a second, in turn with a page of plain text. The demo engine with a node for ${servicesPerNode} services (at the lowest priority), browser host and Chromium without a GPU on the same machine.
 
 Command: \`npm run bench -- pages --rounds ${rounds}\`. ${machine(`, Chromium ${version}`)}
 `

@@ -103,7 +103,7 @@ const steps: readonly Step[] = [
 ]
 
 export interface StepTimes extends Figures {
-  /** With loading the page's code, and working out what is kept afterwards. */
+  /** With compiling the page's code, and working out what is kept afterwards. */
   readonly first?: number
 }
 

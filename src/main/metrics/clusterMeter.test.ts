@@ -135,13 +135,13 @@ describe('a cluster', () => {
     present = sampleState({ nodes })
     await watchFor(50)
     expect(reads).toHaveLength(20)
+    expect(await watchFor(1500)).not.toEqual([])
     expect((await watchFor(12_000)).at(-1)).toMatchObject({ paceMs: 20_000, nodes: { length: 1000 } })
-    // The second time for the first rates.
-    expect(reads).toHaveLength(2000)
+    reads = []
     for (let page = 0; page < 3; page++) await watchFor(1000)
-    expect(reads).toHaveLength(2000)
-    await watchFor(10_000)
-    expect(reads).toHaveLength(3000)
+    expect(reads).toEqual([])
+    await watchFor(15_000)
+    expect(reads).toHaveLength(1000)
   })
 
   it('has no figures of a node that is down', async () => {

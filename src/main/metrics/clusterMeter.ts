@@ -184,12 +184,14 @@ export class ClusterMeter {
         if (!together) await this.#tellSoon(picture, signal)
       }),
     )
+    // Whoever has no figures yet does not wait longer for those of a large cluster.
+    const pace = this.#latest === null ? watchedMs : paceOf(picture)
     const over = new AbortController()
     const until = AbortSignal.any([signal, over.signal])
     // Whoever comes to look ends the patience.
     await Promise.race([
       all,
-      together ? pause(togetherShare * paceOf(picture), until) : this.#pulse.wait(patientMs, until),
+      together ? pause(togetherShare * pace, until) : this.#pulse.wait(patientMs, until),
     ])
     over.abort()
     together = false
