@@ -46,6 +46,8 @@ function covered(): string[] {
   return [...document.querySelectorAll(controls)].flatMap((control) => {
     const isSeen = control.checkVisibility({ opacityProperty: true, visibilityProperty: true })
     if (!isSeen || control.closest('[inert], [aria-hidden=true]') !== null) return []
+    // What a cell cuts off comes into sight with the focus.
+    if (control instanceof HTMLAnchorElement && control.closest('td') !== null) control.focus()
     control.scrollIntoView({ block: 'center', inline: 'center' })
     const box = [...control.getClientRects()].find(({ width, height }) => width > 3 && height > 3)
     // Above the window: the link for the keyboard that comes down when it has the focus.
