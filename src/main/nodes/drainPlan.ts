@@ -1,7 +1,7 @@
 // What becomes of the tasks on a node that is drained, and which services can have a second task elsewhere first. Pure.
 import { byName } from '../../shared/byName.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
-import type { Service } from '../../shared/model/service.ts'
+import { isJob, type Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import {
   add,
@@ -293,7 +293,7 @@ const leftBehind = (
  * nodes of a global job again whenever a task of that ends.
  */
 function fateOf({ mode, restart }: Service): Move['fate'] {
-  if (mode.kind === 'replicated-job' || mode.kind === 'global-job') return 'finishes'
+  if (isJob({ mode })) return 'finishes'
   return mode.kind === 'global' || restart === 'none' ? 'ends' : 'moves'
 }
 

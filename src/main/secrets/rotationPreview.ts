@@ -1,6 +1,6 @@
 // What a rotation would do: who moves, what stays, what goes, and what stack files should say from then on. Pure.
 import type { Consequence } from '../../shared/model/operation.ts'
-import type { Service } from '../../shared/model/service.ts'
+import { isJob, type Service } from '../../shared/model/service.ts'
 import { pathInContainer } from '../../shared/model/swarmObject.ts'
 import { consequence, counted, listed } from '../actions/consequence.ts'
 import { leavesGap, pace } from '../services/replacement.ts'
@@ -114,10 +114,10 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
   const service = scene.services.get(id)
   const facts = scene.facts.get(id)
   const count = service?.running ?? 0
-  const isJob = service?.mode.kind === 'replicated-job' || service?.mode.kind === 'global-job'
+  const runsAsJob = service !== undefined && isJob(service)
   const froms = listed([...new Set(uses.map(({ from }) => from))])
   const targets = listed(uses.map(({ user }) => pathInContainer(kind, user)))
-  const how = isJob
+  const how = runsAsJob
     ? 'its job runs again'
     : count === 0
       ? 'no task of it runs'
@@ -130,7 +130,7 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
           'It is paused: some of its tasks may still be those of before.',
         )
       : consequence('busy', `${name} moves from ${froms} to ${to}.`, `Still at ${targets}; ${how}.`),
-    ...(service !== undefined && !isJob && service.running < service.desired
+    ...(service !== undefined && !runsAsJob && service.running < service.desired
       ? [
           consequence(
             'warn',
@@ -139,7 +139,7 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
           ),
         ]
       : []),
-    ...(facts !== undefined && !isJob && count > 0 && leavesGap(count, facts.update)
+    ...(facts !== undefined && !runsAsJob && count > 0 && leavesGap(count, facts.update)
       ? [
           consequence(
             'warn',

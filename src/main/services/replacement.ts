@@ -1,4 +1,5 @@
 // What replacing a service's tasks would do, one batch after the other.
+import { isJob } from '../../shared/model/service.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Consequence } from '../../shared/model/operation.ts'
 import { obstaclesBeside } from '../../shared/placement.ts'
@@ -10,7 +11,7 @@ import type { ChangePolicy } from './specFacts.ts'
 export function replacement(scene: ServiceScene, policy: ChangePolicy): Consequence[] {
   const { service, tasks } = scene
   const count = liveTasks(tasks).length
-  if (service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job') {
+  if (isJob(service)) {
     return [consequence('busy', 'The job runs again from the start.')]
   }
   if (count === 0) return [consequence('idle', 'No task runs, so none restarts.')]

@@ -2,6 +2,7 @@
 import { Button } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { Link } from 'react-router'
+import { isJob } from '../../../shared/model/service.ts'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import { address } from '../../api/addresses.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
@@ -10,7 +11,6 @@ import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { isJob } from '../services/serviceWords.ts'
 import { reasonAddress, toneOf } from './healthSentence.ts'
 import { useSteadyList } from './useSteadyList.ts'
 import classes from './Overview.module.css'
@@ -80,7 +80,7 @@ function Item({ finding, picture }: ItemProps) {
           </div>
         )}
       </div>
-      {service !== undefined && !isJob(service.mode) && <ReplicaBar {...service} />}
+      {service !== undefined && !isJob(service) && <ReplicaBar {...service} />}
       {finding.kind === 'notBackedUp' && (
         <Button component={Link} to={address.backups(picture.connection.id)} variant="default" size="xs">
           Show backups

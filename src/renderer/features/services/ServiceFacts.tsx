@@ -1,6 +1,6 @@
 // The facts of a service in one strip.
 import { Link } from 'react-router'
-import type { Service } from '../../../shared/model/service.ts'
+import { isJob, type Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatPlural } from '../../ui/format.ts'
@@ -9,7 +9,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { PortLinks } from './PortLinks.tsx'
 import { Restarts } from './Restarts.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
-import { isJob, modeSentence } from './serviceWords.ts'
+import { modeSentence } from './serviceWords.ts'
 
 export interface ServiceFactsProps {
   readonly service: Service
@@ -22,7 +22,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
   return (
     <FactStrip
       facts={[
-        { label: isJob(service.mode) ? 'Job' : 'Replicas', value: <ServiceReplicas service={service} /> },
+        { label: isJob(service) ? 'Job' : 'Replicas', value: <ServiceReplicas service={service} /> },
         ...(service.restarts === 0
           ? []
           : [

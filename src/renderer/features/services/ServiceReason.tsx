@@ -17,7 +17,6 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useContainerEnd } from './containerEnd.ts'
 import { LatestExits } from './LatestExits.tsx'
 import { PlacementMatrix } from './PlacementMatrix.tsx'
-import { isJob } from './serviceWords.ts'
 import classes from './ServiceReason.module.css'
 
 export interface ServiceReasonProps {
@@ -161,7 +160,7 @@ function remediesFor(
             button: { label: 'Roll back…', does: action },
           },
         ]),
-    ...(mode.kind === 'replicated' && mode.replicas > 0 && !isJob(mode)
+    ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [
           {
             title: 'Stop it for now',

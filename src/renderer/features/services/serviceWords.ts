@@ -34,8 +34,6 @@ export function modeSentence(mode: ServiceMode): string {
   }
 }
 
-export const isJob = (mode: ServiceMode): boolean => modeWord(mode) === 'job'
-
 /** `80, 443`: the published ports, for the column. Empty where none is published. */
 export const portList = (ports: readonly PublishedPort[]): string =>
   [...new Set(ports.flatMap((port) => port.published ?? []))].join(', ')
