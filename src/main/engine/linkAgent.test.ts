@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import http from 'node:http'
 import net from 'node:net'
 import type { Duplex } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
 import { dockerOver } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
@@ -47,6 +48,25 @@ test('an answer that breaks off fails its request', async () => {
   await expect(engineRequest(engine, pull, new AbortController().signal)).rejects.toMatchObject({
     code: 'link.lost',
   })
+  agent.destroy()
+  server.close()
+})
+
+test('a request that is given up just as its answer ends throws nothing', async () => {
+  const server = http.createServer((_request, response) => response.end('[]'))
+  const agent = await agentTo(server)
+  const giveUp = new AbortController()
+  const request = http.request({ agent, signal: giveUp.signal }).end()
+  request.on('error', () => {})
+  const answer = await new Promise<http.IncomingMessage>((resolve) => request.once('response', resolve))
+  await setImmediate()
+  const thrown = vi.fn()
+  process.setUncaughtExceptionCaptureCallback(thrown)
+  answer.read()
+  giveUp.abort()
+  await setImmediate()
+  process.setUncaughtExceptionCaptureCallback(null)
+  expect(thrown).not.toHaveBeenCalled()
   agent.destroy()
   server.close()
 })

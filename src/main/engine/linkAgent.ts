@@ -71,6 +71,8 @@ export class LinkAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
+    // Between the end of an answer and its return to the pool Node does not listen to it: an abort just then would be uncaught.
+    socket.on('error', () => {})
     // Node forgets a socket that was upgraded, and would open another in its place.
     socket.once('agentRemove', () => this.#hold(socket))
     return socket
