@@ -1,4 +1,5 @@
-// What connected clusters cost this app while nobody looks at them: twenty of them, on demo engines in a process of their own.
+// What connected clusters cost this app while nobody looks at them: twenty of them and then a large one, on demo engines in
+// processes of their own.
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -16,6 +17,7 @@ import { endProcess, spentBy, startMeasuredApp } from './parts/measured.ts'
 const clusters = 20
 const nodes = 10
 const services = 100
+const large = { nodes: 500, services: 10_000 }
 /** After the last picture. */
 const settleMs = 60_000
 
@@ -29,12 +31,13 @@ interface Idle {
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const parts = join(import.meta.dirname, 'parts')
   const engines = fork(join(parts, 'demoEngines.ts'), [clusters, nodes, services].map(String))
+  const largeEngine = fork(join(parts, 'demoEngines.ts'), [1, large.nodes, large.services].map(String))
   let app: ChildProcess | null = null
   const ending = new AbortController()
   try {
-    const sockets = z.array(z.string()).parse((await once(engines, 'message'))[0])
+    const [sockets, largeSockets] = await Promise.all([socketsOf(engines), socketsOf(largeEngine)])
     const options = process.env['IDLE_NODE_OPTIONS']?.split(' ') ?? []
-    const started = await startMeasuredApp([sockets.join(',')], options)
+    const started = await startMeasuredApp([[...sockets, ...largeSockets].join(',')], options)
     app = started.app
     const client = createClient(contract, await openWebSocketWire(token, ending.signal, started.address))
     await pause(5000)
@@ -46,7 +49,10 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     }
     await pause(settleMs)
     const connected = await watchIdle(app, rounds)
-    const text = report(without, connected)
+    await client.connections.add({ name: 'large', readOnly: false, endpoint: { kind: 'demo', ...large } })
+    await client.connections.connectAll()
+    await pause(settleMs)
+    const text = report(without, connected, await watchIdle(app, rounds))
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -55,8 +61,12 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
     ending.abort()
     if (app !== null) await endProcess(app)
     await endProcess(engines)
+    await endProcess(largeEngine)
   }
 }
+
+const socketsOf = async (engines: ChildProcess): Promise<string[]> =>
+  z.array(z.string()).parse((await once(engines, 'message'))[0])
 
 async function firstPicture(client: Client, connectionId: string): Promise<void> {
   for await (const { synced } of client.cluster.watch({ connectionId })) if (synced) return
@@ -70,7 +80,7 @@ async function watchIdle(app: ChildProcess, rounds: number): Promise<Idle> {
   return { cpu: (100 * (cpu - before.cpu)) / watched, memoryBytes }
 }
 
-function report(without: Idle, connected: Idle): string {
+function report(without: Idle, connected: Idle, withLarge: Idle): string {
   const row = (name: string, { cpu, memoryBytes }: Idle): string[] => [
     name,
     `${cpu.toFixed(1)} %`,
@@ -88,6 +98,7 @@ ${table(
     row('no cluster', without),
     row(`${clusters} connected clusters`, connected),
     ['each of them', `${each.cpu.toFixed(2)} %`, `${(each.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
+    row(`with one more, of ${large.services} services`, withLarge),
   ],
 )}
 

@@ -67,7 +67,9 @@ export function openApps(
     clusters.all().flatMap(({ id, readOnly }) => {
       const state = clusters.picture(id)
       if (!state?.synced || state.link.state !== 'connected') return []
-      return appsOf(state.services.values(), state.nodes.values()).flatMap((app) => {
+      const apps = appsOf(state.services.values(), state.nodes.values())
+      if (apps.length > 0 && clusters.wholePicture(id) === null) return []
+      return apps.flatMap((app) => {
         const service = state.services.get(app.serviceId)
         if (service === undefined) return []
         const beside = state.services.get(app.next?.serviceId ?? '')

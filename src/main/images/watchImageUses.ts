@@ -23,6 +23,9 @@ export function watchImageUses(parts: {
         image,
         seenAt,
       }))
+      if (picture.partial === true)
+        for (const { name, image, running } of picture.services.values())
+          if (running > 0) uses.push({ service: name, image, seenAt })
       try {
         parts.uses.see(picture.info.swarmId, latestUses(uses))
       } catch (error) {

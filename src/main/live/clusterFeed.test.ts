@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import { fakeEngine, FakeLink, Refusal, type FakeEngine } from './fakeEngine.ts'
+import { glance } from './glance.ts'
 import { eventually } from './lab/eventually.ts'
 import info from './records/fixtures/info.json' with { type: 'json' }
 import networks from './records/fixtures/networks.json' with { type: 'json' }
@@ -105,6 +106,57 @@ describe('the live picture', () => {
     expect(askedBefore).toContain('/services?status=true')
     expect(askedBefore).not.toContain('/tasks')
     expect(fake.requests).toContain('/tasks')
+  })
+
+  describe('of a large swarm that nobody asks for', () => {
+    const [lost = '', ...others] = nodes.map(({ ID }) => ID)
+    const serve = (down: string | null): void => {
+      const all = [lost, ...others, 'fourth'].map((ID, at) => {
+        const node = nodes[at % nodes.length]
+        return { ...node, ID, Status: { ...node?.Status, State: ID === down ? 'down' : 'ready' } }
+      })
+      fake.answers.set('/nodes', all)
+    }
+    const asked = (): string[] => fake.requests.filter((each) => each.startsWith('/tasks'))
+    beforeEach(() => {
+      const ServiceStatus = { RunningTasks: 300, DesiredTasks: 300 }
+      const settled = Array.from({ length: 80 }, (_, at) => ({
+        ...web[0],
+        ID: `settled${at}`,
+        ServiceStatus,
+      }))
+      fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
+      fake.answers.set('/services', [...settled, ...web])
+      serve(null)
+    })
+
+    it('is judged without the tasks of settled services, which are read when somebody asks', async () => {
+      link.connect()
+      const state = await feed.glanced(ending.signal)
+      expect(glance('large', state)).toMatchObject({
+        overall: 'healthy',
+        figures: { phases: { running: 24_003 } },
+      })
+      expect(asked()).not.toContain('/tasks')
+      const changes = collect()
+      expect((await feed.synced(ending.signal)).partial).toBeUndefined()
+      expect(asked()).toContain('/tasks')
+      await eventually(() => expect(changes.at(-1)?.synced).toBe(true))
+      expect(changes[0]).toMatchObject({ reset: true, synced: false })
+    })
+
+    it.each(['before', 'after'])(
+      'does not count what ran on a node that was lost %s the first reading',
+      async (when) => {
+        if (when === 'before') serve(lost)
+        link.connect()
+        await feed.glanced(ending.signal)
+        serve(lost)
+        feed.refresh()
+        await eventually(() => expect(feed.state.services.get(webId)?.running).toBe(2))
+        expect(asked()).not.toContain('/tasks')
+      },
+    )
   })
 
   it('shows what an event announces at once, and only that', async () => {

@@ -10,7 +10,13 @@ import type { GoneAddress } from '../../shared/model/swarm.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
 import type { Engine } from '../engine/engine.ts'
-import { clusterTime, emptyClusterState, type ClusterState, type ServiceBackups } from './clusterState.ts'
+import {
+  clusterTime,
+  emptyClusterState,
+  isWhole,
+  type ClusterState,
+  type ServiceBackups,
+} from './clusterState.ts'
 import { mayPass, restarting, restartMs } from './engineRestart.ts'
 import { changeSource } from './feed/changeSource.ts'
 import { differences, wholePicture } from './feed/clusterChanges.ts'
@@ -73,6 +79,8 @@ export class ClusterFeed {
   #engine: Engine | null = null
   /** Whether this very connection has been read whole; the picture may be of an earlier one. */
   #fresh = false
+  /** Somebody waits for the tasks that a partial picture lacks. */
+  #needsAll = false
   /** What is known of this very connection before the tasks of a large swarm are read. */
   #preview: ClusterState | null = null
   /** Whether the problem that is shown is of this very connection, not of before the last wish to read again. */
@@ -134,11 +142,27 @@ export class ClusterFeed {
    * @throws AppError what keeps it from that: the link's error, or why there is no swarm to show
    */
   synced(signal: AbortSignal): Promise<ClusterState> {
+    this.#attend()
+    return this.#known(signal, () => (this.#isWhole ? this.state : null))
+  }
+
+  /** The same, but a partial one will do, and it counts as no interest in the cluster. */
+  glanced(signal: AbortSignal): Promise<ClusterState> {
     return this.#known(signal, () => (this.#fresh ? this.state : null))
   }
 
+  /** Has the tasks read that a partial picture lacks. */
+  complete(): void {
+    if (this.#isWhole || this.#needsAll) return
+    this.#needsAll = true
+    if (this.#fresh) this.#pulse.beat()
+  }
+
+  get #isWhole(): boolean {
+    return this.#fresh && isWhole(this.state)
+  }
+
   async #known(signal: AbortSignal, known: () => ClusterState | null): Promise<ClusterState> {
-    this.#attend()
     const changed = new Pulse()
     const unsubscribe = this.onChange(() => changed.beat())
     try {
@@ -164,6 +188,7 @@ export class ClusterFeed {
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
     const asked = performance.now()
+    this.#attend()
     const turned = new Pulse()
     const beat = (): void => turned.beat()
     const unsubscribe = this.onChange(beat)
@@ -272,6 +297,7 @@ export class ClusterFeed {
   #attend(): void {
     const wasWatched = this.#isWatched
     this.#askedAt = performance.now()
+    this.complete()
     if (!wasWatched) this.refresh()
   }
 
@@ -317,11 +343,15 @@ export class ClusterFeed {
   #stop(): void {
     this.#reading?.abort()
     this.#reading = null
+    this.#readsAnew()
+    this.#judged = false
+    this.#restartsSince = null
+  }
+
+  #readsAnew(): void {
     this.#live = null
     this.#fresh = false
     this.#preview = null
-    this.#judged = false
-    this.#restartsSince = null
   }
 
   /** Reads whole, follows, and begins again after every failure until this connection ends. */
@@ -334,15 +364,14 @@ export class ClusterFeed {
       try {
         const engine = this.#link.engine()
         await followCluster(engine, this.#parts(followed), signal)
+        if (!signal.aborted) this.#readsAnew()
       } catch (error) {
         if (signal.aborted) return
         failures = followed.turns > 0 ? 1 : failures + 1
         shortRounds = performance.now() - began >= steady ? 0 : shortRounds + 1
         const problem = swarmError(error, 'the cluster')
         this.#log('warn', 'reading the cluster failed', { code: problem.code, reason: problem.message })
-        this.#fresh = false
-        this.#preview = null
-        this.#live = null
+        this.#readsAnew()
         if (this.#mayRestart(problem)) {
           await this.#pulse.wait(retryRestart, signal)
           continue
@@ -381,6 +410,7 @@ export class ClusterFeed {
       pulse: this.#pulse,
       current: () => this.#picture,
       isWatched: () => this.#isWatched,
+      needsAll: () => this.#needsAll || this.#watchers.size > 0,
       show: (picture) => this.#show(picture),
       exitsOf: (swarmId) =>
         this.state.info?.swarmId === swarmId ? this.#picture.exitsOf : this.#earlierExits(swarmId),
@@ -393,6 +423,7 @@ export class ClusterFeed {
       begin: (picture, live) => {
         this.#live = live
         this.#fresh = true
+        if (isWhole(picture.state)) this.#needsAll = false
         this.#preview = null
         this.#wasManager = true
         this.#restartsSince = null

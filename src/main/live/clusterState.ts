@@ -24,6 +24,8 @@ export interface ClusterState {
   readonly taskStates: ReadonlyMap<string, Readonly<Partial<Record<TaskState, number>>>>
   /** Whether a full reading was ever completed; what is here may be old all the same: see `link`, `asOf`. */
   readonly synced: boolean
+  /** A large swarm that nobody has asked for: the tasks of its settled services are not read, and the engine's counts stand for them. */
+  readonly partial?: boolean
   /** ISO time of the last complete reading. */
   readonly asOf: string | null
   /** The link is up, but there is no swarm to show. */
@@ -57,6 +59,9 @@ export const emptyClusterState = (link: LinkState): ClusterState => ({
   problem: null,
   link,
 })
+
+/** Whether all tasks are known. */
+export const isWhole = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
 
 /** What the manager's clock says, by which tasks, services and events are stamped. Milliseconds. */
 export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: number): number =>

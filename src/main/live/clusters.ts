@@ -144,6 +144,14 @@ export class Clusters {
     return this.#open.get(id)?.feed.state ?? null
   }
 
+  /** The same for work that rests on all tasks: null while the picture is partial, and those that it lacks are read. */
+  wholePicture(id: string): ClusterState | null {
+    const feed = this.#open.get(id)?.feed
+    if (feed?.state.partial !== true) return feed?.state ?? null
+    feed.complete()
+    return null
+  }
+
   /** What its measured figures say of its health. */
   setStrains(id: string, strains: readonly Strain[]): void {
     this.#open.get(id)?.feed.setStrains(strains)
@@ -340,7 +348,7 @@ export class Clusters {
       // What keeps it from connecting is in its state.
       await open.link
         .ready(turn)
-        .then(() => open.feed.synced(turn))
+        .then(() => open.feed.glanced(turn))
         .catch(() => {})
     }
     release?.()

@@ -19,6 +19,7 @@ export function glance(connectionId: string, state: ClusterState): LiveGlance {
   if (!state.synced) return { ...base, overall: null, summary: null, worst: null, figures: null }
   const health = clusterHealth(state)
   const { nodes, services, replicas } = clusterStatistics(state)
+  const phases = phasesOf(state.tasks)
   return {
     ...base,
     overall: health.overall,
@@ -34,7 +35,7 @@ export function glance(connectionId: string, state: ClusterState): LiveGlance {
       services: services.total,
       running: replicas.running,
       desired: replicas.desired,
-      phases: phasesOf(state.tasks),
+      phases: state.partial === true ? { ...phases, running: replicas.running } : phases,
     },
   }
 }

@@ -1,5 +1,6 @@
 // The tasks of given services: the one reading of tasks that the live picture and the verbs share.
 import { AppError } from '../../shared/errors.ts'
+import { recordOf, textOf } from '../../shared/json.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
@@ -12,7 +13,7 @@ type Named = Pick<Service, 'id' | 'name' | 'mode'>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 type Items = AsyncIterable<readonly unknown[]>
 
-/** So many services a request: the filter travels in the address, whose length the engine limits. */
+/** So many ids a request: the filter travels in the address, whose length the engine limits. */
 const batch = 40
 /** For more services than these, all tasks at once are less to ask than those of each batch. */
 export const mostInBatches = 3 * batch
@@ -24,19 +25,35 @@ export const askAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items>
 /**
  * The tasks of several services, each list by slot and newest first in it. GET /tasks with filter `service`.
  * A service without tasks has an empty list; one that is gone too.
+ * @param most for more services, all tasks are asked for
  */
 export async function listTasksOf(
   engine: Engine,
   services: readonly Named[],
   nodes: Nodes,
   signal: AbortSignal,
+  most = mostInBatches,
 ): Promise<Map<string, Task[]>> {
   const byId = new Map(services.map((service) => [service.id, service]))
   const items =
-    byId.size > mostInBatches
+    byId.size > most
       ? await askAllTasks(engine, signal)
-      : inBatches(engine, [...byId.keys()], signal)
+      : inBatches(engine, 'service', [...byId.keys()], signal)
   return await tasksByService(items, byId, nodes)
+}
+
+/** Ids of the services that have, or had, a task on these nodes. GET /tasks with filter `node`. */
+export async function servicesOn(
+  engine: Engine,
+  nodes: readonly Pick<SwarmNode, 'id'>[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const found = new Set<string>()
+  const ids = nodes.map(({ id }) => id)
+  for await (const items of inBatches(engine, 'node', ids, signal))
+    for (const item of items) found.add(textOf(recordOf(item)['ServiceID']))
+  found.delete('')
+  return found
 }
 
 /** The same of an answer that is coming in. */
@@ -62,15 +79,21 @@ export async function tasksByService(
   return found
 }
 
-/** The engine refuses the whole filter where one service in it is gone: then halve it until that one stands alone. */
-async function* inBatches(engine: Engine, ids: readonly string[], signal: AbortSignal, size = batch): Items {
+/** The engine refuses the whole filter where one in it is gone: then halve it until that one stands alone. */
+async function* inBatches(
+  engine: Engine,
+  by: 'service' | 'node',
+  ids: readonly string[],
+  signal: AbortSignal,
+  size = batch,
+): Items {
   for (let from = 0; from < ids.length; from += size) {
-    const service = ids.slice(from, from + size)
+    const some = ids.slice(from, from + size)
     try {
-      yield* await askItems(engine, { ...request, query: { filters: { service } } }, signal)
+      yield* await askItems(engine, { ...request, query: { filters: { [by]: some } } }, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-      if (service.length > 1) yield* inBatches(engine, service, signal, Math.ceil(service.length / 2))
+      if (some.length > 1) yield* inBatches(engine, by, some, signal, Math.ceil(some.length / 2))
     }
   }
 }

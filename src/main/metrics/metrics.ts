@@ -32,7 +32,7 @@ export interface MetricsParts {
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
   /** The live picture of a connection, once it is there. @throws AppError what keeps it from that */
   readonly picture: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
-  /** The same as it was last seen, also while nobody leads the swarm; null while there is no link. Connects nothing. */
+  /** The same as it was last seen, also while nobody leads the swarm; null while there is no link, or tasks are still to be read. Connects nothing. */
   readonly present: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
   readonly audit: Pick<AuditLog, 'list'>
@@ -106,7 +106,7 @@ export class Metrics {
   /** As it was measured last, also where nobody measures any more; null where that never happened. */
   fullestDisk(connectionId: string): FullestDisk | null {
     const figures = this.latest(connectionId)
-    const picture = this.#parts.present(connectionId)
+    const picture = figures === null ? null : this.#parts.present(connectionId)
     const disk = figures === null || picture === null ? null : fullestDisk(figures, picture)
     if (disk !== null) this.#fullest.set(connectionId, disk)
     return this.#fullest.get(connectionId) ?? null

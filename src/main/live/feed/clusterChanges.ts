@@ -1,14 +1,14 @@
 // From one snapshot of the live picture to the next as a ClusterChange: only what differs, and how two changes become one.
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterChange, ClusterHealth } from '../../../shared/model/cluster.ts'
-import type { ClusterState } from '../clusterState.ts'
+import { isWhole, type ClusterState } from '../clusterState.ts'
 import { clusterHealth } from '../health.ts'
 
 /** The whole picture, as a watcher gets it first and after each full reading. */
 export function wholePicture(state: ClusterState): ClusterChange {
   return {
     reset: true,
-    synced: state.synced,
+    synced: isWhole(state),
     asOf: state.asOf,
     link: state.link,
     problem: state.problem,
@@ -60,7 +60,7 @@ export function differences(before: ClusterState, after: ClusterState): ClusterC
   const sameHealth = health === null || (before.synced && isSameHealth(clusterHealth(before), health))
   return {
     reset: false,
-    synced: after.synced,
+    synced: isWhole(after),
     asOf: after.asOf,
     ...parts,
     ...(sameHealth || health === null ? {} : { health }),

@@ -232,6 +232,19 @@ describe('whose tasks are read next', () => {
     expect(agenda.isBusy(20_000)).toBe(false)
   })
 
+  it('is each service that changed, also where the turns take longer than it is followed', () => {
+    const agenda = new TaskAgenda()
+    const services = many(1000)
+    for (const id of services.keys()) agenda.touch(id, 0)
+    const left = new Set(services.keys())
+    for (let now = 0; now < 30_000; now += 3_000)
+      for (const id of agenda.next(services, settled, now)) {
+        left.delete(id)
+        agenda.done(id, now, false)
+      }
+    expect(left.size).toBe(0)
+  })
+
   it('is an unsettled service less often while nothing moves', () => {
     const agenda = new TaskAgenda()
     const service = sampleService({ running: 0, desired: 1 })

@@ -29,6 +29,8 @@ export interface FollowParts {
   current(): Picture
   /** Whether somebody looks at it, or did so a moment ago. */
   isWatched(): boolean
+  /** Whether the tasks of a large swarm's settled services are wanted, too. */
+  readonly needsAll: () => boolean
   show(picture: Picture): void
   /** What is remembered of a swarm's ended tasks. */
   readonly exitsOf: (swarmId: string) => Picture['exitsOf']
@@ -43,7 +45,10 @@ export interface FollowParts {
   missed(): void
 }
 
-/** @throws AppError always, but for an aborted signal: what ended it, as `link.lost`, `swarm.*`, `timeout` */
+/**
+ * Returns when the signal aborts, or when a partial picture will do no longer.
+ * @throws AppError what ended it otherwise, as `link.lost`, `swarm.*`, `timeout`
+ */
 export async function followCluster(engine: Engine, parts: FollowParts, outer: AbortSignal): Promise<void> {
   const inner = new AbortController()
   const signal = AbortSignal.any([outer, inner.signal])
@@ -66,7 +71,8 @@ export async function followCluster(engine: Engine, parts: FollowParts, outer: A
 }
 
 async function turns(live: LiveReading, parts: FollowParts, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
+  const willDo = (): boolean => parts.current().state.partial !== true || !parts.needsAll()
+  while (!signal.aborted && willDo()) {
     const began = Date.now()
     const show = (next: Picture): void => {
       if (signal.aborted) return
@@ -79,6 +85,7 @@ async function turns(live: LiveReading, parts: FollowParts, signal: AbortSignal)
     const calm = Math.max(leisure, parts.current().state.services.size * perService)
     const turn = parts.agenda.isBusy(Date.now()) ? quickTurn : calm
     await parts.pulse.wait(Math.min(slowestTurn, Math.max(turn - took, took * 3)), signal)
+    if (!willDo()) return
     // A burst of events is one turn, and a heavy turn is not repeated at once
     await pause(Math.max(gather, Math.min(took, slowestTurn)), signal)
   }

@@ -10,7 +10,7 @@ import { listNetworks } from '../networks.ts'
 import { listNodes } from '../nodes.ts'
 import { eachRawService } from '../rawServices.ts'
 import { normalizeService, serviceHead } from '../records/serviceRecord.ts'
-import { listTasksOf } from '../tasksOf.ts'
+import { listTasksOf, servicesOn } from '../tasksOf.ts'
 import { keepSame } from './keepSame.ts'
 import { withNetworks, withNodes, withServices, withTasks, type Picture } from './picture.ts'
 import { isUnsettled, type TaskAgenda } from './taskAgenda.ts'
@@ -95,6 +95,7 @@ export class LiveReading {
       readRest ? listNetworks(this.#engine, signal) : null,
       readRest ? clusterInfo(this.#engine, signal) : null,
     ])
+    if (nodes !== null && current().state.partial === true) await this.#touchLost(current(), nodes, signal)
     if (raw !== null) this.#servicesAt = now
     if (readNodes) this.#nodesAt = now
     if (networks !== null) this.#restAt = now
@@ -122,6 +123,12 @@ export class LiveReading {
     return nodes
   }
 
+  /** A partial picture does not know what ran on a node that is lost, and the engine goes on counting it. */
+  async #touchLost({ state }: Picture, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
+    const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
+    for (const id of await servicesOn(this.#engine, lost, signal)) this.#agenda.touch(id, Date.now())
+  }
+
   #nodesRead(picture: Picture, nodes: readonly SwarmNode[]): Picture {
     const next = withNodes(picture, nodes)
     const now = Date.now()
@@ -143,8 +150,7 @@ export class LiveReading {
     }
     for (const service of picture.state.services.values()) {
       const misses = service.withoutData.some(({ node }) => nodes.has(node))
-      if (misses || isUnsettled(service, picture.tasksOf.get(service.id) ?? []))
-        this.#agenda.touch(service.id, now)
+      if (misses || isUnsettled(service, picture.tasksOf.get(service.id))) this.#agenda.touch(service.id, now)
     }
   }
 
@@ -177,7 +183,7 @@ export class LiveReading {
     signal: AbortSignal,
   ): Promise<void> {
     const before = current()
-    const ids = this.#agenda.next(before.state.services, (id) => before.tasksOf.get(id) ?? [], Date.now())
+    const ids = this.#agenda.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
     const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
     if (services.length === 0) return
     const read = await listTasksOf(this.#engine, services, before.state.nodes, signal)

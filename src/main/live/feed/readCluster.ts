@@ -1,9 +1,9 @@
-// The first reading of a connection: everything once, tasks too. After each reconnect again, for events cannot be
-// replayed far enough. In a large swarm tasks take seconds, so what is known without them is given before.
-import { setImmediate as breathe } from 'node:timers/promises'
+// The first reading of a connection, and again after each reconnect, for events cannot be replayed far enough. In a large swarm all
+// tasks take seconds: they are read only where somebody needs them, and what is known without them is given before.
 import type { Service } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/pause.ts'
 import type { Engine } from '../../engine/engine.ts'
+import { inPortions, type Work } from '../../inPortions.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { emptyClusterState } from '../clusterState.ts'
 import { clusterInfo } from '../info.ts'
@@ -12,7 +12,7 @@ import { listNetworks } from '../networks.ts'
 import { listNodes } from '../nodes.ts'
 import { eachRawService } from '../rawServices.ts'
 import { normalizeService, serviceHead } from '../records/serviceRecord.ts'
-import { askAllTasks, listTasksOf, mostInBatches, tasksByService } from '../tasksOf.ts'
+import { askAllTasks, listTasksOf, mostInBatches, servicesOn, tasksByService } from '../tasksOf.ts'
 import { withNetworks, withNodes, withServices, withTasks, type Picture } from './picture.ts'
 
 export interface FullReading {
@@ -27,6 +27,7 @@ export interface ReadingParts {
   readonly exitsOf: (swarmId: string) => Picture['exitsOf']
   /** Given the picture before most tasks are read, where these take long. Not `synced`. */
   readonly preview: (picture: Picture) => void
+  readonly needsAll: () => boolean
 }
 
 /** So long a preview waits for the tasks; milliseconds. */
@@ -35,6 +36,8 @@ const tasksLate = 500
 const fewNodes = 50
 /** So many are sure to be late. */
 const manyTasks = 20_000
+/** With more than this part of the services to read, a partial picture saves too little. */
+const mostUnsettled = 1 / 4
 /** Services whose tasks are looked at in one go, so that nobody else waits long. */
 const portion = 500
 
@@ -44,7 +47,7 @@ const portion = 500
  */
 export async function readCluster(
   engine: Engine,
-  { link, exitsOf, preview }: ReadingParts,
+  { link, exitsOf, preview, needsAll }: ReadingParts,
   signal: AbortSignal,
 ): Promise<FullReading> {
   const info = await askedAnew((each) => clusterInfo(engine, each), signal)
@@ -69,21 +72,45 @@ export async function readCluster(
     preview(withTasks(base, read, now).picture)
   }
   const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > manyTasks
+  const some = isSlow && early === null && !needsAll() ? await readDoubtful(engine, base, signal) : null
+  if (some !== null) {
+    const picture = await inPortions(withAll(base, some, now))
+    return { picture: { ...picture, state: { ...picture.state, partial: true } }, marks }
+  }
   if (isSlow) await giveBefore()
   const asked = early ?? askAllTasks(engine, signal)
   const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
   const isLate = await Promise.race([reading.then(() => false), pause(tasksLate, signal).then(() => true)])
   if (isLate && !isSlow && !signal.aborted) await giveBefore()
-  const tasksOf = await reading
+  return { picture: await inPortions(withAll(base, await reading, now)), marks }
+}
+
+/** The tasks of those services of which the engine's counts do not tell enough; null where these are too many. */
+async function readDoubtful(
+  engine: Engine,
+  { state: { services, nodes }, exitsOf }: Picture,
+  signal: AbortSignal,
+): Promise<Picture['tasksOf'] | null> {
+  const down = [...nodes.values()].filter(({ state }) => state === 'down')
+  if (down.length > nodes.size * mostUnsettled) return null
+  const onLost = await servicesOn(engine, down, signal)
+  const doubtful = [...services.values()].filter(
+    ({ id, health }) => health !== 'running' || exitsOf.has(id) || onLost.has(id),
+  )
+  if (doubtful.length > services.size * mostUnsettled) return null
+  return listTasksOf(engine, doubtful, nodes, signal, Infinity)
+}
+
+function* withAll(base: Picture, tasksOf: Picture['tasksOf'], now: number): Work<Picture> {
   const read = [...tasksOf]
   const parts: Picture[] = []
   for (let from = 0; from < read.length; from += portion) {
     parts.push(withTasks(base, new Map(read.slice(from, from + portion)), now, tasksOf).picture)
-    await breathe()
+    yield
   }
   const picture = joined(base, parts)
-  return { picture: { ...picture, state: { ...picture.state, synced: true } }, marks }
+  return { ...picture, state: { ...picture.state, synced: true } }
 }
 
 /** The picture with what each part says of its own services. */

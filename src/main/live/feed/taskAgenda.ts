@@ -17,6 +17,8 @@ interface Entry {
   /** Readings in a row that brought nothing new. */
   quiet: number
   closelyUntil: number
+  /** Touched and not read since: there may be more of those than the turns of that while can take. */
+  isOwed: boolean
 }
 
 export class TaskAgenda {
@@ -27,6 +29,7 @@ export class TaskAgenda {
   touch(id: string, now: number): void {
     const entry = this.#entry(id)
     entry.quiet = 0
+    entry.isOwed = true
     entry.closelyUntil = now + closely
     entry.readAt = Math.min(entry.readAt, now - closely)
   }
@@ -46,6 +49,7 @@ export class TaskAgenda {
   done(id: string, now: number, changed: boolean): void {
     const entry = this.#entry(id)
     entry.readAt = now
+    entry.isOwed = false
     entry.quiet = changed ? 0 : entry.quiet + 1
   }
 
@@ -56,7 +60,7 @@ export class TaskAgenda {
   /** The ids to read now: the longest unread first, one settled service among them. */
   next(
     services: ReadonlyMap<string, Service>,
-    tasksOf: (id: string) => readonly Task[],
+    tasksOf: (id: string) => readonly Task[] | undefined,
     now: number,
   ): string[] {
     const due: { id: string; readAt: number }[] = []
@@ -65,7 +69,7 @@ export class TaskAgenda {
       const { id } = service
       const entry = this.#entry(id)
       const { readAt } = entry
-      if (this.#held.has(id) || entry.closelyUntil > now) due.push({ id, readAt })
+      if (this.#held.has(id) || entry.isOwed || entry.closelyUntil > now) due.push({ id, readAt })
       else if (isUnsettled(service, tasksOf(id))) {
         if (now - readAt >= waitOf(entry.quiet)) due.push({ id, readAt })
       } else if (settled === null || readAt < settled.readAt) settled = { id, readAt }
@@ -85,16 +89,17 @@ export class TaskAgenda {
   #entry(id: string): Entry {
     const known = this.#entries.get(id)
     if (known !== undefined) return known
-    const entry = { readAt: 0, quiet: 0, closelyUntil: 0 }
+    const entry = { readAt: 0, quiet: 0, closelyUntil: 0, isOwed: false }
     this.#entries.set(id, entry)
     return entry
   }
 }
 
-/** Whether its tasks may change without a word from the engine. */
-export const isUnsettled = remembered((service: Service, tasks: readonly Task[]): boolean => {
+/** Whether its tasks may change without a word from the engine. @param tasks undefined where they were not read */
+export const isUnsettled = remembered((service: Service, tasks: readonly Task[] | undefined): boolean => {
   if (['updating', 'rollingBack', 'degraded', 'starting', 'crashLooping'].includes(service.health))
     return true
+  if (tasks === undefined) return false
   if (tasks.some((task) => ['starting', 'stopping', 'pending'].includes(task.phase))) return true
   return tasks.filter((task) => task.phase === 'running').length !== service.running
 })
