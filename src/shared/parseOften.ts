@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 /** Milliseconds that a schema has taken in all. */
 const worthIt = 30
-/** With more items, the first time would take longer than that. */
+/** With so many items, the first time would take longer than that. */
 const longList = 2_000
 const spent = new WeakMap<z.ZodType, number>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()
@@ -11,7 +11,7 @@ const compiled = new WeakMap<z.ZodType, z.ZodType>()
 /** As `schema.safeParse`. Not for the page, which may not compile. */
 export function parseOften<S extends z.ZodType>(schema: S, value: unknown): z.ZodSafeParseResult<z.output<S>>
 export function parseOften(schema: z.ZodType, value: unknown): z.ZodSafeParseResult<unknown> {
-  if (Array.isArray(value) && value.length > longList && !compiled.has(schema))
+  if (Array.isArray(value) && value.length >= longList && !compiled.has(schema))
     compiled.set(schema, z.compile(schema))
   const quick = compiled.get(schema)
   if (quick !== undefined) return quick.safeParse(value)

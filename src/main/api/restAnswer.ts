@@ -1,7 +1,7 @@
 // The envelope of every REST answer, and the HTTP status of every error code. Scripts rest on both.
 import type { ServerResponse } from 'node:http'
+import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../shared/errors.ts'
-import { inPortions, type Work } from '../inPortions.ts'
 
 /** What keeps a machine or its engine from being reached is never the caller's: 502. */
 type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
@@ -90,23 +90,24 @@ export async function sendData(
   data: unknown,
   beside: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
-  const pieces = Array.isArray(data)
-    ? await inPortions(listPieces(data, beside))
-    : [JSON.stringify({ success: true, data: data ?? null, ...beside })]
-  sendJson(response, status, pieces)
+  if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...beside })
+  else if (data.length <= portion)
+    sendJson(response, status, { success: true, data, count: data.length, ...beside })
+  else await sendPieces(response, status, json, listPieces(data, beside))
 }
 
-/** Items of a list that are written at once: ten thousand services are 10 MB. */
+/** Items of a list that are written at once: ten thousand services are 10 MB, which are never held as a whole. */
 const portion = 100
 
-function* listPieces(items: readonly unknown[], beside: object): Work<Array<string | Buffer>> {
-  const pieces: Array<string | Buffer> = ['{"success":true,"data":[']
+async function* listPieces(items: readonly unknown[], beside: object): AsyncGenerator<string> {
   for (let from = 0; from < items.length; from += portion) {
-    const inner = JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
-    pieces.push(Buffer.from(from === 0 ? inner : `,${inner}`))
-    yield
+    yield (
+      (from === 0 ? '{"success":true,"data":[' : ',') +
+      JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
+    )
+    await setImmediate()
   }
-  return [...pieces, `],${JSON.stringify({ count: items.length, ...beside }).slice(1)}`]
+  yield `],${JSON.stringify({ count: items.length, ...beside }).slice(1)}\n`
 }
 
 /** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */
@@ -124,38 +125,42 @@ export function sendError(
     ...(error.details === undefined ? {} : { details: error.details }),
     ...(error.data === undefined ? {} : { data: error.data }),
   }
-  sendJson(response, status, [JSON.stringify(body)])
+  sendJson(response, status, body)
 }
 
-function sendJson(response: ServerResponse, status: number, pieces: ReadonlyArray<string | Buffer>): void {
+const json = 'application/json'
+const headersOf = (type: string): Record<string, string> => ({
+  'content-type': `${type}; charset=utf-8`,
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+})
+
+function sendJson(response: ServerResponse, status: number, body: object): void {
   if (response.headersSent || response.destroyed) {
     response.destroy()
     return
   }
-  response.writeHead(status, {
-    'content-type': 'application/json; charset=utf-8',
-    'content-length': pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 1),
-    'cache-control': 'no-store',
-    'x-content-type-options': 'nosniff',
-  })
-  response.cork()
-  for (const piece of pieces) response.write(piece)
-  response.end('\n')
+  const text = `${JSON.stringify(body)}\n`
+  response.writeHead(status, { ...headersOf(json), 'content-length': Buffer.byteLength(text) }).end(text)
 }
+
+export const sendText = (response: ServerResponse, pieces: AsyncIterable<string>): Promise<void> =>
+  sendPieces(response, 200, 'text/plain', pieces)
 
 /**
  * Sends pieces of text as they come. The first one is awaited before the headers, so that a failure to begin is still a
  * proper error; a failure later ends the text with a line that says so and breaks the transfer off.
  */
-export async function sendText(response: ServerResponse, pieces: AsyncIterable<string>): Promise<void> {
+async function sendPieces(
+  response: ServerResponse,
+  status: number,
+  type: string,
+  pieces: AsyncIterable<string>,
+): Promise<void> {
   const iterator = pieces[Symbol.asyncIterator]()
   try {
     let next = await iterator.next()
-    response.writeHead(200, {
-      'content-type': 'text/plain; charset=utf-8',
-      'cache-control': 'no-store',
-      'x-content-type-options': 'nosniff',
-    })
+    response.writeHead(status, headersOf(type))
     response.flushHeaders()
     while (next.done !== true && !response.destroyed) {
       if (!response.write(next.value)) await drained(response)

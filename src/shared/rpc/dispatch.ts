@@ -7,6 +7,7 @@ import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { parseOften } from '../parseOften.ts'
+import { pause } from '../pause.ts'
 import { beyondStacks } from '../stackParts.ts'
 import { abortable } from './flowControl.ts'
 
@@ -58,7 +59,7 @@ export async function callMethod(
   const checking = checkStacks(found.method, parsed, context)
   if (checking !== null) await abortable(checking, context.signal)
   const answer = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
-  return stripOutput(found, parsed, answer, context)
+  return shownTo(context, found, parsed, await strippedInPortions(found, answer, context.signal))
 }
 
 export interface OpenStream {
@@ -83,7 +84,7 @@ export function openStream(found: FoundMethod, input: unknown, context: HandlerC
   return {
     method: found.method,
     source: checking === null ? open() : after(checking, open),
-    strip: (item) => stripOutput(found, parsed, item, context),
+    strip: (item) => shownTo(context, found, parsed, stripped(found, item)),
   }
 }
 
@@ -143,27 +144,45 @@ function parseInput(
 }
 
 /**
- * The answer with only what the contract names and the caller may see: whatever else a handler holds (a secret, an internal) never
- * leaves.
+ * The answer with only what the contract names: whatever else a handler holds (a secret, an internal) never leaves.
  * Done for every answer and every item of a stream, lossless ones too.
  */
-function stripOutput(
-  { name, method }: FoundMethod,
-  input: unknown,
-  answer: unknown,
-  { caller: { access } }: Pick<HandlerContext, 'caller'>,
-): unknown {
+function stripped({ name, method }: FoundMethod, answer: unknown): unknown {
   const parsed = parseOften(method.output, answer)
-  if (parsed.success) {
-    const { rules } = method
-    if (access === undefined) return parsed.data
-    const shown = rules.show === undefined ? parsed.data : rules.show(parsed.data, access)
-    if (access.stacks === null || rules.stacks?.show === undefined) return shown
-    return rules.stacks.show(shown, access.stacks, input)
-  }
+  if (parsed.success) return parsed.data
   throw new AppError('internal', `The answer of ${name} is not what the contract says.`, {
     cause: new Error(z.prettifyError(parsed.error)),
   })
+}
+
+/** Items of a list that are stripped in one go: some 10 ms. */
+const portion = 2_000
+
+async function strippedInPortions(
+  found: FoundMethod,
+  answer: unknown,
+  signal: AbortSignal,
+): Promise<unknown> {
+  if (!(found.method.output instanceof z.ZodArray) || !Array.isArray(answer)) return stripped(found, answer)
+  const parts: unknown[] = []
+  for (let from = 0; from < answer.length; from += portion) {
+    if (from > 0) await pause(0, signal)
+    parts.push(stripped(found, answer.slice(from, from + portion)))
+  }
+  return parts.flat()
+}
+
+/** What the caller may see of it. */
+function shownTo(
+  { caller: { access } }: HandlerContext,
+  { method: { rules } }: FoundMethod,
+  input: unknown,
+  answer: unknown,
+): unknown {
+  if (access === undefined) return answer
+  const shown = rules.show === undefined ? answer : rules.show(answer, access)
+  if (access.stacks === null || rules.stacks?.show === undefined) return shown
+  return rules.stacks.show(shown, access.stacks, input)
 }
 
 /** Any error as one that may be shown. What is not an AppError is a fault: its text stays out of the answer. */

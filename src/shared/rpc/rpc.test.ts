@@ -17,6 +17,7 @@ const contract = {
       z.number(),
     ),
     owner: query(z.void(), z.object({ name: z.string() })),
+    staff: query(z.void(), z.array(z.object({ name: z.string() }))),
     close: command(z.void(), z.void()),
     receipts: stream('lossless', z.void(), z.number()),
     stock: stream('coalesced', z.void(), z.record(z.string(), z.number())),
@@ -31,6 +32,7 @@ const caller: Caller = { via: 'browser', user: 'ada' }
 const calm: ShopHandlers = {
   price: ({ amount }) => Promise.resolve(amount * 3),
   owner: () => Promise.resolve({ name: 'Ada' }),
+  staff: () => Promise.resolve([]),
   close: () => Promise.resolve(),
   receipts: () => numbers(3),
   stock: () => ({
@@ -125,6 +127,12 @@ describe('a call', () => {
     near.onMessage((frame) => frames.push(frame))
     expect(await client.owner()).toEqual({ name: 'Ada' })
     expect(frames.join('')).not.toContain('hunter2')
+  })
+
+  it('gives a long list whole and in order, each item with only what the contract names', async () => {
+    const names = Array.from({ length: 4_500 }, (_, at) => ({ name: String(at) }))
+    const { client } = open({ staff: () => Promise.resolve(names.map((each) => ({ ...each, pin: 1 }))) })
+    expect(await client.staff()).toEqual(names)
   })
 
   it('fails as internal, without its content, when the answer is not what the contract says', async () => {
