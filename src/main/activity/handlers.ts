@@ -12,7 +12,7 @@ import { clusterInfo } from '../live/info.ts'
 import { listNetworks } from '../live/networks.ts'
 import { pictureFor, watchOwn } from '../live/ownPicture.ts'
 import { clusterStatistics } from '../live/statistics.ts'
-import { singlePoints } from '../nodes/nodeFailure.ts'
+import { singlePoints } from '../nodes/singlePoints.ts'
 
 export function clusterHandlers(
   clusters: ReadClusters,

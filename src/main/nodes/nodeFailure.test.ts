@@ -5,7 +5,8 @@ import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { atOnce } from '../inPortionsFixture.ts'
 import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../services/sceneFixture.ts'
-import { nodeFailure, singlePoints } from './nodeFailure.ts'
+import { nodeFailure } from './nodeFailure.ts'
+import { singlePoints } from './singlePoints.ts'
 
 const three = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]
