@@ -67,12 +67,11 @@ export function openApps(
     clusters.all().flatMap(({ id, readOnly }) => {
       const state = clusters.picture(id)
       if (!state?.synced || state.link.state !== 'connected') return []
-      const apps = appsOf(state.services.values(), state.nodes.values())
-      if (apps.length > 0 && clusters.wholePicture(id) === null) return []
-      return apps.flatMap((app) => {
+      return appsOf(state.services.values(), state.nodes.values()).flatMap((app) => {
         const service = state.services.get(app.serviceId)
         if (service === undefined) return []
         const beside = state.services.get(app.next?.serviceId ?? '')
+        if (beside !== undefined && clusters.wholePicture(id) === null) return []
         const tasksOf = (id: string) => [...state.tasks.values()].filter(({ serviceId }) => serviceId === id)
         const next = beside === undefined ? undefined : { health: beside.health, tasks: tasksOf(beside.id) }
         return [{ connectionId: id, app, service, next, readOnly, isChanging: isChanging(id, app.name) }]
@@ -131,11 +130,11 @@ export function openApps(
     background: (lease: Lease) => {
       const isOurs = (): boolean => lease.held
       const certificates = new CertificateWatch({
-        visit: (id, app, domain) => {
+        visit: async (id, app, domain) => {
           const engine = (signal: AbortSignal) => clusters.engine(id, signal)
           const host = (node: string, signal: AbortSignal) => nodeLinks.hostUnlessRefused(id, node, signal)
           const limit = AbortSignal.timeout(patienceMs)
-          return checkSite(app, domain, clusters.get(id).feed.state, { engine, host }, limit)
+          return checkSite(app, domain, await clusters.get(id).feed.synced(limit), { engine, host }, limit)
         },
         run,
       })
