@@ -81,6 +81,7 @@ it('calls a sum a sum where tasks are not recorded one by one', async () => {
     answers: { 'metrics.history': () => ({ ...history, cpu: history.cpu.slice(0, 1) }) },
   })
   expect(await screen.findByRole('region', { name: 'CPU' })).toHaveTextContent('cores in all')
+  expect(screen.getByText(/Only the sum is recorded/)).toBeVisible()
 })
 
 it('says so where nothing was recorded yet', async () => {

@@ -232,6 +232,7 @@ function Charts({
             </button>
           </>
         )}
+        {isSum && lines !== 'sum' && ' Only the sum is recorded for this span, as always in a large swarm.'}
       </p>
     </div>
   )
