@@ -1,5 +1,6 @@
 // How a cluster's live picture grows: a stream of ClusterChange folded into one immutable picture. Pure; the version of
 // each object guards against an older answer that arrives late.
+import { byName } from '../../shared/byName.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
@@ -230,16 +231,11 @@ function withTasks(group: readonly Task[], more: readonly Task[]): readonly Task
   return [...joined, ...group.slice(next)]
 }
 
-const collator = new Intl.Collator('en', { numeric: true, sensitivity: 'base' })
-
-/** Names as people count them: node2 before node10. */
-export const byText = (a: string, b: string): number => collator.compare(a, b)
-
 /** Replicas by number, which is told faster than by name; the newest attempt at each first. */
 function bySlot(a: Task, b: Task): number {
   const isSameService = a.serviceId === b.serviceId && a.slot !== null && b.slot !== null
   const order = isSameService ? Number(a.slot) - Number(b.slot) : 0
-  return order || byText(a.name, b.name) || (a.createdAt < b.createdAt ? 1 : -1)
+  return order || byName(a.name, b.name) || (a.createdAt < b.createdAt ? 1 : -1)
 }
 
 /** The list of a changed map by name; sorted anew only where something came, went or was renamed. */
@@ -255,5 +251,5 @@ function relist<T extends Versioned>(
     return now !== undefined && textOf(now) === textOf(each) ? [now] : []
   })
   if (inPlace.length === after.size && list.length === after.size) return inPlace
-  return [...after.values()].sort((a, b) => byText(textOf(a), textOf(b)))
+  return [...after.values()].sort((a, b) => byName(textOf(a), textOf(b)))
 }

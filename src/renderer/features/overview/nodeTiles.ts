@@ -1,7 +1,8 @@
 // Which nodes the map shows, in which order, and with which tasks. Pure.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { byText, type ClusterObjects } from '../../api/applyChanges.ts'
+import { byName } from '../../../shared/byName.ts'
+import type { ClusterObjects } from '../../api/applyChanges.ts'
 import { presentTasks } from '../../ui/phases.ts'
 import { nodeStatus, type StatusAndWord } from '../../ui/status.ts'
 
@@ -33,7 +34,7 @@ export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>
     (a, b) =>
       (all.length > most ? rank(a) - rank(b) : 0) ||
       roleRank(a) - roleRank(b) ||
-      byText(a.node.hostname, b.node.hostname),
+      byName(a.node.hostname, b.node.hostname),
   )
   const hidden = sorted.slice(most)
   return {

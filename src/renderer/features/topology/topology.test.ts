@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../shared/model/samples.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { byText } from '../../api/applyChanges.ts'
+import { byName } from '../../../shared/byName.ts'
 import { inSight, layoutOf, linesOf, neighbourOf, type Room } from './layout.ts'
 import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
 import { focusOf, sentenceOf, thingOf, topologyOf, type Filter, type Topology } from './topology.ts'
@@ -47,7 +47,7 @@ function swarm(
   )
   return topologyOf({
     networks,
-    services: services.toSorted((a, b) => byText(a.name, b.name)),
+    services: services.toSorted((a, b) => byName(a.name, b.name)),
     nodes,
     tasksByService,
   })
