@@ -24,14 +24,14 @@ export const nothing: Remembered = { exits: () => noExits, now: Date.now }
 /** Of tasks in a slot; what `docker swarm init` sets. */
 const usualHistory = 5
 
-/** All services by name, with counts and reasons. */
-export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => [
-  ...sorted(services),
-]
+/** All services by name, with counts and reasons. Frozen, so that an answer checks each of them only once. */
+export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
-const sorted = remembered((services: ClusterState['services']) =>
-  [...services.values()].sort((a, b) => byName(a.name, b.name)),
-)
+const sorted = remembered((services: ClusterState['services']) => {
+  const all = [...services.values()].sort((a, b) => byName(a.name, b.name))
+  Object.freeze(all)
+  return all
+})
 
 /**
  * One service by id or name. GET /services/ID, GET /services?status=true.

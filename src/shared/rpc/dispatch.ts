@@ -1,15 +1,13 @@
 // From a method's name to its handler and back: input checked before, output stripped to the contract after. The one
 // place where a call loses and regains its types, and where it is checked who may make it; every host (IPC, WebSocket, REST)
 // goes through it.
-import { z } from 'zod'
 import { admit } from '../access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { parseOften } from '../parseOften.ts'
-import { pause } from '../pause.ts'
 import { beyondStacks } from '../stackParts.ts'
 import { abortable } from './flowControl.ts'
+import { stripped, strippedInPortions } from './strip.ts'
 
 /** A handler whose types are those of its method's schemas, checked at run time around it. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown
@@ -141,35 +139,6 @@ function parseInput(
     access,
   )
   return parsed.data
-}
-
-/**
- * The answer with only what the contract names: whatever else a handler holds (a secret, an internal) never leaves.
- * Done for every answer and every item of a stream, lossless ones too.
- */
-function stripped({ name, method }: FoundMethod, answer: unknown): unknown {
-  const parsed = parseOften(method.output, answer)
-  if (parsed.success) return parsed.data
-  throw new AppError('internal', `The answer of ${name} is not what the contract says.`, {
-    cause: new Error(z.prettifyError(parsed.error)),
-  })
-}
-
-/** Items of a list that are stripped in one go: some 10 ms. */
-const portion = 2_000
-
-async function strippedInPortions(
-  found: FoundMethod,
-  answer: unknown,
-  signal: AbortSignal,
-): Promise<unknown> {
-  if (!(found.method.output instanceof z.ZodArray) || !Array.isArray(answer)) return stripped(found, answer)
-  const parts: unknown[] = []
-  for (let from = 0; from < answer.length; from += portion) {
-    if (from > 0) await pause(0, signal)
-    parts.push(stripped(found, answer.slice(from, from + portion)))
-  }
-  return parts.flat()
 }
 
 /** What the caller may see of it. */

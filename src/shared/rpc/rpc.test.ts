@@ -6,6 +6,7 @@ import { command, query, stream } from '../contract/define.ts'
 import type { Caller, HandlerContext, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'
+import { callMethod, findMethod } from './dispatch.ts'
 import { encodeFrame, maxClientFrameLength } from './frames.ts'
 import { memoryWirePair } from './memoryWire.ts'
 import { serve } from './server.ts'
@@ -133,6 +134,20 @@ describe('a call', () => {
     const names = Array.from({ length: 4_500 }, (_, at) => ({ name: String(at) }))
     const { client } = open({ staff: () => Promise.resolve(names.map((each) => ({ ...each, pin: 1 }))) })
     expect(await client.staff()).toEqual(names)
+  })
+
+  it('looks only once at a clean item of a frozen list, and strips the others each time', async () => {
+    const read = vi.fn(() => 'Ada')
+    const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
+    const all = [ada, { name: 'Bob', pin: 1 }]
+    Object.freeze(all)
+    const found = findMethod(contract, { shop: { ...calm, staff: () => Promise.resolve(all) } }, 'shop.staff')
+    const ask = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
+    await ask()
+    read.mockClear()
+    const again = await ask()
+    expect(read).not.toHaveBeenCalled()
+    expect(again).toEqual([{ name: 'Ada' }, { name: 'Bob' }])
   })
 
   it('fails as internal, without its content, when the answer is not what the contract says', async () => {
