@@ -23,7 +23,9 @@ const hourMs = 3_600_000 / speed
 const nodes = 10
 const services = 100
 /** Hours until what is kept for a while is full. */
-const warmUp = 2
+const warmUp = 4
+/** Swarm keeps five tasks a slot, and so does the picture: those of so many services are full after the warm-up. */
+const updated = 8
 
 /** @param rounds hours after the warm-up (default 8) */
 export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> {
@@ -77,19 +79,30 @@ async function change(docker: Dockerode, signal: AbortSignal): Promise<number> {
   let updates = 0
   while (!signal.aborted) {
     const all = await docker.listServices()
-    const service = all[updates % all.length]
+    const service = all[updates % updated]
     if (service?.Spec !== undefined && service.Version !== undefined) {
       const template = service.Spec.TaskTemplate
       const forced = { ...template, ForceUpdate: (template?.ForceUpdate ?? 0) + 1 }
-      await docker
-        .getService(service.ID)
-        .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forced })
+      const next = { ...service.Spec, version: service.Version.Index, TaskTemplate: forced }
+      // Its last update may have moved on since it was read.
+      if (
+        !(await docker
+          .getService(service.ID)
+          .update(next)
+          .then(() => true, refusedAsOld))
+      )
+        continue
     }
     if (updates % 6 === 0) await switchNode(docker)
     updates += 1
     await pause(hourMs / 12, undefined, { signal }).catch(() => {})
   }
   return updates
+}
+
+function refusedAsOld(error: unknown): false {
+  if (String(error).includes('out of sequence')) return false
+  throw error
 }
 
 /** Drains the last node, or takes it back. */
@@ -114,7 +127,7 @@ function report(measured: readonly Spent[], updates: number): string {
 
 ${table(['', 'objects in use', 'memory of the process'], rows)}
 
-\`npm run bench -- hours\`: a watcher looks on at ${nodes} nodes and ${services} services of the demo engine, which lives ${speed} times as fast. Tasks crash and jobs run; beside that ${updates} updates of services, and a node that is drained and taken back every half hour. Measured after garbage collection, from ${warmUp} h on.
+\`npm run bench -- hours\`: a watcher looks on at ${nodes} nodes and ${services} services of the demo engine, which lives ${speed} times as fast. Tasks crash and jobs run; beside that ${updates} updates of ${updated} services, and a node that is drained and taken back every half hour. Measured after garbage collection, from ${warmUp} h on.
 
 ${machine()}
 `
