@@ -71,7 +71,7 @@ export function openApps(
         const service = state.services.get(app.serviceId)
         if (service === undefined) return []
         const beside = state.services.get(app.next?.serviceId ?? '')
-        if (beside !== undefined && clusters.wholePicture(id) === null) return []
+        if (beside !== undefined && clusters.completePicture(id) === null) return []
         const tasksOf = (id: string) => [...state.tasks.values()].filter(({ serviceId }) => serviceId === id)
         const next = beside === undefined ? undefined : { health: beside.health, tasks: tasksOf(beside.id) }
         return [{ connectionId: id, app, service, next, readOnly, isChanging: isChanging(id, app.name) }]

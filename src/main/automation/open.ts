@@ -86,7 +86,7 @@ export function openAutomation(
       return { ...ended, log: [...ended.log, ...tidied, ...output] }
     },
     loadOf: (connectionId, name, figure) => {
-      const picture = clusters.picture(connectionId)
+      const picture = clusters.completePicture(connectionId)
       const measured = metrics.latest(connectionId)
       const service = picture === null ? undefined : serviceIn(picture, name)
       if (!isLive(picture)) return null

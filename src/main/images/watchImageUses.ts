@@ -8,7 +8,7 @@ const everyMs = 10 * 60_000
 
 /** @returns how to stop */
 export function watchImageUses(parts: {
-  readonly clusters: Pick<Clusters, 'all' | 'picture'>
+  readonly clusters: Pick<Clusters, 'picture'> & { all(): readonly { readonly id: string }[] }
   readonly uses: Pick<ImageUses, 'see'>
   readonly log: Log
 }): () => void {

@@ -145,7 +145,7 @@ export class Clusters {
   }
 
   /** The same for work that rests on all tasks: null while the picture is partial, and those that it lacks are read. */
-  wholePicture(id: string): ClusterState | null {
+  completePicture(id: string): ClusterState | null {
     const feed = this.#open.get(id)?.feed
     if (feed?.state.partial !== true) return feed?.state ?? null
     feed.complete()

@@ -61,6 +61,25 @@ export function sampleTask(part: Partial<Task> = {}): Task {
   return { ...task, phase: taskPhaseOf(task.state, task.desiredState) }
 }
 
+export const sampleInfo: NonNullable<ClusterState['info']> = {
+  swarmId: 's1',
+  createdAt: '2026-01-31T10:00:00Z',
+  engineVersion: '20.10.24',
+  apiVersion: '1.41',
+  nodeId: 'n1',
+  nodeName: 'node1',
+  nodeAddress: '10.0.0.11',
+  managers: 1,
+  nodes: 3,
+  operatingSystem: 'Debian',
+  autolock: false,
+  defaultAddressPool: [],
+  subnetSize: 24,
+  dataPathPort: 4789,
+  taskHistory: 5,
+  clockAhead: 0,
+}
+
 /** A synced picture of these objects. */
 export function sampleState(parts: {
   nodes?: readonly SwarmNode[]

@@ -28,7 +28,7 @@ export function openMetrics({ deps, store, clusters, nodeLinks }: Core, activity
       return clusters.get(id).feed.synced(signal)
     },
     present: (id) => {
-      const picture = clusters.wholePicture(id)
+      const picture = clusters.completePicture(id)
       return isLive(picture) ? picture : null
     },
     nodeLinks,

@@ -14,7 +14,7 @@ import { localDeps } from '../hosts/hostFixture.ts'
 import { openStore, type Store } from '../../store/store.ts'
 import { emptyClusterState, type ClusterState } from '../../live/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../live/fakeEngine.ts'
-import { connected, sampleNode } from '../../live/samples.ts'
+import { connected, sampleInfo, sampleNode } from '../../live/samples.ts'
 import { AllNodeLinks } from './allNodeLinks.ts'
 import type { PresentWay } from './nodeWays.ts'
 
@@ -26,25 +26,6 @@ export const ssh = (part: object): Endpoint =>
 const manager = ssh({ host: '10.0.0.11', user: 'ops' })
 /** A way to n3 that nobody would guess. */
 export const own = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
-
-const sampleInfo: NonNullable<ClusterState['info']> = {
-  swarmId: 's1',
-  createdAt: '2026-01-31T10:00:00Z',
-  engineVersion: '20.10.24',
-  apiVersion: '1.41',
-  nodeId: 'n1',
-  nodeName: 'node1',
-  nodeAddress: '10.0.0.11',
-  managers: 1,
-  nodes: 3,
-  operatingSystem: 'Debian',
-  autolock: false,
-  defaultAddressPool: [],
-  subnetSize: 24,
-  dataPathPort: 4789,
-  taskHistory: 5,
-  clockAhead: 0,
-}
 
 /** These of the nodes, as n1 tells of them. */
 export function pictureOf(...names: string[]): ClusterState {
