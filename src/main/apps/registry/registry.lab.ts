@@ -102,6 +102,8 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
     giveImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
+    // Until it is ready it gets no task, and Swarm moves none to it later.
+    await soon(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')
     await soon(() =>
       expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed'),
