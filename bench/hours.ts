@@ -54,6 +54,8 @@ export async function bench({ rounds = 8 }: { rounds?: number }): Promise<void> 
     const { id } = await client.connections.openDemo({ nodes, services })
     await lookOn(client, id, signal)
     const changes = change(new Dockerode({ socketPath: socket }), signal)
+    // Its failure is heard at the end, so that the engine is ended all the same.
+    changes.catch(() => {})
     const measured: Spent[] = []
     await pause(warmUp * hourMs)
     for (let hour = 0; hour <= rounds; hour++) {
@@ -83,26 +85,21 @@ async function change(docker: Dockerode, signal: AbortSignal): Promise<number> {
     if (service?.Spec !== undefined && service.Version !== undefined) {
       const template = service.Spec.TaskTemplate
       const forced = { ...template, ForceUpdate: (template?.ForceUpdate ?? 0) + 1 }
-      const next = { ...service.Spec, version: service.Version.Index, TaskTemplate: forced }
-      // Its last update may have moved on since it was read.
-      if (
-        !(await docker
+      try {
+        await docker
           .getService(service.ID)
-          .update(next)
-          .then(() => true, refusedAsOld))
-      )
-        continue
+          .update({ ...service.Spec, version: service.Version.Index, TaskTemplate: forced })
+      } catch (error) {
+        // Its last update has moved on since it was read.
+        if (String(error).includes('out of sequence')) continue
+        throw error
+      }
     }
     if (updates % 6 === 0) await switchNode(docker)
     updates += 1
     await pause(hourMs / 12, undefined, { signal }).catch(() => {})
   }
   return updates
-}
-
-function refusedAsOld(error: unknown): false {
-  if (String(error).includes('out of sequence')) return false
-  throw error
 }
 
 /** Drains the last node, or takes it back. */

@@ -232,7 +232,10 @@ function Charts({
             </button>
           </>
         )}
-        {isSum && lines !== 'sum' && ' Only the sum is recorded for this span, as always in a large swarm.'}
+        {isSum &&
+          lines !== 'sum' &&
+          hasValues(history) &&
+          ' Only the sum is recorded for this span, as always in a large swarm.'}
       </p>
     </div>
   )
