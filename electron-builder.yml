@@ -5,25 +5,21 @@ productName: Swarmdeck
 copyright: Copyright © Swarmdeck contributors
 directories: { output: dist, buildResources: build }
 
-# The desktop's bundles and what they load at run time. The browser host, the Node for development, and natively built
-# optional parts that ssh2 does without, stay out.
+# The bundles contain every dependency, so no node_modules are packaged. The browser host ships only in the npm package.
 files:
   - out/**
   - '!out/.sources'
   - '!out/**/*.map'
-  - '!out/main/headless.js'
+  - '!out/main/{cli,headless}.js'
   - package.json
-  - '!node_modules/node-linux-*/**'
-  - '!node_modules/{cpu-features,buildcheck,nan}/**'
-  - '!node_modules/{@types,undici-types}/**'
-  - '!node_modules/ssh2/lib/protocol/crypto/build/**'
-  - '!**/*.{md,ts,map}'
-  - '!**/{test,tests,__tests__,example,examples}/**'
+  - LICENSE
+# Do not set electronLanguages: Chromium takes the format of time fields (12 or 24 hours) from its locale files.
 asar: true
 npmRebuild: false
 nodeGypRebuild: false
 
-# The executable is Swarmdeck and nothing else: not a Node, not debuggable from outside, and it loads its own archive only.
+# The executable cannot be used as Node.js, ignores NODE_OPTIONS and --inspect, and loads only its own app.asar. No fuse
+# covers Chromium's --remote-debugging-port: anyone who starts the app with it can control the page, as the package test does.
 electronFuses:
   runAsNode: false
   enableNodeOptionsEnvironmentVariable: false
@@ -38,15 +34,37 @@ toolsets: { appimage: 1.0.3 }
 
 linux:
   target: [AppImage, deb]
+  # The name `swarmdeck` belongs to the npm command.
+  executableName: swarmdeck-desktop
+  # Names the launcher after `desktopName` in package.json, from which Electron takes the window class and Wayland app ID.
+  syncDesktopName: true
   category: System
   synopsis: A desktop control room for Docker Swarm
   maintainer: Swarmdeck contributors
-  icon: build/icon.png
+  # build/icon.png scaled to the sizes of the hicolor theme.
+  icon: build/icons
 # The deb names a homepage: package.json's, or that of the GitHub remote of this clone. Without either, add
 # `-c.extraMetadata.homepage=URL`.
 deb:
   # A new version's package replaces the old one; nothing of the user's data folder belongs to it.
   priority: optional
+  # Replaces electron-builder's list, which lacks ALSA and GBM. Debian 13 and Ubuntu 24.04 use the t64 names. These must come
+  # first: there, `libasound2` is a virtual package that an OSS emulation also provides.
+  depends:
+    - libasound2t64 | libasound2
+    - libatspi2.0-0t64 | libatspi2.0-0
+    - libgbm1
+    - libgtk-3-0t64 | libgtk-3-0
+    - libnotify4
+    - libnss3
+    - libsecret-1-0
+    - libudev1
+    - libuuid1
+    - libxss1
+    - libxtst6
+    - xdg-utils
+  # For stacks and apps from Git repositories.
+  recommends: [git]
 
 mac:
   target: [{ target: dmg, arch: [x64, arm64] }]
@@ -57,12 +75,21 @@ mac:
   icon: build/icon.png
   hardenedRuntime: true
   gatekeeperAssess: false
-dmg: { sign: false }
+  # The oldest version that the pinned Electron supports.
+  minimumSystemVersion: '13.0'
+  extendInfo:
+    NSLocalNetworkUsageDescription: Swarmdeck connects to Docker hosts on your local network and in virtual machines on this Mac.
+dmg:
+  sign: false
+  artifactName: ${productName}-${version}-${arch}.${ext}
 
 win:
   target: nsis
   icon: build/icon.png
 nsis:
+  # GitHub renames release files that contain spaces, so the default name would not match SHA256SUMS.
+  artifactName: ${productName}-Setup-${version}.${ext}
+  include: build/installer.nsh
   oneClick: false
   perMachine: false
   allowToChangeInstallationDirectory: true
