@@ -25,7 +25,7 @@ interface Way {
   readonly port: number
   /** Deploys what was committed last; resolves when nothing of it goes on. */
   readonly deploy: () => Promise<void>
-  readonly close: () => Promise<void>
+  readonly close: () => Promise<unknown>
 }
 
 /** @param rounds how often each way deploys a new version (default 5) */

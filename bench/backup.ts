@@ -15,7 +15,7 @@ interface Way {
   readonly name: string
   /** Into the folder. */
   backUp(folder: string): Promise<void>
-  close(): Promise<void>
+  close(): Promise<unknown>
 }
 
 /** @param rounds how often each way backs up (default 3) */

@@ -40,7 +40,7 @@ interface Way {
   readonly name: string
   /** Until all services of the file are accepted. */
   deploy(text: string): Promise<void>
-  close(): Promise<void>
+  close(): Promise<unknown>
 }
 
 /** @param rounds how often each way deploys the stack anew and then updates it (default 5) */

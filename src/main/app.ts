@@ -9,6 +9,7 @@ import { openAlerts } from './alerts/open.ts'
 import { openAlwaysOn } from './alwaysOn/open.ts'
 import { appHandlers } from './api/appHandlers.ts'
 import { connectionsHandlers } from './api/connectionHandlers.ts'
+import { watchStatus, type AppStatus } from './appStatus.ts'
 import { openApps } from './apps/open.ts'
 import { recordCutOff } from './apps/recordBuild.ts'
 import type { ReceiveWebhook } from './apps/webhooks/open.ts'
@@ -43,8 +44,18 @@ export interface App {
   /** Lets in whoever has a token of their own. */
   readonly people: Pick<People, 'enter'>
   readonly receiveWebhook: ReceiveWebhook
-  /** Ends everything within 2 s: links closed, operations no longer followed, the database closed. */
-  close(): Promise<void>
+  status(): AppStatus
+  /** Reports running work at once, and the counts within a few seconds. @returns a function that unsubscribes */
+  onStatusChange(listener: () => void): () => void
+  /** Call when the computer wakes up or comes back online. */
+  resume(): void
+  /** Cancels running work, then closes the connections and the database. Idempotent. */
+  close(): Promise<CloseResult>
+}
+
+export interface CloseResult {
+  /** One sentence for each change that could not be reverted, with the docker command that fixes it. */
+  readonly unfinished: readonly string[]
 }
 
 const closingMs = 1800
@@ -133,7 +144,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     adoptLogin: registries.adoptLogin,
   })
   const stopBackground = background === null ? () => {} : workInBackground(background)
-  let closed: Promise<void> | null = null
+  const { status, onStatusChange, freezeCounts } = watchStatus(core.work, readCounts, deps.log)
+  let closed: Promise<CloseResult> | null = null
   const handlers: Handlers = {
     app: appHandlers(deps, store, background, alwaysOn.machine),
     connections: connectionsHandlers({
@@ -175,7 +187,27 @@ export async function createApp(deps: AppDeps): Promise<App> {
     handlers,
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
+    status,
+    onStatusChange,
+    resume: () => void clusters.connectAll(),
     close: () => (closed ??= end()),
+  }
+
+  function readCounts(): Omit<AppStatus, 'runningWork'> {
+    const saved = clusters.all().flatMap(({ id, demo }) => (demo ? [] : [id]))
+    const disconnected = new Set(store.connections.disconnected())
+    const connected = saved.filter((id) => !disconnected.has(id))
+    const sum = (ids: readonly string[], count: (id: string) => number): number =>
+      ids.reduce((total, id) => total + count(id), 0)
+    // If another process holds the lease, the rules keep running there.
+    const runsElsewhere = background !== null && !background.held && background.holder() !== null
+    return {
+      enabledRules: runsElsewhere
+        ? 0
+        : sum(connected, (id) => automation.countEnabled(id) + apps.countUnattended(id)),
+      monitoredClusters: alerts.book.settings().rules.some(({ on }) => on) ? connected.length : 0,
+      openAlerts: sum(saved, (id) => alerts.book.countOpen(id, Date.now())),
+    }
   }
 
   function tools(connection: ActionTools['connection'], caller: Caller = core.self): ActionTools {
@@ -228,7 +260,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     }
   }
 
-  async function end(): Promise<void> {
+  async function end(): Promise<CloseResult> {
+    freezeCounts()
     stopBackground()
     people.people.close()
     void alwaysOn.close()
@@ -243,5 +276,6 @@ export async function createApp(deps: AppDeps): Promise<App> {
     await Promise.race([closing, pause(closingMs, late.signal)])
     late.abort()
     store.close()
+    return { unfinished: [] }
   }
 }

@@ -55,8 +55,9 @@ export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
     logged,
     context: { signal: new AbortController().signal, caller: { via: 'rest', user } },
     close: async () => {
-      await app.close()
+      const result = await app.close()
       if (deps.homeDir === undefined) rmSync(home, { recursive: true, force: true })
+      return result
     },
   }
 }

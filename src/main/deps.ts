@@ -37,6 +37,8 @@ export interface AppDeps {
   readonly log: Log
   /** For webhooks and registries: through the proxy that this system is set to. Default: Node's own. */
   readonly fetch?: typeof fetch
+  /** False while this computer has no network connection. Default: always online. */
+  readonly isOnline?: () => boolean
   /** Asks the user outside of the page, which could be deceived. Absent where there is nothing but the page. */
   readonly confirm?: (question: string, detail: string, yes: string) => Promise<boolean>
   /** Starts the simulated swarm on a private socket. Default: in this very process. */

@@ -44,6 +44,8 @@ export interface AlertBook {
   past(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
   /** Those of one rule that began after either; oldest first. */
   after(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
+  /** Open alerts that are not muted. */
+  countOpen(connectionId: string, now: number): number
   /** Of all clusters; 0 where there is none. */
   newestId(): number
   /** What began or ended since, on all clusters. */
@@ -147,6 +149,17 @@ export function alertBook(database: DatabaseSync): AlertBook {
           `${ruleId} `,
           id,
           since,
+        ),
+      ),
+    countOpen: (connectionId, now) =>
+      inStore('count the alerts', () =>
+        Number(
+          database
+            .prepare(
+              `SELECT count(*) AS count FROM alerts
+               WHERE connection_id = ? AND ended_at IS NULL AND (muted_until IS NULL OR muted_until <= ?)`,
+            )
+            .get(connectionId, new Date(now).toISOString())?.['count'],
         ),
       ),
     newestId: () => read('TRUE ORDER BY id DESC LIMIT 1')[0]?.alert.id ?? 0,

@@ -1,8 +1,10 @@
 // Apps from Git: what is known of their commits and builds, and what is done for them while nobody looks.
 import { buildDemoVersion, demoApps, keepRepository } from '../../demo/apps.ts'
-import { appsOf } from '../../shared/appRecord.ts'
+import { isAutomatic, previewSettingsIn } from '../../shared/appPreviews.ts'
+import { appsOf, isApp, nextIn, recordIn } from '../../shared/appRecord.ts'
 import type { Handlers } from '../../shared/contract/index.ts'
 import type { AppSource, RepositoryCommit } from '../../shared/model/app.ts'
+import type { Service } from '../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../shared/swarmRegistry.ts'
 import type { ActionTools, RunAction } from '../actions/accepted.ts'
 import type { BuildContext } from '../images/buildContext.ts'
@@ -55,6 +57,14 @@ interface Parts {
 /** For one question to a cluster in the background; milliseconds. */
 const patienceMs = 60_000
 
+/** Snapshots are immutable, so their labels are parsed once. */
+const unattendedCounts = new WeakMap<ReadonlyMap<string, Service>, number>()
+
+const isUnattended = ({ labels }: Service): boolean =>
+  isApp(labels)
+    ? recordIn(labels)?.autoDeploy === true || isAutomatic(previewSettingsIn(labels))
+    : nextIn(labels) !== null
+
 export function openApps(
   core: Core,
   { git, logins, contexts, run: runAction, followed, isChanging, previewTools }: Parts,
@@ -100,6 +110,14 @@ export function openApps(
   return {
     book,
     receiveWebhook: webhooks.receive,
+    /** Apps that deploy new commits or previews automatically, and canaries that are being watched. */
+    countUnattended: (connectionId: string): number => {
+      const services = clusters.picture(connectionId)?.services
+      if (services === undefined || clusters.connection(connectionId).readOnly) return 0
+      const count = unattendedCounts.get(services) ?? [...services.values()].filter(isUnattended).length
+      unattendedCounts.set(services, count)
+      return count
+    },
     tools: ({ id, name }: ActionTools['connection']) => ({
       ...previews.tools(id),
       buildVersion: clusters.connection(id).demo ? buildDemoVersion : buildVersion,

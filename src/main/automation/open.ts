@@ -179,6 +179,7 @@ export function openAutomation(
       }),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
+    countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
     close: () => automation.close(),
   }
 }

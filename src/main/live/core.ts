@@ -7,6 +7,7 @@ import type { LinkDeps } from '../engine/linkDeps.ts'
 import { AllNodeLinks } from '../engine/nodeLinks/allNodeLinks.ts'
 import { connectNodes } from '../engine/nodeLinks/connectNodes.ts'
 import { pinnedKeys } from '../engine/pinnedKeys.ts'
+import { WorkTracker } from '../runningWork.ts'
 import { openStore, type Store } from '../store/store.ts'
 import { Clusters, type ClusterObservers } from './clusters.ts'
 
@@ -19,6 +20,7 @@ export interface Core {
   readonly openHost: OpenHost
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
+  readonly work: WorkTracker
 }
 
 /** Errors: `store.failed`. */
@@ -63,6 +65,7 @@ export async function openCore(
     openHost: open,
     clusters,
     nodeLinks,
+    work: new WorkTracker(),
     close: () => {
       stopConnecting()
       return Promise.all([nodeLinks.close(), clusters.close()])

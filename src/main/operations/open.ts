@@ -29,14 +29,14 @@ interface Parts {
 }
 
 export function openOperations(
-  { deps, store, clusters, self }: Core,
+  { deps, store, clusters, self, work }: Core,
   { tools, previewTools, cutOff }: Parts,
 ) {
   const { audit } = store
   const { log } = deps
   const book = secondTaskBook(store.database)
   const unfinished = unfinishedBook(store.database)
-  const operations = new Operations({ clusters, audit, log, tools, unfinished })
+  const operations = new Operations({ clusters, audit, log, tools, unfinished, work })
   const left = unfinished.left()
   cutOff(left)
   const stopTelling = tellCutOff({ left, clusters, operations })

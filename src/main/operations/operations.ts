@@ -6,6 +6,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { Log } from '../deps.ts'
+import type { WorkTracker } from '../runningWork.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import type { Accepted, ActionTools, Follow, StepSighting } from '../actions/accepted.ts'
 import type { Sighting } from '../actions/sighting.ts'
@@ -25,6 +26,7 @@ interface Parts {
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
   /** Where operations of several steps stand while they are taken, for the next program should this one be killed. */
   readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
+  readonly work: WorkTracker
 }
 
 /**
@@ -112,7 +114,11 @@ export class Operations {
       const note = (): void =>
         void this.#write(() => this.#parts.unfinished.note(this.get(operation.id), caller.user))
       note()
-      void this.#takeSteps(operation.id, connectionId, accepted, accepted.follow, { signal: following, note })
+      const finish = this.#parts.work.start({ title: operation.title, clusterName: name })
+      void this.#takeSteps(operation.id, connectionId, accepted, accepted.follow, {
+        signal: following,
+        note,
+      }).finally(finish)
     } else {
       void this.#follow(operation.id, connectionId, accepted, accepted.follow, following)
     }

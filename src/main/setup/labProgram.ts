@@ -11,6 +11,7 @@ import { openHost } from '../engine/hosts/openHost.ts'
 import { AllNodeLinks } from '../engine/nodeLinks/allNodeLinks.ts'
 import { Clusters } from '../live/clusters.ts'
 import { Operations } from '../operations/operations.ts'
+import { WorkTracker } from '../runningWork.ts'
 import { openStore } from '../store/store.ts'
 import { probes } from './probe/makeProbes.ts'
 import { checkedDraft, type Program } from './programFixture.ts'
@@ -63,6 +64,7 @@ export async function openProgram(
     log: () => {},
     tools: (connection, caller) => toolsWith({ connection, caller, setup: (id) => setups.session(id) }),
     unfinished: { note: onStep, forget: () => {} },
+    work: new WorkTracker(),
   })
   let isEnded = false
   return {

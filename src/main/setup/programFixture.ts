@@ -14,6 +14,7 @@ import type { FakeNode } from '../live/fakeSwarmApi.ts'
 import { eventually } from '../live/lab/eventually.ts'
 import { initSwarm, joinSwarm, readJoinToken } from '../engine/membership.ts'
 import { Operations } from '../operations/operations.ts'
+import { WorkTracker } from '../runningWork.ts'
 import { unfinishedBook } from '../operations/unfinishedBook.ts'
 import { openStore, type Store } from '../store/store.ts'
 import type { Probes } from './probe/probes.ts'
@@ -193,6 +194,7 @@ async function openFakeProgram(
     log: () => {},
     tools: (connection, by) => toolsWith({ connection, caller: by, setup: (id) => setups.session(id) }),
     unfinished: unfinishedBook(store.database),
+    work: new WorkTracker(),
   })
   return {
     setups,

@@ -27,7 +27,7 @@ export interface LabProgram {
   ended(connectionId: string, input: ActionInput, within?: number): Promise<Operation>
   stop(operation: Operation): Promise<Operation>
   recovery(connectionId: string): Promise<Recovery>
-  close(): Promise<void>
+  close(): Promise<unknown>
 }
 
 export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-raft-'))
