@@ -25,7 +25,7 @@ export interface LabApp {
   stop(operation: Operation): Promise<Operation>
   /** Whether a text was written down anywhere: in the log, the audit log, or whatever else lies in the data folder. */
   wroteDown(text: string): boolean
-  close(): Promise<void>
+  close(): Promise<unknown>
 }
 
 /**
