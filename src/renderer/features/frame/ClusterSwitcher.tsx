@@ -7,7 +7,7 @@ import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnections } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceStatus } from '../connections/connectionStatus.ts'
+import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
 import classes from './Header.module.css'
 
 /** From so many on, they can be filtered. */

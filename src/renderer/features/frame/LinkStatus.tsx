@@ -3,7 +3,7 @@ import { useClusterSelect, useWireState } from '../../api/cluster.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { formatLatency } from '../connections/latency.ts'
 import { Countdown } from '../connections/Countdown.tsx'
-import { linkStatus } from '../connections/connectionStatus.ts'
+import { linkStatus } from '../../../shared/model/connectionStatus.ts'
 import { failoverWords } from '../connections/failoverWords.ts'
 import classes from './Header.module.css'
 

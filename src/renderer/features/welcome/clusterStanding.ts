@@ -4,7 +4,7 @@ import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
-import { glanceStatus, glanceSummary } from '../connections/connectionStatus.ts'
+import { glanceStatus, glanceSummary } from '../../../shared/model/connectionStatus.ts'
 
 /** The worst first. */
 export const groups = [

@@ -1,8 +1,13 @@
 // The one word for a saved connection: how its link and the cluster behind it stand. Pure.
-import { assertNever, type AppErrorData, type ErrorCode } from '../../../shared/errors.ts'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
-import type { LinkState } from '../../../shared/model/connection.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import { assertNever, type AppErrorData, type ErrorCode } from '../errors.ts'
+import type { ConnectionGlance } from './cluster.ts'
+import type { LinkState } from './connection.ts'
+
+/** The status of a connection and its label, shown in the page and in the tray. */
+export interface ConnectionStatus {
+  readonly status: 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'idle'
+  readonly word: string
+}
 
 /** Failures that wait for an answer of the user, not for the network. */
 const waiting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -15,7 +20,7 @@ const waiting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export const waitsForReader = (error: AppErrorData): boolean => waiting.has(error.code)
 
 /** How a link stands, by itself. */
-export function linkStatus(link: LinkState): StatusAndWord {
+export function linkStatus(link: LinkState): ConnectionStatus {
   switch (link.state) {
     case 'idle':
       return { status: 'idle', word: 'Not connected' }
@@ -41,7 +46,7 @@ export function linkStatus(link: LinkState): StatusAndWord {
 const brieflyLost = 2
 
 /** How a connection stands on a badge or card: its cluster where that is known, else its link. */
-export function glanceStatus(glance: ConnectionGlance): StatusAndWord {
+export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
   if (glance.link.state === 'reconnecting' && glance.link.attempt > brieflyLost)
     return { status: 'bad', word: 'Out of reach' }
   if (glance.link.state !== 'connected') return linkStatus(glance.link)
@@ -60,7 +65,7 @@ export function glanceStatus(glance: ConnectionGlance): StatusAndWord {
 }
 
 /** Why there is no cluster behind a link that works. An engine in no swarm is nothing that broke. */
-function problemStatus(code: ErrorCode): StatusAndWord {
+function problemStatus(code: ErrorCode): ConnectionStatus {
   switch (code) {
     case 'swarm.none':
       return { status: 'idle', word: 'In no swarm' }

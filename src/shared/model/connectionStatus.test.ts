@@ -1,8 +1,8 @@
 // A badge says at a glance how a cluster stands, and never calls one well that nobody reaches.
 import { expect, test } from 'vitest'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
-import type { LinkState } from '../../../shared/model/connection.ts'
+import type { AppErrorData } from '../errors.ts'
+import type { ConnectionGlance } from './cluster.ts'
+import type { LinkState } from './connection.ts'
 import { glanceStatus, glanceSummary } from './connectionStatus.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
