@@ -1,0 +1,177 @@
+// Starts and stops child processes in the same way on Linux, macOS and Windows.
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process'
+import { statSync } from 'node:fs'
+import { posix, win32 } from 'node:path'
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+export interface ProcessOptions {
+  readonly platform: NodeJS.Platform
+  readonly env: Environment
+  readonly cwd?: string
+}
+
+/** A program with its arguments, or a command line for the system shell (`/bin/sh` or `cmd.exe`). */
+export type Command = readonly [program: string, ...args: string[]] | { readonly shell: string }
+
+/** Windows ignores the case of variable names, but a copy of `process.env` does not: it usually has `Path`. */
+function readVariable(name: string, { platform, env }: ProcessOptions): string | undefined {
+  if (platform !== 'win32') return env[name]
+  return Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1]
+}
+
+const systemProgram = (name: string, options: ProcessOptions): string =>
+  win32.join(readVariable('SYSTEMROOT', options) ?? 'C:\\Windows', 'System32', name)
+
+function isFile(path: string): boolean {
+  try {
+    return statSync(path).isFile()
+  } catch {
+    return false
+  }
+}
+
+/** Returns the absolute path of a program in PATH, or null. The working directory is never searched. */
+export function findProgram(name: string, options: ProcessOptions, exists = isFile): string | null {
+  const isWindows = options.platform === 'win32'
+  const path = isWindows ? win32 : posix
+  const names = isWindows ? ['.com', '.exe', '.bat', '.cmd'].map((extension) => name + extension) : [name]
+  const candidates = (readVariable('PATH', options) ?? '')
+    .split(path.delimiter)
+    .map((folder) => (isWindows ? folder.replaceAll('"', '') : folder))
+    .filter((folder) => path.isAbsolute(folder))
+    .flatMap((folder) => names.map((file) => path.join(folder, file)))
+  return candidates.find((candidate) => exists(candidate)) ?? null
+}
+
+export interface SpawnPlan {
+  readonly file: string
+  readonly args: readonly string[]
+  /** cmd.exe does not understand the `\"` that Node would put into its arguments. */
+  readonly windowsVerbatimArguments?: true
+}
+
+/**
+ * On Windows, Node does not find batch files such as `docker-credential-gcloud.cmd`. It also prefers a program in the
+ * working directory, which may be a cloned repository. Programs are therefore looked up here.
+ */
+export function planSpawn(command: Command, options: ProcessOptions, exists = isFile): SpawnPlan {
+  if ('shell' in command) {
+    if (options.platform !== 'win32') return { file: '/bin/sh', args: ['-c', command.shell] }
+    const args = ['/d', '/s', '/c', `"${command.shell}"`]
+    return { file: systemProgram('cmd.exe', options), args, windowsVerbatimArguments: true }
+  }
+  const [program, ...args] = command
+  if (options.platform !== 'win32') return { file: program, args }
+  // A missing program gets an absolute path too, so that starting it fails with the usual ENOENT.
+  const file = win32.isAbsolute(program)
+    ? program
+    : (findProgram(program, options, exists) ?? systemProgram(`${program}.exe`, options))
+  if (!/\.(?:bat|cmd)$/i.test(file)) return { file, args }
+  if (args.some((arg) => /["%!^&|<>\r\n]/.test(arg)))
+    throw new Error(`${file} is a batch file, which cannot safely receive these arguments.`)
+  const words = [`"${file}"`, ...args.map((arg) => (/^[\w.-]+$/.test(arg) ? arg : `"${arg}"`))]
+  return planSpawn({ shell: words.join(' ') }, options)
+}
+
+/** The process has no console window and no terminal to prompt on. Stop it with `stopProcessTree`. */
+export function startProcess(command: Command, options: ProcessOptions): ChildProcessWithoutNullStreams {
+  const { file, args, windowsVerbatimArguments } = planSpawn(command, options)
+  const child = spawn(file, args, {
+    cwd: options.cwd,
+    env: { ...options.env },
+    // Starts a process group. On Windows, it would open a console window instead.
+    detached: options.platform !== 'win32',
+    windowsHide: true,
+    windowsVerbatimArguments,
+  })
+  // A program may exit without reading all of its input.
+  child.stdin.on('error', () => {})
+  return child
+}
+
+/** Stops a process from `startProcess` and the processes that it started. Windows has no signals and always forces it. */
+export function stopProcessTree(
+  child: ChildProcess,
+  options: ProcessOptions,
+  signal: NodeJS.Signals = 'SIGTERM',
+): void {
+  if (child.pid === undefined) return
+  if (options.platform === 'win32') {
+    // Windows reuses process IDs quickly.
+    if (child.exitCode !== null || child.signalCode !== null) return
+    const killDirectly = (): void => void child.kill()
+    startProcess([systemProgram('taskkill.exe', options), '/pid', String(child.pid), '/t', '/f'], options)
+      .once('error', killDirectly)
+      .once('exit', killDirectly)
+    return
+  }
+  try {
+    process.kill(-child.pid, signal)
+  } catch {
+    // The group has already exited, or belongs to root.
+  }
+}
+
+export interface RunOptions extends ProcessOptions {
+  readonly input?: string
+  readonly timeoutMs?: number
+  readonly signal?: AbortSignal
+}
+
+export interface ProcessResult {
+  /** Null if a signal stopped the process. */
+  readonly code: number | null
+  /** The start of the output. */
+  readonly stdout: string
+  /** The end of the error output. */
+  readonly stderr: string
+  /** Whether the timeout or the abort signal stopped the process. */
+  readonly stopped: boolean
+}
+
+const MAX_STDOUT_CHARS = 32 * 2 ** 20
+const MAX_STDERR_CHARS = 4000
+const FORCE_STOP_AFTER_MS = 1000
+
+/** Runs a command until it exits. Rejects only if it cannot be started; see `isProgramMissing`. */
+export function runProcess(command: Command, options: RunOptions): Promise<ProcessResult> {
+  return new Promise((resolve, reject) => {
+    const child = startProcess(command, options)
+    let stdout = ''
+    let stderr = ''
+    let stopped = false
+    let forceTimer: NodeJS.Timeout | undefined
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
+      if (stdout.length < MAX_STDOUT_CHARS) stdout += text
+    })
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      stderr = (stderr + text).slice(-MAX_STDERR_CHARS)
+    })
+    const stop = (): void => {
+      if (stopped) return
+      stopped = true
+      stopProcessTree(child, options)
+      forceTimer = setTimeout(() => {
+        stopProcessTree(child, options, 'SIGKILL')
+        // A daemon that left the process group may still hold the pipes open.
+        child.stdout.destroy()
+        child.stderr.destroy()
+      }, FORCE_STOP_AFTER_MS)
+    }
+    const timer = options.timeoutMs === undefined ? undefined : setTimeout(stop, options.timeoutMs)
+    options.signal?.addEventListener('abort', stop, { once: true })
+    if (options.signal?.aborted === true) stop()
+    child.once('error', reject)
+    child.once('close', (code) => {
+      clearTimeout(timer)
+      clearTimeout(forceTimer)
+      options.signal?.removeEventListener('abort', stop)
+      resolve({ code, stdout, stderr, stopped })
+    })
+    child.stdin.end(options.input)
+  })
+}
+
+export const isProgramMissing = (error: unknown): boolean =>
+  error instanceof Error && 'code' in error && error.code === 'ENOENT'
