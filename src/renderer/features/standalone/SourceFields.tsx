@@ -95,7 +95,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
             onChange={() => {}}
             inputProps={{
               'aria-label': 'Files',
-              onChange: (event) => void take(chosenOf(event.currentTarget.files)),
+              onChange: (event) => void take(chosenOf(event.currentTarget.files ?? []).files),
             }}
           >
             {(props) => (

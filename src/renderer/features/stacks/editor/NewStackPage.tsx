@@ -5,6 +5,7 @@ import { useState, type DragEvent, type FormEvent, type ReactNode } from 'react'
 import { Link, useSearchParams } from 'react-router'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { pathSegments } from '../../../../shared/localPath.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -16,8 +17,15 @@ import { GitFields } from '../../../ui/GitFields.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
 import { templateKey } from '../templates/templateForm.ts'
-import { chosenOf, droppedOf, readFiles, sourceOfFiles, type ChosenFile } from './readFiles.ts'
-import { emptyFile, sourceOf } from './sourceEdits.ts'
+import {
+  chosenOf,
+  droppedOf,
+  readFiles,
+  sourceOfFiles,
+  type ChosenFile,
+  type Selection,
+} from './readFiles.ts'
+import { emptyFile, isYaml, sourceOf } from './sourceEdits.ts'
 import classes from './Editor.module.css'
 import { useProgramBlock } from '../../actions/useBlocked.ts'
 
@@ -95,11 +103,14 @@ async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
 function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
   const [isOver, setOver] = useState(false)
   const read = useMutation({
-    mutationFn: async (chosen: Promise<readonly ChosenFile[]>) => beginWith(await chosen),
-    onSuccess: (source) => onBegin(source, ''),
+    mutationFn: async (pending: Promise<Selection>) => {
+      const { files, folderName } = await pending
+      return { source: await beginWith(files), folderName }
+    },
+    onSuccess: ({ source, folderName }) => onBegin(source, folderName),
   })
-  const take = (files: readonly ChosenFile[]) => {
-    if (files.length > 0) read.mutate(Promise.resolve(files))
+  const take = (selection: Selection) => {
+    if (selection.files.length > 0) read.mutate(Promise.resolve(selection))
   }
   const drop = (event: DragEvent) => {
     event.preventDefault()
@@ -120,7 +131,7 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
       >
         <p>Drop a compose file, or the folder with all that it needs.</p>
         <div className={classes.dropButtons}>
-          <FileButton multiple onChange={(files) => take(files.map((file) => ({ path: file.name, file })))}>
+          <FileButton multiple onChange={(files) => take(chosenOf(files))}>
             {(props) => (
               <Button variant="default" size="xs" {...props}>
                 Choose files
@@ -135,7 +146,7 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
   )
 }
 
-function ChooseFolder({ onChosen }: { readonly onChosen: (files: readonly ChosenFile[]) => void }) {
+function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) => void }) {
   const [input, setInput] = useState<HTMLInputElement | null>(null)
   return (
     <>
@@ -149,7 +160,7 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (files: readonly Chosen
         hidden
         aria-label="Folder"
         onChange={(event) => {
-          onChosen(chosenOf(event.currentTarget.files))
+          onChosen(chosenOf(event.currentTarget.files ?? []))
           event.currentTarget.value = ''
         }}
       />
@@ -165,7 +176,7 @@ function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
   const [path, setPath] = useState('')
   const read = useMutation({
     mutationFn: () => client.stacks.readFolder({ path }),
-    onSuccess: (source) => onBegin(source, lastPart(path)),
+    onSuccess: (source) => onBegin(source, suggestName(path)),
   })
   return (
     <Beginning
@@ -194,7 +205,7 @@ function FromGit({ onBegin }: { readonly onBegin: Begin }) {
   const set = (part: Partial<typeof form>) => setForm({ ...form, ...part })
   const read = useMutation({
     mutationFn: (path?: string) => client.stacks.readGit(path === undefined ? form : { ...form, path }),
-    onSuccess: (source) => onBegin(source, lastPart(form.url).replace(/\.git$/, '')),
+    onSuccess: (source) => onBegin(source, suggestName(form.url)),
   })
   return (
     <Beginning
@@ -213,7 +224,9 @@ function FromGit({ onBegin }: { readonly onBegin: Begin }) {
   )
 }
 
-const lastPart = (path: string): string => path.trim().replace(/\/+$/, '').split(/[/:]/).at(-1) ?? ''
+/** Like Docker Compose, names the stack after its folder, even if the path ends in the Compose file. */
+const suggestName = (path: string): string =>
+  (pathSegments(path).findLast((name) => !isYaml(name) && name !== '.git') ?? '').replace(/\.git$/, '')
 
 interface BeginningProps {
   readonly title: string

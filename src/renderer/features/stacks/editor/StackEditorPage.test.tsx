@@ -72,6 +72,27 @@ describe('a new stack', () => {
     expect(within(files).getByRole('button', { name: '.env' })).toBeVisible()
   })
 
+  it.each(['C:\\shop', '"C:\\My Stacks\\shop\\compose.yaml"', '/srv/shop/'])(
+    'is named after the folder %s',
+    async (path) => {
+      draw('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
+      const field = await screen.findByRole('textbox', { name: 'Folder or compose file' })
+      fireEvent.change(field, { target: { value: path } })
+      fireEvent.submit(field)
+      expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+    },
+  )
+
+  it('is named after a chosen folder, and omits its .git folder', async () => {
+    draw('/c/c1/stacks/+new')
+    const files = ['shop/compose.yaml', 'shop/.git/HEAD'].map((webkitRelativePath) =>
+      Object.assign(new File(['services: {}'], 'file'), { webkitRelativePath }),
+    )
+    fireEvent.change(await screen.findByLabelText('Folder'), { target: { files } })
+    expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+    expect(screen.getByRole('region', { name: 'Files' })).not.toHaveTextContent('HEAD')
+  })
+
   it('from Git says why it could not be read', async () => {
     const drawn = draw('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))

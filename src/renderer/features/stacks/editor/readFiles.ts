@@ -15,6 +15,12 @@ export interface ChosenFile {
   readonly file: File
 }
 
+export interface Selection {
+  readonly files: readonly ChosenFile[]
+  /** Empty unless a single folder was chosen or dropped. */
+  readonly folderName: string
+}
+
 /** @throws AppError `input.invalid` where one is too large or there are too many */
 export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
   if (chosen.length > mostFiles)
@@ -81,22 +87,29 @@ export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 /** What a file field holds, with the paths of a chosen folder without its own name. */
-export function chosenOf(list: FileList | null): readonly ChosenFile[] {
-  return [...(list ?? [])].map((file) => ({
-    file,
-    path: file.webkitRelativePath === '' ? file.name : file.webkitRelativePath.replace(/^[^/]*\//, ''),
-  }))
+export function chosenOf(list: Iterable<File>): Selection {
+  const all = [...list].map((file) => {
+    const [folderName = '', ...names] = (file.webkitRelativePath || `/${file.name}`).split('/')
+    return { file, folderName, names }
+  })
+  return {
+    files: all
+      .filter(({ names }) => !names.some((name) => skipped.test(name)))
+      .map(({ file, names }) => ({ file, path: names.join('/') })),
+    folderName: all[0]?.folderName ?? '',
+  }
 }
 
 /** What was dropped, folders with all that is in them. */
-export async function droppedOf(data: DataTransfer): Promise<readonly ChosenFile[]> {
+export async function droppedOf(data: DataTransfer): Promise<Selection> {
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
   if (entries.length === 0) return chosenOf(data.files)
   const [only] = entries
   // A single folder is the stack's own: its name is no part of the paths.
-  const inside = entries.length === 1 && only?.isDirectory === true ? await childrenOf(only) : entries
+  const folder = entries.length === 1 && only?.isDirectory === true ? only : null
+  const inside = folder === null ? entries : await childrenOf(folder)
   const found = await Promise.all(inside.map((entry) => filesUnder(entry, '')))
-  return found.flat()
+  return { files: found.flat(), folderName: folder?.name ?? '' }
 }
 
 const skipped = /^(\.git|node_modules)$/

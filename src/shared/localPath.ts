@@ -1,0 +1,23 @@
+// Paths on the computer that runs Swarmdeck. Paths in containers, on nodes, in repositories and in archives are always POSIX paths.
+// `platform` is a value of Node's `process.platform`. The page may run on another computer, so it omits the platform.
+
+const WINDOWS_ABSOLUTE_PATH = /^(?:[A-Za-z]:[\\/]|[\\/]{2}[^\\/])/
+
+/** Without a platform, accepts the absolute paths of every system. */
+export function isAbsoluteLocalPath(path: string, platform?: string): boolean {
+  if (platform === 'win32') return WINDOWS_ABSOLUTE_PATH.test(path)
+  return path.startsWith('/') || (platform === undefined && WINDOWS_ABSOLUTE_PATH.test(path))
+}
+
+/** A backslash is a separator only on Windows; elsewhere it can be part of a file name. */
+export const toPosixPath = (path: string, platform: string): string =>
+  platform === 'win32' ? path.replaceAll('\\', '/') : path
+
+/** Removes surrounding whitespace, and the quotes that "Copy as path" on Windows adds. */
+export const cleanTypedPath = (text: string): string => text.trim().replace(/^"(.*)"$/, '$1')
+
+/** Splits a path of any system, or a Git address, into its names. */
+export const pathSegments = (path: string): string[] =>
+  cleanTypedPath(path)
+    .split(/[\\/:]/)
+    .filter((name) => name !== '')
