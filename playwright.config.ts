@@ -7,7 +7,7 @@ import type { HostOptions } from './e2e/fixtures/swarmdeck.ts'
 
 const chromium = findChromium()
 
-export default defineConfig<HostOptions>({
+export default defineConfig<object, HostOptions>({
   testDir: 'e2e/specs',
   outputDir: 'test-results',
   // One spec at a time on a lab: specs cut cables and drain nodes. And no second try, because a spec that fails now and then

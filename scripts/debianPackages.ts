@@ -1,12 +1,13 @@
 // What the tests need from Debian, installed where this run may do that (root on Debian or a relative of it).
+import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Ended, run } from './processes.ts'
 
-type Needs = Readonly<Record<string, readonly string[]>>
+/** Each package with the programs or shared libraries that show it is installed. One of them is enough, from any source. */
+export type Needs = Readonly<Record<string, readonly string[]>>
 
-/** Each package by the programs that show it is there: any one will do, whatever it was installed from. */
-const needs: Needs = {
+export const labPackages: Needs = {
   'docker.io': ['dockerd'],
   'docker-registry': ['docker-registry'],
   'openssh-server': ['sshd'],
@@ -21,10 +22,12 @@ const needs: Needs = {
   'chromium-headless-shell': ['chromium-headless-shell', 'chromium', 'google-chrome', 'google-chrome-stable'],
 }
 
+/** For labs with hosts of other Debian releases. */
+export const labBasePackages: Needs = { ...labPackages, debootstrap: ['debootstrap'] }
+
 /** Resolves to null when all is there (installed now or before), else to a sentence that says what is missing. */
-export async function installMissing({ debootstrap = false } = {}): Promise<string | null> {
-  const wanted: Needs = debootstrap ? { ...needs, debootstrap: ['debootstrap'] } : needs
-  const missing = missingPackages(wanted, isOnPath)
+export async function installMissing(wanted: Needs = labPackages): Promise<string | null> {
+  const missing = missingPackages(wanted, (name) => (/\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name)))
   if (missing.length === 0) return null
   const why = whyNoApt()
   if (why !== null) return `missing: ${missing.join(', ')}, and ${why}`
@@ -48,7 +51,9 @@ const install = (names: readonly string[]): Promise<Ended> =>
   apt('install', '-q', '-y', '--no-install-recommends', '--no-remove', ...names)
 
 const apt = (...args: string[]): Promise<Ended> =>
-  run('apt-get', args, { env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } })
+  run('apt-get', ['-o', 'DPkg::Lock::Timeout=300', ...args], {
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+  })
 
 function whyNoApt(): string | null {
   if (process.platform !== 'linux') return `this is ${process.platform}`
@@ -56,7 +61,10 @@ function whyNoApt(): string | null {
   return existsSync('/usr/bin/apt-get') ? null : 'there is no apt-get'
 }
 
-function isOnPath(program: string): boolean {
+const hasLibrary = (name: string): boolean =>
+  spawnSync('/sbin/ldconfig', ['-p'], { encoding: 'utf8' }).stdout?.includes(`\t${name} `) ?? false
+
+export function isOnPath(program: string): boolean {
   const folders = [
     ...(process.env.PATH ?? '').split(delimiter),
     '/usr/local/sbin',

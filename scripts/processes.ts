@@ -13,7 +13,9 @@ export interface RunOptions {
 }
 export interface Ended {
   readonly code: number
+  /** Both stdout and stderr. */
   readonly output: string
+  readonly stdout: string
 }
 
 const running = new Set<ChildProcess>()
@@ -25,8 +27,10 @@ export function run(command: string, args: readonly string[], options: RunOption
   const child = spawn(command, args, { ...where, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
   running.add(child)
   let output = ''
+  let stdout = ''
   const take = (target: NodeJS.WriteStream) => (chunk: Buffer) => {
     output += chunk.toString()
+    if (target === process.stdout) stdout += chunk.toString()
     onOutput?.(chunk.toString())
     if (show) target.write(chunk)
   }
@@ -43,7 +47,7 @@ export function run(command: string, args: readonly string[], options: RunOption
     const end = (code: number) => {
       clearTimeout(timer)
       running.delete(child)
-      resolve({ code, output })
+      resolve({ code, output, stdout })
     }
     child.on('error', (error) => {
       output += `${command}: ${error.message}\n`

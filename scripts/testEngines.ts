@@ -4,7 +4,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { findChromium } from '../e2e/chromium.ts'
-import { installMissing } from './debianPackages.ts'
+import { installMissing, labBasePackages } from './debianPackages.ts'
 import { builtOrExit } from './ensureBuilt.ts'
 import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
@@ -33,7 +33,7 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
-const lacking = await installMissing({ debootstrap: true })
+const lacking = await installMissing(labBasePackages)
 const obstacle = (await whyNoLab()) ?? (findChromium() === null ? 'no Chromium is here' : null)
 if (obstacle !== null) {
   process.stderr.write(

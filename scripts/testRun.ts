@@ -1,7 +1,7 @@
 // One run of tests: its parts, its labs, and the report at its end.
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { installMissing } from './debianPackages.ts'
+import { installMissing, labBasePackages, labPackages } from './debianPackages.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
@@ -38,8 +38,8 @@ export class TestRun {
   }
 
   /** Installs what labs and browsers need where that is allowed, and finds out whether a lab can run here. */
-  async prepare(options: { readonly debootstrap?: boolean } = {}): Promise<void> {
-    this.#lacking = await installMissing(options)
+  async prepare({ debootstrap = false } = {}): Promise<void> {
+    this.#lacking = await installMissing(debootstrap ? labBasePackages : labPackages)
     this.#noLab = await whyNoLab()
   }
 

@@ -1,0 +1,142 @@
+// The built app in real Electron, driven by Playwright.
+import type { ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { delimiter, dirname, join } from 'node:path'
+import { _electron, type ElectronApplication, type Page } from '@playwright/test'
+import { type Folders, kill, logFile, stop } from '../fixtures/host.ts'
+import { type DesktopSession, electronFlags } from './session.ts'
+
+/** After SIGTERM, the app restarts the services that an operation stopped before it exits. */
+const QUIT_TIMEOUT_MS = 30_000
+
+export interface LaunchOptions {
+  readonly args?: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+}
+
+export interface DesktopAppOptions extends LaunchOptions {
+  readonly folders: Folders
+  readonly actionTimeoutMs?: number
+}
+
+export class DesktopApp {
+  readonly session: DesktopSession
+  readonly #options: DesktopAppOptions
+  /** Contains the home and data folders. */
+  readonly #rootDir: string
+  #running: { readonly app: ElectronApplication; readonly process: ChildProcess } | undefined
+  #output = ''
+
+  constructor(session: DesktopSession, options: DesktopAppOptions) {
+    this.session = session
+    this.#options = options
+    this.#rootDir = dirname(options.folders.home)
+    for (const name of ['bin', 'downloads']) mkdirSync(this.#path(name), { recursive: true })
+    writeFileSync(
+      this.#path('bin/xdg-open'),
+      `#!/bin/sh\nprintf '%s\\n' "$1" >> '${this.#path('opened')}'\n`,
+      {
+        mode: 0o755,
+      },
+    )
+  }
+
+  /**
+   * Starts the app, or returns the running one, without waiting for a window. `options` apply to this start only.
+   * Files that the test has written to the home and data folders become readable for the app.
+   */
+  async launch(options: LaunchOptions = {}): Promise<ElectronApplication> {
+    this.session.giveToUser(this.#rootDir)
+    if (this.#running !== undefined) return this.#running.app
+    const { playwrightExecutable } = this.session
+    const app = await _electron.launch({
+      ...(playwrightExecutable !== undefined && { executablePath: playwrightExecutable }),
+      // Playwright adds --no-sandbox by default.
+      chromiumSandbox: true,
+      args: this.#args(options),
+      env: this.#env(options),
+      cwd: this.#options.folders.home,
+      // The default folder is closed to the user who runs Electron.
+      artifactsDir: this.#path('downloads'),
+    })
+    app.context().setDefaultTimeout(this.#options.actionTimeoutMs ?? 30_000)
+    this.#running = { app, process: app.process() }
+    this.#recordOutput(app.process())
+    app.process().once('exit', () => (this.#running = undefined))
+    return app
+  }
+
+  /** Starts the app if necessary and shows a page, as in `/c/ID/services`, in its first window at 1280 × 800. */
+  async open(place = '/'): Promise<Page> {
+    const app = await this.launch()
+    const page = app.windows()[0] ?? (await app.waitForEvent('window', { timeout: 60_000 }))
+    await page.waitForURL(/^app:/)
+    await page.setViewportSize({ width: 1280, height: 800 })
+    if (place !== '/') await page.evaluate((hash) => (location.hash = hash), place)
+    return page
+  }
+
+  /** Starts a second process on the same data folder, as a second click on the icon does. Resolves to its exit code. */
+  async launchSecondInstance(options: LaunchOptions = {}): Promise<number | null> {
+    const child = this.session.spawn(this.session.runtime.executable, this.#args(options), {
+      home: this.#options.folders.home,
+      env: this.#env(options),
+    })
+    this.#recordOutput(child)
+    try {
+      await once(child, 'exit', { signal: AbortSignal.timeout(60_000) })
+      return child.exitCode
+    } finally {
+      await kill(child)
+    }
+  }
+
+  /** The URLs and paths that the app has passed to `xdg-open`. Linux only. */
+  openedExternally(): string[] {
+    const file = this.#path('opened')
+    return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []
+  }
+
+  /** Quits with SIGTERM, which never shows a dialog. Playwright's `close` could wait for one forever. */
+  async stop(): Promise<void> {
+    if (this.#running !== undefined) await stop(this.#running.process, QUIT_TIMEOUT_MS)
+  }
+
+  async kill(): Promise<void> {
+    if (this.#running !== undefined) await kill(this.#running.process)
+  }
+
+  /** The app's log file, followed by its stdout and stderr. */
+  log(): string {
+    return logFile(this.#options.folders) + this.#output
+  }
+
+  #args({ args = [] }: LaunchOptions): string[] {
+    return [
+      this.session.appDir,
+      ...electronFlags,
+      // Endless animations use a lot of CPU without a GPU.
+      '--force-prefers-reduced-motion',
+      '--data',
+      this.#options.folders.data,
+      ...(this.#options.args ?? []),
+      ...args,
+    ]
+  }
+
+  #env({ env }: LaunchOptions): Record<string, string> {
+    const base = this.session.environment(this.#options.folders.home)
+    return { ...base, PATH: this.#path('bin') + delimiter + base.PATH, ...this.#options.env, ...env }
+  }
+
+  #recordOutput(child: ChildProcess): void {
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on('data', (chunk: Buffer) => (this.#output += chunk.toString()))
+    child.once('exit', (code, signal) => (this.#output += `exited: ${code ?? signal}\n`))
+  }
+
+  #path(name: string): string {
+    return join(this.#rootDir, name)
+  }
+}

@@ -1,0 +1,64 @@
+// Programs for the tests that Debian does not package. They come from conda-forge and are cached outside the repository.
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { isOnPath } from './debianPackages.ts'
+import { run } from './processes.ts'
+
+// Root's cache is outside its home folder, because an ordinary user runs Electron from it.
+const cacheDir =
+  process.getuid?.() === 0 ? '/var/cache/swarmdeck-tests' : join(homedir(), '.cache', 'swarmdeck-tests')
+
+const searchResult = z.object({ result: z.object({ pkgs: z.array(z.object({ url: z.string() })) }) })
+
+export interface CondaPackage {
+  readonly name: string
+  readonly version: string
+  /** The folder to keep, relative to the package's root. */
+  readonly folder: string
+  /** Changes the kept folder before it enters the cache. */
+  readonly prepare?: (folder: string) => void
+}
+
+/** Resolves to the cached folder, and installs it first if necessary. The package's dependencies are not installed. */
+export async function obtainCondaPackage({ name, version, folder, prepare }: CondaPackage): Promise<string> {
+  const cached = join(cacheDir, `${name}-${version}`)
+  if (existsSync(cached)) return cached
+  if (!isOnPath('micromamba')) throw new Error('micromamba is not installed')
+  process.stdout.write(`Installing ${name} ${version} from conda-forge …\n`)
+  mkdirSync(cacheDir, { recursive: true })
+  chmodSync(cacheDir, 0o755)
+  const scratch = mkdtempSync(join(cacheDir, 'installing-'))
+  try {
+    const found = await micromamba(
+      'search',
+      '--json',
+      '--override-channels',
+      '-c',
+      'conda-forge',
+      `${name}=${version}`,
+    )
+    const url = searchResult.parse(JSON.parse(found)).result.pkgs[0]?.url
+    if (url === undefined) throw new Error(`conda-forge has no ${name} ${version} for this platform`)
+    // Installing by URL skips the dependencies. Copying leaves micromamba's own cache unaffected by `prepare`.
+    await micromamba('create', '--yes', '--quiet', '--always-copy', '--prefix', join(scratch, 'env'), url)
+    const kept = join(scratch, 'env', folder)
+    prepare?.(kept)
+    try {
+      renameSync(kept, cached)
+    } catch (error) {
+      // Another test process may have finished first.
+      if (!existsSync(cached)) throw error
+    }
+    return cached
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}
+
+async function micromamba(...args: string[]): Promise<string> {
+  const { code, output, stdout } = await run('micromamba', args, { timeout: 5 * 60_000 })
+  if (code !== 0) throw new Error(`micromamba ${args[0]} failed:\n${output.trimEnd()}`)
+  return stdout
+}
