@@ -9,7 +9,7 @@ const rooms =
   'activity apps databases services tasks nodes stacks storage secrets networks images cluster setup standalone compose registries metrics terminals forwards alerts backups people alwaysOn'
 /** From top to bottom; the first that a path begins with counts. Files beside the folders are of the hosts, or used by all. */
 const floors: ReadonlyArray<readonly string[]> = [
-  ['app.ts', 'index.ts', 'headless.ts', 'headlessOptions.ts', 'window.ts'],
+  ['app.ts', 'index.ts', 'headless.ts', 'headlessOptions.ts', 'desktop/'],
   ['api/'],
   ['operations/', 'automation/'],
   ['actions/registry.ts'],

@@ -125,6 +125,7 @@ export const hints = {
   'engine.failed': 'Look at the engine’s own log on that machine, then try again.',
   'image.unresolved': 'Check the image’s name and tag, the registry, and that you are logged in there.',
   'link.lost': 'The link is being restored; what you see may be old until then.',
+  'desktop.failed': 'Check the settings of your operating system, then try again.',
   'store.failed': 'Check that the data folder can be written and the disk is not full.',
 } as const
 

@@ -72,6 +72,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'backup.destinationRefused': 502,
   'volume.mountFailed': 502,
   internal: 500,
+  'desktop.failed': 500,
   'store.failed': 500,
   // The program is ending, or its link to the caller broke: another try may be answered.
   cancelled: 503,

@@ -2,12 +2,20 @@
 // handed in, so that this runs and is tested without Electron.
 import type { AppDeps, SecretStore } from '../deps.ts'
 
-/** What is used of `safeStorage`. It answers only after the app is ready, and on Linux not before the keyring is unlocked. */
-export interface SafeStorage {
+/** These calls work only after the app is ready, and on Linux they wait until the keyring is unlocked. */
+interface AsyncSafeStorage {
   isAsyncEncryptionAvailable(): Promise<boolean>
   encryptStringAsync(secret: string): Promise<Uint8Array>
   decryptStringAsync(sealed: Buffer): Promise<{ readonly result: string }>
 }
+/** Electron 41 has only these calls. Both kinds use the same key and format. */
+interface SyncSafeStorage {
+  setUsePlainTextEncryption(allow: boolean): void
+  isEncryptionAvailable(): boolean
+  encryptString(secret: string): Uint8Array
+  decryptString(sealed: Buffer): string
+}
+export type SafeStorage = AsyncSafeStorage | SyncSafeStorage
 
 /**
  * The keychain's secrets for `createApp`. Where it does not answer within `patienceMs`, the app starts without: the user may
@@ -18,7 +26,7 @@ export async function keychainSecrets(
   platform: NodeJS.Platform,
   patienceMs = 1500,
 ): Promise<Pick<AppDeps, 'secrets' | 'lateSecrets'>> {
-  const opening = openKeychain(safeStorage, platform)
+  const opening = openKeychain(withAsyncCalls(safeStorage), platform)
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, patienceMs, null)))
   const secrets = await Promise.race([opening, late])
@@ -33,7 +41,20 @@ export function sessionSecrets(reason: string): SecretStore {
   return { persistent: false, reason, seal: refuse, open: refuse }
 }
 
-async function openKeychain(safeStorage: SafeStorage, platform: NodeJS.Platform): Promise<SecretStore> {
+function withAsyncCalls(safeStorage: SafeStorage): AsyncSafeStorage {
+  if ('isAsyncEncryptionAvailable' in safeStorage) return safeStorage
+  return {
+    isAsyncEncryptionAvailable: async () => {
+      // The asynchronous calls also fall back to a public key on Linux. `openKeychain` detects that key and saves nothing with it.
+      safeStorage.setUsePlainTextEncryption(true)
+      return safeStorage.isEncryptionAvailable()
+    },
+    encryptStringAsync: async (secret) => safeStorage.encryptString(secret),
+    decryptStringAsync: async (sealed) => ({ result: safeStorage.decryptString(sealed) }),
+  }
+}
+
+async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Platform): Promise<SecretStore> {
   const open = async (sealed: Uint8Array): Promise<string> =>
     (await safeStorage.decryptStringAsync(Buffer.from(sealed))).result
   const weak = platform === 'linux' ? { isWeak: hasPublicKey } : {}

@@ -1,0 +1,107 @@
+// One window of the app: its page, its unsaved changes, and the events that the shell sends to it.
+import { EventEmitter, once } from 'node:events'
+import type { BrowserWindow } from 'electron'
+import type { DesktopEvent } from '../../shared/contract/desktop.ts'
+import type { Log } from '../deps.ts'
+import { showMessage } from './dialogs.ts'
+
+export class AppWindow {
+  readonly native: BrowserWindow
+  readonly #queue: DesktopEvent[] = []
+  readonly #queued = new EventEmitter()
+  /** Set while `close` waits for the page. */
+  #onCloseRefused: (() => void) | null = null
+  #discardsChanges = false
+
+  /** @param onCloseRequest called instead of closing when the user closes the window */
+  constructor(native: BrowserWindow, onCloseRequest: () => void, log: Log) {
+    this.native = native
+    native.on('close', (event) => {
+      if (this.#onCloseRefused !== null) return
+      event.preventDefault()
+      onCloseRequest()
+    })
+    native.on('unresponsive', () => {
+      if (this.#onCloseRefused !== null) native.destroy()
+    })
+    // The back and forward buttons of a mouse
+    native.on('app-command', (_event, command) => {
+      if (command === 'browser-backward') this.send({ kind: 'menu', command: 'back' })
+      if (command === 'browser-forward') this.send({ kind: 'menu', command: 'forward' })
+    })
+    native.webContents.on('will-prevent-unload', (event) => {
+      // Preventing this event overrides the page's request to stay.
+      if (this.#discardsChanges) event.preventDefault()
+      else void this.#confirmDiscard()
+      this.#discardsChanges = false
+    })
+    native.webContents.on('render-process-gone', (_event, { reason, exitCode }) => {
+      if (reason === 'clean-exit') return
+      log('error', 'The page crashed', { reason, exitCode })
+      void this.#offerReload(reason)
+    })
+  }
+
+  focus(): void {
+    if (this.native.isMinimized()) this.native.restore()
+    this.native.show()
+    this.native.focus()
+  }
+
+  /** Resolves to false if the page has unsaved changes and the user keeps them. */
+  close(): Promise<boolean> {
+    if (this.native.isDestroyed()) return Promise.resolve(true)
+    return new Promise((resolve) => {
+      const onClosed = (): void => resolve(true)
+      this.native.once('closed', onClosed)
+      this.#onCloseRefused = () => {
+        this.#onCloseRefused = null
+        this.native.off('closed', onClosed)
+        resolve(false)
+      }
+      this.native.close()
+    })
+  }
+
+  send(event: DesktopEvent): void {
+    this.#queue.push(event)
+    this.#queued.emit('event')
+  }
+
+  async *events(signal: AbortSignal): AsyncGenerator<DesktopEvent> {
+    while (!signal.aborted) {
+      const event = this.#queue.shift()
+      if (event !== undefined) yield event
+      else await once(this.#queued, 'event', { signal }).catch(() => {})
+    }
+  }
+
+  /**
+   * Electron wants the decision synchronously, but a synchronous dialog would block the main process. So the page stays, and
+   * the close or reload is repeated if the user agrees.
+   */
+  async #confirmDiscard(): Promise<void> {
+    const choice = await showMessage(this.native, {
+      type: 'question',
+      message: 'Discard the changes on this page?',
+      buttons: { keep: 'Keep Editing', discard: 'Discard' },
+    })
+    if (this.native.isDestroyed()) return
+    if (choice !== 'discard') return this.#onCloseRefused?.()
+    if (this.#onCloseRefused !== null) return this.native.destroy()
+    this.#discardsChanges = true
+    this.native.webContents.reload()
+  }
+
+  async #offerReload(reason: string): Promise<void> {
+    const choice = await showMessage(this.native, {
+      type: 'error',
+      message: reason === 'oom' ? 'This window ran out of memory' : 'This window crashed',
+      detail: 'Operations, rules and terminals are still running. Unsaved changes in this window are lost.',
+      buttons: { reload: 'Reload', close: 'Close Window' },
+    })
+    if (this.native.isDestroyed()) return
+    if (choice === 'close') this.native.close()
+    else this.native.webContents.reload()
+  }
+}

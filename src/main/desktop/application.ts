@@ -1,0 +1,57 @@
+// Creates the application with the desktop's dependencies, and serves it to the windows. The shell imports this module lazily,
+// so that the window appears while the bulk of the code loads.
+import { homedir } from 'node:os'
+import { app, net, safeStorage } from 'electron'
+import { desktopContract, type DesktopContract } from '../../shared/contract/desktop.ts'
+import { contract, type Caller, type Client, type Handlers } from '../../shared/contract/index.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { serve } from '../../shared/rpc/server.ts'
+import type { Wire } from '../../shared/rpc/wire.ts'
+import { createApp, type App } from '../app.ts'
+import type { AppDeps } from '../deps.ts'
+import { osUser } from '../osUser.ts'
+import { loginShellEnvironment } from '../platform/loginShell.ts'
+import { keychainSecrets } from '../store/keychain.ts'
+import { version } from '../version.ts'
+import { systemFetch } from './systemFetch.ts'
+
+export interface DesktopApplication extends App {
+  /** For the shell's own calls. */
+  readonly client: Client
+  serve(wire: Wire, desktopHandlers: Handlers<DesktopContract>): void
+}
+
+export async function openApplication(
+  deps: Required<Pick<AppDeps, 'dataDir' | 'log' | 'confirm'>>,
+): Promise<DesktopApplication> {
+  const { platform, env } = process
+  const [secrets, shellEnv] = await Promise.all([
+    keychainSecrets(safeStorage, platform),
+    loginShellEnvironment({ platform, env }),
+  ])
+  // Until now the app had the name of its keychain entry; see index.ts.
+  app.setName('Swarmdeck')
+  Object.assign(env, shellEnv)
+  const caller: Caller = { via: 'desktop', user: osUser(env) }
+  const application = await createApp({
+    ...deps,
+    ...secrets,
+    host: 'desktop',
+    version,
+    worksInBackground: true,
+    homeDir: homedir(),
+    env,
+    platform,
+    user: caller.user,
+    fetch: systemFetch,
+    isOnline: () => net.isOnline(),
+  })
+  const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
+  const windowContract = { ...contract, ...desktopContract }
+  return {
+    ...application,
+    client: localClient(contract, application.handlers, caller),
+    serve: (wire, desktopHandlers) =>
+      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, { onFault }),
+  }
+}

@@ -1,0 +1,71 @@
+// Reflects the application's state in the operating system: tray, badge, notifications and sleep.
+import { app, net, powerMonitor, powerSaveBlocker } from 'electron'
+import type { Log } from '../deps.ts'
+import type { DesktopApplication } from './application.ts'
+import { summarizeHealth } from './health.ts'
+import { countBadge } from './icons.ts'
+import { createNotifier } from './notifications.ts'
+import type { StatusTray } from './tray.ts'
+import type { Windows } from './windows.ts'
+
+interface BackgroundDeps {
+  readonly application: DesktopApplication
+  readonly windows: Windows
+  readonly tray: StatusTray
+  readonly showCluster: (connectionId: string) => void
+  readonly log: Log
+  /** Aborts when Swarmdeck begins to exit. */
+  readonly signal: AbortSignal
+}
+
+export function startBackground({
+  application,
+  windows,
+  tray,
+  showCluster,
+  log,
+  signal,
+}: BackgroundDeps): void {
+  const follow = async <T>(
+    stream: AsyncIterable<T>,
+    name: string,
+    handle: (item: T) => void,
+  ): Promise<void> => {
+    try {
+      for await (const item of stream) handle(item)
+    } catch (error) {
+      if (!signal.aborted) log('error', `${name} stopped`, { error })
+    }
+  }
+  const { connections, alerts } = application.client
+  void follow(connections.watch(undefined, { signal }), 'Tray updates', (saved) =>
+    tray.update(summarizeHealth(saved, net.isOnline())),
+  )
+  const notify = createNotifier(windows, log)
+  void follow(alerts.news(undefined, { signal }), 'Alert notifications', ({ connectionId, ...notice }) =>
+    notify(notice, () => (connectionId ? showCluster(connectionId) : windows.show())),
+  )
+
+  let sleepBlocker: number | null = null
+  const applyStatus = (): void => {
+    const { runningWork, openAlerts } = application.status()
+    if (runningWork.length > 0) sleepBlocker ??= powerSaveBlocker.start('prevent-app-suspension')
+    else if (sleepBlocker !== null) {
+      powerSaveBlocker.stop(sleepBlocker)
+      sleepBlocker = null
+    }
+    showBadge(windows, openAlerts)
+  }
+  application.onStatusChange(applyStatus)
+  // On Windows, the badge belongs to a window.
+  app.on('browser-window-focus', applyStatus)
+  applyStatus()
+  powerMonitor.on('resume', () => application.resume())
+}
+
+function showBadge(windows: Windows, count: number): void {
+  if (process.platform !== 'win32') return void app.setBadgeCount(count)
+  const badge = count === 0 ? null : countBadge(count)
+  for (const { native } of windows.all)
+    native.setOverlayIcon(badge, count === 0 ? '' : `Open alerts: ${count}`)
+}

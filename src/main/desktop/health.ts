@@ -1,0 +1,58 @@
+// Summarizes the health of all clusters for the tray.
+import type { ConnectionGlance } from '../../shared/model/cluster.ts'
+import type { Connection } from '../../shared/model/connection.ts'
+import { glanceStatus, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
+
+/** Worst first. A cluster whose state is unknown keeps the icon from claiming that all are healthy. */
+const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
+export type Health = (typeof HEALTH_ORDER)[number]
+
+const HEALTH_BY_STATUS: Readonly<Record<ConnectionStatus['status'], Health>> = {
+  bad: 'critical',
+  warn: 'degraded',
+  hold: 'degraded',
+  busy: 'unknown',
+  idle: 'unknown',
+  ok: 'healthy',
+}
+
+export interface HealthSummary {
+  readonly worst: Health
+  readonly headline: string
+  /** Worst first. */
+  readonly clusters: ReadonlyArray<{ readonly id: string; readonly label: string }>
+}
+
+export function summarizeHealth(
+  saved: ReadonlyArray<{
+    readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
+    readonly glance: ConnectionGlance
+  }>,
+  isOnline: boolean,
+): HealthSummary {
+  const clusters = saved
+    .map(({ connection: { id, name, demo }, glance }) => {
+      const isCutOff = !isOnline && ['reconnecting', 'failed'].includes(glance.link.state)
+      const { status, word } = isCutOff
+        ? ({ status: 'busy', word: 'This computer is offline' } as const)
+        : glanceStatus(glance)
+      // The demo has problems on purpose, and a cluster that the user disconnected has no health.
+      const counts = !demo && status !== 'idle'
+      return { id, label: `${name}: ${word}`, health: HEALTH_BY_STATUS[status], counts }
+    })
+    .sort(
+      (a, b) =>
+        Number(b.counts) - Number(a.counts) ||
+        HEALTH_ORDER.indexOf(a.health) - HEALTH_ORDER.indexOf(b.health),
+    )
+  const [worst] = clusters
+  const healthy = clusters.filter(({ counts, health }) => counts && health === 'healthy').length
+  return {
+    worst: worst?.health ?? 'unknown',
+    headline:
+      worst?.health === 'healthy' && healthy > 1
+        ? `${healthy} clusters are healthy`
+        : (worst?.label ?? 'No clusters'),
+    clusters: clusters.map(({ id, label }) => ({ id, label })),
+  }
+}

@@ -1,0 +1,178 @@
+// Decides what closing a window and quitting do, and asks the user before anything is interrupted.
+import { app, Menu, powerMonitor } from 'electron'
+import type { App } from '../app.ts'
+import type { AppStatus } from '../appStatus.ts'
+import type { Log } from '../deps.ts'
+import type { AppWindow } from './appWindow.ts'
+import { showMessage } from './dialogs.ts'
+import type { StatusTray } from './tray.ts'
+import type { Windows } from './windows.ts'
+import { readWindowState, updateWindowState } from './windowState.ts'
+
+const MAX_LISTED_OPERATIONS = 8
+
+interface LifecycleDeps {
+  readonly application: Promise<App>
+  readonly windows: Windows
+  readonly tray: StatusTray
+  readonly dataDir: string
+  readonly log: Log
+}
+
+export class Lifecycle {
+  readonly #deps: LifecycleDeps
+  /** Keeps a second close or quit request from opening a second dialog. */
+  #isAsking = false
+  readonly #exiting = new AbortController()
+  /** Null until the application has started. */
+  #application: App | null = null
+
+  constructor(deps: LifecycleDeps) {
+    this.#deps = deps
+    deps.application.then(
+      (application) => (this.#application = application),
+      () => {},
+    )
+    // Without a listener, Electron quits when the last window closes.
+    app.on('window-all-closed', () => {})
+    app.on('before-quit', (event) => {
+      event.preventDefault()
+      this.#ask(() => this.#confirmQuit())
+    })
+    // Nobody is there to answer a question in these cases. Registered after the app is ready, the signal handlers replace
+    // Electron's own, which would end the process on a second signal.
+    for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => this.#exitNow())
+    powerMonitor.on('shutdown', (event?: Electron.Event) => {
+      event?.preventDefault()
+      this.#exitNow()
+    })
+  }
+
+  /** Aborts once quitting can no longer be canceled. */
+  get exiting(): AbortSignal {
+    return this.#exiting.signal
+  }
+
+  /** Windows reports a shutdown or sign-out to the windows, not to `powerMonitor`. */
+  watchSessionEnd({ native }: AppWindow): void {
+    native.on('query-session-end', (event) => {
+      if (!this.#application?.status().runningWork.length) return
+      event.preventDefault()
+      this.#exitNow()
+    })
+  }
+
+  requestClose(window: AppWindow): void {
+    // On macOS, an app stays in the Dock without a window.
+    if (this.#deps.windows.all.length > 1 || process.platform === 'darwin') void window.close()
+    else this.#ask(() => this.#closeLastWindow(window))
+  }
+
+  #ask(question: () => Promise<void>): void {
+    if (this.#isAsking || this.exiting.aborted) return
+    this.#isAsking = true
+    question()
+      .catch((error: unknown) => this.#deps.log('error', 'Closing failed', { error }))
+      .finally(() => (this.#isAsking = false))
+  }
+
+  async #closeLastWindow(window: AppWindow): Promise<void> {
+    const { application, tray, dataDir } = this.#deps
+    const duties = describeDuties((await application).status())
+    if (duties === null) return this.#confirmQuit()
+
+    if (!(await tray.ensureShown())) {
+      const choice = await showMessage(window.native, {
+        type: 'question',
+        message: 'Quit Swarmdeck?',
+        detail: `${duties} only while it is open. This desktop has no system tray, so minimize the window to keep it running.`,
+        buttons: { cancel: 'Cancel', minimize: 'Minimize', quit: 'Quit' },
+      })
+      if (choice === 'minimize') window.native.minimize()
+      if (choice === 'quit') await this.#confirmQuit()
+      return
+    }
+    if (!readWindowState(dataDir).trayNoticeShown) {
+      const choice = await showMessage(window.native, {
+        type: 'info',
+        message: 'Swarmdeck keeps running in the tray',
+        detail: `${duties} while the window is closed. Use the tray icon to open it again or to quit.`,
+        buttons: { ok: 'OK', quit: 'Quit Instead' },
+      })
+      if (this.exiting.aborted) return
+      if (choice === 'quit') return this.#confirmQuit()
+      updateWindowState(dataDir, { trayNoticeShown: true })
+    }
+    await window.close()
+  }
+
+  async #confirmQuit(): Promise<void> {
+    const { application, windows } = this.#deps
+    const { runningWork } = (await application).status()
+    if (runningWork.length > 0) {
+      const choice = await showMessage(windows.show().native, {
+        type: 'warning',
+        message: `Quit while ${runningWork.length === 1 ? 'an operation is' : `${runningWork.length} operations are`} running?`,
+        detail: `${listWork(runningWork)}\n\nIf you quit, Swarmdeck cancels the remaining steps and first restarts any service that it stopped or paused. Changes that Docker has already accepted continue on the cluster.`,
+        buttons: { cancel: 'Keep Running', quit: 'Quit Anyway' },
+      })
+      if (choice !== 'quit') return
+    }
+    for (const window of windows.all) {
+      if (!(await window.close())) return
+    }
+    await this.#exit({ isUserPresent: true })
+  }
+
+  #exitNow(): void {
+    void this.#exit({ isUserPresent: false })
+  }
+
+  async #exit({ isUserPresent }: { readonly isUserPresent: boolean }): Promise<void> {
+    if (this.exiting.aborted) return
+    this.#exiting.abort()
+    const { application, windows, tray, log } = this.#deps
+    let exitCode = 1
+    try {
+      windows.destroyAll()
+      Menu.setApplicationMenu(null)
+      tray.destroy()
+      const running = await application
+      const showNotice = () =>
+        windows.showNotice('Canceling operations and restarting stopped services. Swarmdeck then quits.')
+      const notice = isUserPresent && running.status().runningWork.length > 0 ? showNotice() : null
+      const { unfinished } = await running.close()
+      if (unfinished.length === 0) exitCode = 0
+      else if (!isUserPresent) process.stderr.write(`${unfinished.join('\n')}\n`)
+      else {
+        await showMessage(notice ?? showNotice(), {
+          type: 'error',
+          message: 'Swarmdeck could not restore everything before quitting',
+          detail: unfinished.join('\n\n'),
+          buttons: { quit: 'Quit' },
+        })
+      }
+    } catch (error) {
+      log('error', 'Shutdown failed', { error })
+    } finally {
+      app.exit(exitCode)
+    }
+  }
+}
+
+/** The start of a sentence about what stops when Swarmdeck quits, or null if nothing does. */
+function describeDuties({ enabledRules, monitoredClusters }: AppStatus): string | null {
+  const duties = [
+    ...(enabledRules > 0 ? ['runs your rules'] : []),
+    ...(monitoredClusters > 0 ? ['checks your clusters for alerts'] : []),
+  ]
+  return duties.length === 0 ? null : `Swarmdeck ${duties.join(' and ')}`
+}
+
+function listWork(work: AppStatus['runningWork']): string {
+  const lines = work
+    .slice(0, MAX_LISTED_OPERATIONS)
+    .map(({ title, clusterName }) => `• ${title}${clusterName === null ? '' : ` (${clusterName})`}`)
+  const more = work.length - lines.length
+  return [...lines, ...(more > 0 ? [`• and ${more} more`] : [])].join('\n')
+}

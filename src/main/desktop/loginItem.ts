@@ -1,0 +1,101 @@
+// Starting Swarmdeck at login. The operating system holds the setting, so Swarmdeck saves nothing of its own.
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, isAbsolute, join } from 'node:path'
+import type { App } from 'electron'
+import { AppError } from '../../shared/errors.ts'
+import type { Machine } from '../dataDir.ts'
+
+export interface LoginItem {
+  isEnabled(): boolean
+  /** @throws AppError `desktop.failed` unless the system reports the new value afterward */
+  setEnabled(enabled: boolean): void
+}
+
+export interface LoginItemDeps extends Machine {
+  readonly app: Pick<App, 'getLoginItemSettings' | 'setLoginItemSettings'>
+  readonly executable: string
+  /** The arguments that start this instance: the app's folder if it is not packaged, and `--data`. */
+  readonly args: readonly string[]
+}
+
+export function createLoginItem(deps: LoginItemDeps): LoginItem {
+  const { platform } = deps
+  const item =
+    platform === 'darwin' ? macItem(deps) : platform === 'win32' ? windowsItem(deps) : xdgItem(deps)
+  return {
+    isEnabled: () => item.isEnabled(),
+    setEnabled(enabled) {
+      item.setEnabled(enabled)
+      if (item.isEnabled() === enabled) return
+      throw new AppError('desktop.failed', 'The system did not change whether Swarmdeck starts at login.', {
+        hint:
+          platform === 'darwin'
+            ? 'Change it in System Settings ▸ General ▸ Login Items.'
+            : 'Change it in your system’s list of startup apps.',
+      })
+    },
+  }
+}
+
+function macItem({ app, args }: LoginItemDeps): LoginItem {
+  return {
+    isEnabled: () => args.length === 0 && app.getLoginItemSettings().status === 'enabled',
+    setEnabled(openAtLogin) {
+      if (args.length > 0) {
+        throw new AppError('desktop.failed', 'macOS cannot pass arguments to an app that starts at login.', {
+          hint: 'Use the installed app with its default data folder.',
+        })
+      }
+      app.setLoginItemSettings({ openAtLogin })
+    },
+  }
+}
+
+function windowsItem({ app, executable, args }: LoginItemDeps): LoginItem {
+  // Electron quotes the arguments itself. It parses the path as a command line, so a path with spaces needs quotes.
+  const command = { path: `"${executable}"`, args: [...args, '--hidden'] }
+  return {
+    isEnabled() {
+      const settings = app.getLoginItemSettings(command)
+      // The entry still exists if the user has disabled it in Task Manager.
+      return settings.openAtLogin && settings.executableWillLaunchAtLogin
+    },
+    setEnabled: (openAtLogin) => app.setLoginItemSettings({ ...command, openAtLogin }),
+  }
+}
+
+/** Electron has no login items on Linux. Desktops there follow the XDG Autostart specification. */
+function xdgItem({ env, homeDir, executable, args }: LoginItemDeps): LoginItem {
+  const configHome = env['XDG_CONFIG_HOME'] ?? ''
+  const file = join(
+    isAbsolute(configHome) ? configHome : join(homeDir, '.config'),
+    'autostart',
+    'swarmdeck.desktop',
+  )
+  // An AppImage runs from a temporary mount.
+  const exec = `Exec=${[env['APPIMAGE'] ?? executable, ...args, '--hidden'].map(quoteExecArgument).join(' ')}`
+  return {
+    isEnabled() {
+      const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n') : []
+      const isDisabled = lines.includes('Hidden=true') || lines.includes('X-GNOME-Autostart-enabled=false')
+      return lines.includes(exec) && !isDisabled
+    },
+    setEnabled(enabled) {
+      try {
+        if (!enabled) return rmSync(file, { force: true })
+        mkdirSync(dirname(file), { recursive: true })
+        writeFileSync(file, `[Desktop Entry]\nType=Application\nName=Swarmdeck\n${exec}\n`)
+      } catch (cause) {
+        const hint = 'Check that you can write to its folder.'
+        throw new AppError('desktop.failed', `Could not change ${file}.`, { hint, cause })
+      }
+    },
+  }
+}
+
+/** The Desktop Entry specification escapes twice: once for the quoted argument, and once for the string value. */
+const quoteExecArgument = (argument: string): string =>
+  `"${argument.replaceAll(/["`$\\]/g, '\\$&')}"`
+    .replaceAll('\\', '\\\\')
+    .replaceAll('\n', '\\n')
+    .replaceAll('%', '%%')

@@ -1,0 +1,46 @@
+// System notifications for alerts.
+import { BrowserWindow, Notification } from 'electron'
+import type { Log } from '../deps.ts'
+import type { Windows } from './windows.ts'
+
+interface Notice {
+  readonly title: string
+  readonly body: string
+}
+
+export function createNotifier(windows: Windows, log: Log): (notice: Notice, onClick: () => void) => void {
+  // On macOS, the first use of this class asks for permission. That should happen now, while the user is present.
+  if (process.platform === 'darwin') Notification.isSupported()
+  /** A notification that is garbage collected no longer reports clicks. */
+  const shown = new Set<Notification>()
+  let isRefusalReported = false
+
+  const reportRefusal = ({ title, body }: Notice, reason: string): void => {
+    log('warn', 'The system refused a notification', { reason })
+    if (isRefusalReported) return
+    isRefusalReported = true
+    const hint =
+      process.platform === 'darwin'
+        ? 'Allow them in System Settings ▸ Notifications ▸ Swarmdeck, or add a webhook on the Alerts page.'
+        : 'Allow them in your system settings, or add a webhook on the Alerts page.'
+    windows.sendQuietly({ kind: 'notificationRefused', title, body, reason, hint })
+  }
+
+  return (notice, onClick) => {
+    // No notification is needed while a window has focus.
+    if (BrowserWindow.getFocusedWindow() !== null) return
+    if (!Notification.isSupported()) return reportRefusal(notice, '')
+    const notification = new Notification({ title: notice.title, body: notice.body })
+    shown.add(notification)
+    notification.on('click', () => {
+      shown.delete(notification)
+      onClick()
+    })
+    notification.on('close', () => shown.delete(notification))
+    notification.on('failed', (_event, reason) => {
+      shown.delete(notification)
+      reportRefusal(notice, reason)
+    })
+    notification.show()
+  }
+}

@@ -1,0 +1,38 @@
+import { resolve } from 'node:path'
+import { expect, it } from 'vitest'
+import { readDesktopOptions, terminalReply } from './options.ts'
+
+it('finds its own switches among those of Chromium', () => {
+  const args = ['/usr/bin/electron', '.', '--no-sandbox', '--data', 'profile', '--demo', '--disable-gpu']
+  expect(readDesktopOptions(args)).toEqual({ dataDir: resolve('profile'), demo: true, hidden: false })
+  expect(readDesktopOptions(['x', '--data=/p', '--hidden'])).toEqual({
+    dataDir: resolve('/p'),
+    demo: false,
+    hidden: true,
+  })
+})
+
+it('uses the default folder if none is given', () => {
+  for (const args of [[], ['--data'], ['--data='], ['--data', '--demo']]) {
+    expect(readDesktopOptions(args).dataDir).toBeNull()
+  }
+})
+
+it('explains that serve and service belong to the npm command', () => {
+  for (const args of [
+    ['service', 'install'],
+    ['--no-sandbox', 'serve'],
+    ['serve', '--help'],
+  ]) {
+    expect(terminalReply(args, '1.2.3')).toEqual({
+      text: expect.stringContaining('npm install -g ./swarmdeck-1.2.3.tgz'),
+      exitCode: 2,
+    })
+  }
+})
+
+it('replies to --version and --help, and opens a window otherwise', () => {
+  expect(terminalReply(['--version'], '1.2.3')).toEqual({ text: '1.2.3', exitCode: 0 })
+  expect(terminalReply(['--help'], '1.2.3')?.text).toContain('--hidden')
+  expect(terminalReply(['--data', 'service', '--demo'], '1.2.3')).toBeNull()
+})

@@ -1,0 +1,108 @@
+// Assembles the desktop shell once Electron is ready.
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { app, Menu } from 'electron'
+import { loadAssets } from '../api/assets.ts'
+import { openLog } from '../log.ts'
+import { version } from '../version.ts'
+import { startBackground } from './background.ts'
+import { createCommands } from './commands.ts'
+import { showMessage } from './dialogs.ts'
+import { acceptIpcWires } from './ipcWires.ts'
+import { Lifecycle } from './lifecycle.ts'
+import { applicationMenuTemplate } from './menu.ts'
+import { desktopOptions, type DesktopOptions } from './options.ts'
+import { configureSession } from './session.ts'
+import { StatusTray } from './tray.ts'
+import { Windows } from './windows.ts'
+
+/** At login, the panel with the tray can start after Swarmdeck. */
+const TRAY_WAIT_SECONDS = 10
+
+interface ShellOptions {
+  readonly options: DesktopOptions
+  readonly dataDir: string
+  /** The folder of the built bundles. */
+  readonly outDir: string
+}
+
+/** Rejects if the application cannot start. */
+export async function startShell({ options, dataDir, outDir }: ShellOptions): Promise<void> {
+  const log = openLog(dataDir)
+  // An error outside any request, such as a socket that closes twice, must not stop the other clusters.
+  process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
+  process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
+  log('info', 'The desktop app started', { version, electron: process.versions.electron })
+  configureSession(loadAssets(join(outDir, 'renderer')))
+
+  const confirm = async (message: string, detail: string, yes: string): Promise<boolean> => {
+    const buttons = { cancel: 'Cancel', yes }
+    return (await showMessage(windows.show().native, { type: 'warning', message, detail, buttons })) === 'yes'
+  }
+  const application = import('./application.ts').then(({ openApplication }) =>
+    openApplication({ dataDir, log, confirm }),
+  )
+  const openDemo = async (): Promise<string> =>
+    (await (await application).client.connections.openDemo(undefined)).id
+
+  const windows: Windows = new Windows({
+    dataDir,
+    outDir,
+    log,
+    onCloseRequest: (window) => lifecycle.requestClose(window),
+    onOpened: (window) => {
+      lifecycle.watchSessionEnd(window)
+      const handlers = commands.handlersFor(window)
+      acceptIpcWires(
+        window.native.webContents,
+        async (wire) => (await application).serve(wire, handlers),
+        log,
+      )
+    },
+  })
+  const showWindow = (): void => {
+    if (!lifecycle.exiting.aborted) windows.show()
+  }
+  const showCluster = (connectionId: string): void => {
+    if (!lifecycle.exiting.aborted) windows.show().send({ kind: 'showCluster', connectionId })
+  }
+  const tray = new StatusTray({ showWindow, showCluster })
+  const lifecycle = new Lifecycle({ application, windows, tray, dataDir, log })
+  const commands = createCommands({ application, windows, tray, options, dataDir })
+  Menu.setApplicationMenu(
+    Menu.buildFromTemplate(applicationMenuTemplate(process.platform, commands.menuActions)),
+  )
+  app.setAboutPanelOptions({
+    applicationName: 'Swarmdeck',
+    applicationVersion: version,
+    iconPath: join(outDir, 'renderer', 'icon.png'),
+  })
+
+  app.on('activate', showWindow)
+  app.on('second-instance', (_event, _argv, _cwd, data) => {
+    const second = desktopOptions.safeParse(data).data
+    if (second?.demo === true) void openDemo().then(showCluster)
+    else if (second?.hidden !== true) showWindow()
+  })
+
+  // macOS passes no arguments to a login item.
+  const isHidden =
+    options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
+  if (!isHidden)
+    windows.open(options.demo ? openDemo().then((id) => `/c/${encodeURIComponent(id)}/overview`) : '/')
+  startBackground({
+    application: await application,
+    windows,
+    tray,
+    showCluster,
+    log,
+    signal: lifecycle.exiting,
+  })
+
+  for (let waited = 0; !(await tray.ensureShown()) && isHidden; waited += 1) {
+    if (windows.all.length > 0 || lifecycle.exiting.aborted) return
+    // Without a tray, only a window lets the user reach Swarmdeck.
+    if (waited === TRAY_WAIT_SECONDS) return windows.open().native.minimize()
+    await sleep(1000)
+  }
+}

@@ -1,0 +1,96 @@
+// Detects whether the desktop has a system tray. On Linux, Electron creates the icon without an error even if nothing displays
+// it (plain GNOME), and an app that closed to that icon could not be reached.
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { homedir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+
+const TIMEOUT_MS = 2000
+
+export async function hasSystemTray(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): Promise<boolean> {
+  if (platform !== 'linux') return true
+  const found = await Promise.allSettled([hasStatusNotifierHost(env), hasXEmbedTray(env)])
+  return found.some((result) => result.status === 'fulfilled' && result.value)
+}
+
+/** The D-Bus protocol of KDE, Xfce, Cinnamon, Waybar and GNOME's AppIndicator extension. */
+async function hasStatusNotifierHost(env: NodeJS.ProcessEnv): Promise<boolean> {
+  const watcher = 'org.kde.StatusNotifierWatcher'
+  const args = [
+    '--session',
+    '--print-reply',
+    `--dest=${watcher}`,
+    '/StatusNotifierWatcher',
+    'org.freedesktop.DBus.Properties.Get',
+    `string:${watcher}`,
+    'string:IsStatusNotifierHostRegistered',
+  ]
+  const { stdout } = await promisify(execFile)('dbus-send', args, { env, timeout: TIMEOUT_MS })
+  return stdout.includes('boolean true')
+}
+
+/**
+ * The older X11 protocol of i3bar, LXDE and similar panels: a tray owns the selection `_NET_SYSTEM_TRAY_S<screen>`. No common
+ * command prints the owner of a selection, so this sends the two X11 requests itself.
+ */
+async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
+  const [, display, screen = '0'] = /^:(\d+)(?:\.(\d+))?$/.exec(env.DISPLAY ?? '') ?? []
+  if (display === undefined || env.XDG_SESSION_TYPE === 'wayland') return false
+  const cookie = await readXCookie(env.XAUTHORITY ?? join(homedir(), '.Xauthority'), display)
+  const socket = connect({ path: `/tmp/.X11-unix/X${display}`, signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const read = async (bytes: number): Promise<Buffer> => {
+    for (;;) {
+      const chunk: unknown = socket.read(bytes)
+      if (Buffer.isBuffer(chunk)) return chunk
+      await once(socket, 'readable')
+    }
+  }
+  socket.on('error', () => {})
+  try {
+    const scheme = Buffer.from(cookie.length > 0 ? COOKIE_SCHEME : '')
+    // Setup: little-endian byte order ('l'), protocol version 11.0, authorization
+    socket.write(
+      Buffer.concat([words(0x6c, 11, 0, scheme.length, cookie.length, 0), pad(scheme), pad(cookie)]),
+    )
+    const setup = await read(8)
+    if (setup[0] !== 1) return false
+    await read(setup.readUInt16LE(6) * 4)
+    // InternAtom (16). The high byte is "only if it exists".
+    const name = Buffer.from(`_NET_SYSTEM_TRAY_S${screen}`)
+    socket.write(Buffer.concat([words(0x0110, 2 + pad(name).length / 4, name.length, 0), pad(name)]))
+    const atom = (await read(32)).subarray(8, 12)
+    if (atom.readUInt32LE() === 0) return false
+    // GetSelectionOwner (23)
+    socket.write(Buffer.concat([words(23, 2), atom]))
+    const reply = await read(32)
+    return reply[0] === 1 && reply.readUInt32LE(8) !== 0
+  } finally {
+    socket.destroy()
+  }
+}
+
+const COOKIE_SCHEME = 'MIT-MAGIC-COOKIE-1'
+
+const words = (...values: number[]): Buffer =>
+  Buffer.from(values.flatMap((value) => [value & 0xff, value >> 8]))
+const pad = (bytes: Buffer): Buffer => Buffer.concat([bytes], Math.ceil(bytes.length / 4) * 4)
+
+/** Empty if the file has no cookie for this display. Each entry has a 16-bit family and four fields with a 16-bit length. */
+async function readXCookie(path: string, display: string): Promise<Buffer> {
+  const file = await readFile(path).catch(() => Buffer.alloc(0))
+  let offset = 0
+  const field = (): Buffer => {
+    const start = offset + 2
+    offset = start + file.readUInt16BE(offset)
+    return file.subarray(start, offset)
+  }
+  while (offset < file.length) {
+    offset += 2
+    const [_address, number, scheme, cookie] = [field(), field(), field(), field()]
+    if (['', display].includes(number.toString()) && scheme.toString() === COOKIE_SCHEME) return cookie
+  }
+  return Buffer.alloc(0)
+}

@@ -1,0 +1,66 @@
+// The tray icon: the health of the worst cluster, and a menu with all of them.
+import { isDeepStrictEqual } from 'node:util'
+import { app, Menu, Tray } from 'electron'
+import type { HealthSummary } from './health.ts'
+import { healthIcon } from './icons.ts'
+import { hasSystemTray } from './systemTray.ts'
+
+interface TrayActions {
+  readonly showWindow: () => void
+  readonly showCluster: (connectionId: string) => void
+}
+
+export class StatusTray {
+  readonly #actions: TrayActions
+  #tray: Tray | null = null
+  #summary: HealthSummary = { worst: 'unknown', headline: 'Starting', clusters: [] }
+  #isDestroyed = false
+
+  constructor(actions: TrayActions) {
+    this.#actions = actions
+  }
+
+  /** Shows the icon if the desktop has a tray at this moment, and resolves to whether it does. */
+  async ensureShown(): Promise<boolean> {
+    if (!(await hasSystemTray(process.platform, process.env)) || this.#isDestroyed) return false
+    if (this.#tray === null) {
+      this.#tray = new Tray(healthIcon(this.#summary.worst))
+      // On macOS, a click opens the menu.
+      if (process.platform !== 'darwin') this.#tray.on('click', this.#actions.showWindow)
+      this.#render()
+    }
+    return true
+  }
+
+  update(summary: HealthSummary): void {
+    // Replacing the menu closes it if it is open.
+    if (isDeepStrictEqual(summary, this.#summary)) return
+    if (summary.worst !== this.#summary.worst) this.#tray?.setImage(healthIcon(summary.worst))
+    this.#summary = summary
+    this.#render()
+  }
+
+  destroy(): void {
+    this.#isDestroyed = true
+    this.#tray?.destroy()
+    this.#tray = null
+  }
+
+  #render(): void {
+    const { headline, clusters } = this.#summary
+    this.#tray?.setToolTip(`Swarmdeck · ${headline}`)
+    this.#tray?.setContextMenu(
+      Menu.buildFromTemplate([
+        { label: 'Open Swarmdeck', click: this.#actions.showWindow },
+        { type: 'separator' },
+        // A single ampersand would mark an access key.
+        ...clusters.map(({ id, label }) => ({
+          label: label.replaceAll('&', '&&'),
+          click: () => this.#actions.showCluster(id),
+        })),
+        { type: 'separator' },
+        { label: 'Quit Swarmdeck', click: () => app.quit() },
+      ]),
+    )
+  }
+}

@@ -1,0 +1,73 @@
+// The size and position of the window, saved in the data folder.
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { z } from 'zod'
+
+interface Size {
+  readonly width: number
+  readonly height: number
+}
+interface Rectangle extends Size {
+  readonly x: number
+  readonly y: number
+}
+
+const windowState = z.object({
+  bounds: z.object({ x: z.int(), y: z.int(), width: z.int().min(1), height: z.int().min(1) }).nullable(),
+  maximized: z.boolean(),
+  /** Whether the user was told that closing the window keeps Swarmdeck running in the tray. */
+  trayNoticeShown: z.boolean().default(false),
+})
+type WindowState = z.infer<typeof windowState>
+
+export const MIN_SIZE: Size = { width: 1024, height: 600 }
+const DEFAULT_SIZE: Size = { width: 1440, height: 900 }
+
+export function readWindowState(dataDir: string): WindowState {
+  try {
+    return windowState.parse(JSON.parse(readFileSync(fileIn(dataDir), 'utf8')))
+  } catch {
+    return { bounds: null, maximized: false, trayNoticeShown: false }
+  }
+}
+
+export function updateWindowState(dataDir: string, changes: Partial<WindowState>): void {
+  try {
+    const state = { ...readWindowState(dataDir), ...changes }
+    writeFileSync(fileIn(dataDir), JSON.stringify(state), { mode: 0o600 })
+    // The mode above applies only to a new file.
+    chmodSync(fileIn(dataDir), 0o600)
+  } catch {
+    // Not worth an error: the next start uses the default size.
+  }
+}
+
+/**
+ * The saved bounds, fitted into the screen that shows at least a quarter of them. Without such a screen, the default size.
+ * @param workAreas of all screens, the primary one first
+ */
+export function fitBounds(saved: Rectangle | null, workAreas: readonly Rectangle[]): Rectangle | Size {
+  const area = saved && workAreas.find((each) => overlap(saved, each) >= (saved.width * saved.height) / 4)
+  if (!saved || !area) return fitSize(DEFAULT_SIZE, workAreas[0] ?? DEFAULT_SIZE)
+  const size = fitSize(saved, area)
+  return {
+    x: clamp(saved.x, area.x, area.x + area.width - size.width),
+    y: clamp(saved.y, area.y, area.y + area.height - size.height),
+    ...size,
+  }
+}
+
+const fitSize = (size: Size, area: Size): Size => ({
+  width: clamp(size.width, MIN_SIZE.width, area.width),
+  height: clamp(size.height, MIN_SIZE.height, area.height),
+})
+
+const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(value, max))
+
+function overlap(a: Rectangle, b: Rectangle): number {
+  const width = Math.min(a.x + a.width, b.x + b.width) - Math.max(a.x, b.x)
+  const height = Math.min(a.y + a.height, b.y + b.height) - Math.max(a.y, b.y)
+  return Math.max(0, width) * Math.max(0, height)
+}
+
+const fileIn = (dataDir: string): string => join(dataDir, 'window.json')
