@@ -3,11 +3,13 @@ import './api/withoutEval.ts'
 import './theme/styles.ts'
 import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
+import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
 import { createLiveApi } from './api/liveApi.ts'
 import { connectShown, ShownHostContext } from './api/shownHost.ts'
 import { createRouter, loadAhead } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
+import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
 // The address of another run, pasted into this tab: its token is read when the page loads, and is no page to open.
 window.addEventListener('hashchange', (event) => {
@@ -15,16 +17,19 @@ window.addEventListener('hashchange', (event) => {
   event.stopImmediatePropagation()
   window.location.reload()
 })
-const { program, host } = connectShown()
+const { program, host, desktop } = connectShown()
 const api = createLiveApi(program.client, program.wire, () => program.retryNow())
 returnFocusAfterBusy(document)
+handleNewWindowClicks()
 const root = document.querySelector('#root')
 
 if (root) {
   createRoot(root).render(
     <StrictMode>
       <ShownHostContext value={host}>
-        <App api={api} router={createRouter()} />
+        <DesktopContext value={desktop}>
+          <App api={api} router={createRouter()} />
+        </DesktopContext>
       </ShownHostContext>
     </StrictMode>,
   )

@@ -6,6 +6,7 @@ import { act, render } from '@testing-library/react'
 import axe from 'axe-core'
 import type { ReactNode } from 'react'
 import { MemoryRouter, useLocation } from 'react-router'
+import { desktopContract } from '../shared/contract/desktop.ts'
 import { contract } from '../shared/contract/index.ts'
 import type { Operation } from '../shared/model/operation.ts'
 import { clientOver } from '../shared/rpc/dispatch.ts'
@@ -13,6 +14,7 @@ import { ApiProvider } from './api/ApiProvider.tsx'
 import { applyChanges, emptyPicture } from './api/applyChanges.ts'
 import { ClusterContext } from './api/cluster.ts'
 import type { ClusterPicture, ClusterStore } from './api/clusterStore.ts'
+import { DesktopContext } from './api/desktop.ts'
 import { change, connection, health, node } from './api/fixtures.ts'
 import { createLiveApi } from './api/liveApi.ts'
 import { liveValue } from './api/liveValue.ts'
@@ -33,6 +35,8 @@ export type Answers = Readonly<Record<string, (input: never, signal: AbortSignal
 export interface ClusterScene {
   readonly answers?: Answers
   readonly picture?: Partial<ClusterPicture>
+  /** Renders as in the desktop app; `answers` then also serves `desktop.*`. */
+  readonly isDesktop?: boolean
 }
 
 export interface DrawnCluster {
@@ -72,7 +76,7 @@ export const threeManagers = [1, 2, 3].map((index) =>
 
 export function drawCluster(
   page: ReactNode,
-  { answers = {}, picture: part = {} }: ClusterScene = {},
+  { answers = {}, picture: part = {}, isDesktop = false }: ClusterScene = {},
 ): DrawnCluster {
   // They live outside React, and so outlive a test.
   notifications.clean()
@@ -135,21 +139,25 @@ export function drawCluster(
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return found?.(input as never, signal)
   }
-  const client = clientOver(contract, {
-    async call(name, method, input, signal) {
-      calls.push({ name, input })
-      const given = await answer(name, method.input.parse(input), signal ?? new AbortController().signal)
-      if (given === undefined && !isVoid(name)) return new Promise(() => {})
-      return method.output.parse(given)
+  const client = clientOver(
+    { ...contract, ...desktopContract },
+    {
+      async call(name, method, input, signal) {
+        calls.push({ name, input })
+        const given = await answer(name, method.input.parse(input), signal ?? new AbortController().signal)
+        if (given === undefined && !isVoid(name)) return new Promise(() => {})
+        return method.output.parse(given)
+      },
+      async *listen(name, method, input, signal) {
+        const given = answer(name, method.input.parse(input), signal ?? new AbortController().signal)
+        for await (const item of isIterable(given) ? given : []) yield method.output.parse(item)
+        // A list is what has come so far; a generator ends where it ends.
+        if (given === undefined || Array.isArray(given)) await new Promise(() => {})
+      },
     },
-    async *listen(name, method, input, signal) {
-      const given = answer(name, method.input.parse(input), signal ?? new AbortController().signal)
-      for await (const item of isIterable(given) ? given : []) yield method.output.parse(item)
-      // A list is what has come so far; a generator ends where it ends.
-      if (given === undefined || Array.isArray(given)) await new Promise(() => {})
-    },
-  })
+  )
   const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), idle)
+  const desktop = isDesktop ? { client: client.desktop, wire: api.wire } : null
   let path = ''
   const around = (inner: ReactNode) => (
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">
@@ -160,7 +168,9 @@ export function drawCluster(
           <ModalsProvider>
             <ConnectionDialogs>
               <ClusterContext value={store}>
-                <main>{inner}</main>
+                <DesktopContext value={desktop}>
+                  <main>{inner}</main>
+                </DesktopContext>
               </ClusterContext>
             </ConnectionDialogs>
           </ModalsProvider>
@@ -198,6 +208,7 @@ const voids: readonly string[] = [
   'connections.connect',
   'connections.connectAll',
   'connections.trustHostKey',
+  'desktop.showDownload',
 ]
 const isVoid = (name: string): boolean => voids.includes(name)
 const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>

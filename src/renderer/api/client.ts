@@ -2,8 +2,10 @@
 // over the next wire.
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { Method, Stream } from '../../shared/contract/define.ts'
+import { desktopContract } from '../../shared/contract/desktop.ts'
 import { AppError } from '../../shared/errors.ts'
 import { clientOver } from '../../shared/rpc/dispatch.ts'
+import type { DesktopClient } from './desktop.ts'
 import { keepWire, type KeptWire } from './keptWire.ts'
 import type { LiveValue } from './liveValue.ts'
 import { chooseWire, type WireOpener } from './wire.ts'
@@ -13,6 +15,8 @@ export type WireState = 'connecting' | 'open' | 'reconnecting' | 'refused'
 
 export interface ConnectedApi {
   readonly client: Client
+  /** Only the Electron shell serves these methods. */
+  readonly desktop: DesktopClient
   /** How the line to the program stands, with the time of the next try or the reason of a refusal. */
   readonly wire: LiveValue<WireStatus>
   readonly state: WireState
@@ -34,11 +38,13 @@ export function connectApi(open: WireOpener = chooseWire(window)): ConnectedApi 
   const { status } = kept
   const hurry = (): void => kept.retryNow()
   window.addEventListener('online', hurry)
+  const transport: Parameters<typeof clientOver>[1] = {
+    call: (name, method, input, signal) => call(kept, name, method, input, signal),
+    listen: (name, method, input, signal) => listen(kept, name, method, input, signal),
+  }
   return {
-    client: clientOver(contract, {
-      call: (name, method, input, signal) => call(kept, name, method, input, signal),
-      listen: (name, method, input, signal) => listen(kept, name, method, input, signal),
-    }),
+    client: clientOver(contract, transport),
+    desktop: clientOver(desktopContract, transport).desktop,
     wire: status,
     get state() {
       return stateOf[status.get().state]

@@ -45,7 +45,11 @@ export interface LiveApi {
 /** Starts following connections and operations at once; clusters only when somebody looks. */
 export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retryWire: () => void): LiveApi {
   const queryClient = new QueryClient({
-    defaultOptions: { queries: { retry: retryable, refetchOnWindowFocus: false, staleTime: 5_000 } },
+    // Requests go to Swarmdeck, usually on this computer. By default, TanStack Query would pause them while the computer is offline.
+    defaultOptions: {
+      queries: { retry: retryable, refetchOnWindowFocus: false, staleTime: 5_000, networkMode: 'always' },
+      mutations: { networkMode: 'always' },
+    },
   })
   const connections = liveValue<ConnectionList>({ list: null, error: null })
   const operations = liveValue<readonly Operation[]>([])

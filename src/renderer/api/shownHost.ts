@@ -3,6 +3,7 @@ import { createContext, useContext } from 'react'
 import type { Client } from '../../shared/contract/index.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import { connectApi, type ConnectedApi } from './client.ts'
+import type { Desktop } from './desktop.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import { relayedWire } from './relayedWire.ts'
 
@@ -21,16 +22,46 @@ export const ShownHostContext = createContext<ShownHost | null>(null)
 /** Null while the pages show the program on this computer. */
 export const useShownHost = (): ShownHost | null => useContext(ShownHostContext)
 
-/** Connects the page to the Swarmdeck that was chosen last. */
-export function connectShown(): { readonly program: ConnectedApi; readonly host: ShownHost | null } {
+interface Connected {
+  readonly program: ConnectedApi
+  readonly host: ShownHost | null
+  readonly desktop: Desktop | null
+}
+
+/** Connects the page to the Swarmdeck that this window shows. */
+export function connectShown(): Connected {
   const own = connectApi()
-  const name = localStorage.getItem(key)
-  if (name === null) return { program: own, host: null }
+  const desktop = window.swarmdeckWire === undefined ? null : { client: own.desktop, wire: own.wire }
+  const name = restoreChoice(window)
+  if (name === null) return { program: own, host: null, desktop }
   const trouble = liveValue<AppErrorData | null>(null)
   return {
     program: connectApi(relayedWire(own.client, name, trouble.set)),
     host: { name, own: own.client, trouble },
+    desktop,
   }
+}
+
+interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
+  readonly sessionStorage: Pick<Storage, 'getItem' | 'setItem'>
+}
+
+/**
+ * Each window keeps its own choice across reloads, in session storage. Local storage holds the choice of the window that was used
+ * last, which a new window and the next start inherit.
+ */
+export function restoreChoice(page: Page): string | null {
+  const name = (page.sessionStorage.getItem(key) ?? page.localStorage.getItem(key)) || null
+  page.sessionStorage.setItem(key, name ?? '')
+  // A Cmd-click on macOS reaches a window without focusing it.
+  for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
+  return name
+}
+
+function shareChoice({ localStorage, sessionStorage }: Page): void {
+  const name = sessionStorage.getItem(key)
+  if (name) localStorage.setItem(key, name)
+  else localStorage.removeItem(key)
 }
 
 /** For the way back. @param host its name; null for this computer */
@@ -39,8 +70,8 @@ export const rememberPlace = (host: string | null, place: string): void =>
 
 /** Loads the pages anew, so that nothing of one Swarmdeck is taken for the other's. @param place by default, where it was left */
 export function show(host: string | null, place = sessionStorage.getItem(placeKey(host)) ?? '/'): void {
-  if (host === null) localStorage.removeItem(key)
-  else localStorage.setItem(key, host)
+  sessionStorage.setItem(key, host ?? '')
+  shareChoice(window)
   history.replaceState(null, '', `#${place}`)
   location.reload()
 }

@@ -1,5 +1,6 @@
 // Tasks drawn as comb cells: each cell is one task. Above 200 a bar by phase, because cells could not be told apart.
 import { useElementSize } from '@mantine/hooks'
+import { useNavigate } from 'react-router'
 import type { TaskPhase } from '../../shared/model/task.ts'
 import { CombCell } from './CombCell.tsx'
 import { combLayout, hexagonPath } from './hexagon.ts'
@@ -23,8 +24,8 @@ export interface CombProps<Task> {
   readonly width?: number
   /** What the tasks are, for screen readers, as in `Tasks of node4`. */
   readonly label: string
-  /** A click on a cell. Keyboard users reach the same through the lists that the comb stands beside. */
-  readonly onOpen?: (task: Task) => void
+  /** The page that a click on a cell opens. Keyboard users reach the same through the lists that the comb stands beside. */
+  readonly href?: (task: Task) => string | undefined
 }
 
 /** The tasks of a node, service or cluster, one cell each. */
@@ -34,8 +35,9 @@ export function Comb<Task extends CombTask>({
   radius = 9.2,
   width,
   label,
-  onOpen,
+  href,
 }: CombProps<Task>) {
+  const navigate = useNavigate()
   const { ref, width: measured } = useElementSize()
   const available = width ?? (measured || 200)
   if (tasks.length > 200) return <PhaseBar counts={countPhases(tasks)} label={label} />
@@ -55,12 +57,14 @@ export function Comb<Task extends CombTask>({
             const centre = layout.centres[index]
             if (centre === undefined) return null
             const name = tip?.(task) ?? task.name
+            const page = href?.(task)
             return (
               <g
                 key={task.id}
                 data-task={name}
-                className={onOpen === undefined ? undefined : classes.clickable}
-                onClick={onOpen === undefined ? undefined : () => onOpen(task)}
+                data-href={page}
+                className={page === undefined ? undefined : classes.clickable}
+                onClick={page === undefined ? undefined : () => void navigate(page)}
               >
                 <title>{name}</title>
                 <CombCell phase={task.phase} x={centre.x} y={centre.y} radius={size} />

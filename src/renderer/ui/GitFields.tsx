@@ -1,5 +1,6 @@
 // Which files of a Git repository are meant.
 import { TextInput } from '@mantine/core'
+import { PathInput } from './PathInput.tsx'
 import classes from './GitFields.module.css'
 
 export interface GitPlace {
@@ -17,13 +18,13 @@ export function GitFields({ value, onChange }: GitFieldsProps) {
   const plain = { autoComplete: 'off', spellCheck: false } as const
   return (
     <>
-      <TextInput
-        {...plain}
+      <PathInput
+        kind="folder"
         label="Repository"
         description="Cloned with the git, keys and logins of the machine that runs Swarmdeck; or a folder there."
         placeholder="https://github.com/example/shop.git"
         value={value.url}
-        onChange={(event) => onChange({ url: event.currentTarget.value })}
+        onChange={(url) => onChange({ url })}
       />
       <div className={classes.pair}>
         <TextInput

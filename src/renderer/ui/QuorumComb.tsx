@@ -1,4 +1,5 @@
 // The managers as comb cells, the leader solid: quorum drawn.
+import { useNavigate } from 'react-router'
 import { hexagonPath } from './hexagon.ts'
 import classes from './QuorumComb.module.css'
 
@@ -13,7 +14,8 @@ export interface QuorumManager {
 
 export interface QuorumCombProps {
   readonly managers: readonly QuorumManager[]
-  readonly onOpen?: (manager: QuorumManager) => void
+  /** The page that a click on a cell opens. */
+  readonly href?: (manager: QuorumManager) => string
 }
 
 const radius = 24
@@ -21,7 +23,8 @@ const stepX = Math.sqrt(3) * radius + 3
 const stepY = radius * 1.5 + 2.6
 
 /** One cell a manager, leader first and on top: 1 above 2, 2 above 3, and so on. */
-export function QuorumComb({ managers, onOpen }: QuorumCombProps) {
+export function QuorumComb({ managers, href }: QuorumCombProps) {
+  const navigate = useNavigate()
   const ordered = [...managers].sort((a, b) => Number(b.leader) - Number(a.leader))
   const rows = combRows(ordered.length)
   const widest = Math.max(...rows, 1)
@@ -43,14 +46,16 @@ export function QuorumComb({ managers, onOpen }: QuorumCombProps) {
           if (manager === undefined) return null
           const x = width / 2 + (column - (length - 1) / 2) * stepX
           const y = radius + 1 + row * stepY
+          const page = href?.(manager)
           return (
             <g
               key={manager.id}
               className={classes.manager}
               data-leader={manager.leader || undefined}
               data-lost={!manager.reachable || undefined}
-              data-clickable={onOpen !== undefined || undefined}
-              onClick={onOpen === undefined ? undefined : () => onOpen(manager)}
+              data-href={page}
+              data-clickable={page !== undefined || undefined}
+              onClick={page === undefined ? undefined : () => void navigate(page)}
             >
               <title>{manager.name}</title>
               <path d={hexagonPath(x, y, radius - 1)} />

@@ -39,8 +39,13 @@ export function AlwaysOnPanel() {
       {host.data === null && (
         <div className={classes.content}>
           <p>
-            Rules, alerts and backups need a Swarmdeck that runs. On a Linux machine that is never off, this
-            sets it up as a service:
+            Rules, alerts and backups run only while Swarmdeck is running. To keep them running when this
+            computer is off, use a Linux server. First install the npm command <code>swarmdeck</code> there,
+            which is separate from the desktop app (see the{' '}
+            <a href="/manual/index.html" target="_blank" rel="noreferrer">
+              manual
+            </a>
+            ). Then set it up as a service:
           </p>
           <CommandLine commands="sudo swarmdeck service install" label="Command" />
         </div>

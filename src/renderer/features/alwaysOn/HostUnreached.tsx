@@ -8,6 +8,7 @@ import type { ShownHost } from '../../api/shownHost.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
+import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { HostBar } from './HostBar.tsx'
 import { useShow } from './useShow.ts'
 import frame from '../frame/Frame.module.css'
@@ -23,6 +24,7 @@ export function HostUnreached({ host: { name, own, trouble } }: { readonly host:
   return (
     <div className={classes.unreached}>
       <HostBar />
+      <DesktopEvents />
       <main className={frame.fullPage}>
         <h1 className={frame.hidden}>Swarmdeck on {name}</h1>
         {error === null ? (

@@ -28,7 +28,7 @@ export function RunsOn({ missed, children }: { readonly missed: number; readonly
         </StatusWord>
       ) : (
         <StatusWord status={alwaysOn === null ? 'warn' : 'idle'}>
-          These rules run only while {other ?? 'Swarmdeck'} is open on this machine.
+          These rules run only while {other ?? 'Swarmdeck'} is running on this machine.
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
           {alwaysOn !== null && (
             <>

@@ -7,6 +7,7 @@ import type { DestinationState } from '../../../shared/model/backupReading.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { PathInput } from '../../ui/PathInput.tsx'
 import {
   emptyForm,
   fieldOf,
@@ -86,11 +87,10 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
       setBusy(false)
     }
   }
-  const text = (field: TextField, label: string, placeholder: string, description?: string) => (
+  const text = (field: TextField, label: string, placeholder: string) => (
     <TextInput
       label={label}
       placeholder={placeholder}
-      description={description}
       value={typed[field]}
       onChange={(event) => set({ [field]: event.currentTarget.value })}
       error={errors[field]}
@@ -132,13 +132,17 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           autoFocus
         />
       )}
-      {kind === 'folder' &&
-        text(
-          'path',
-          'Folder',
-          '/mnt/backups',
-          'On the machine that runs Swarmdeck, such as a mounted disk or share.',
-        )}
+      {kind === 'folder' && (
+        <PathInput
+          kind="folder"
+          label="Folder"
+          placeholder="/mnt/backups"
+          description="On the machine that runs Swarmdeck, such as a mounted disk or share."
+          value={typed.path}
+          onChange={(path) => set({ path })}
+          error={errors['path']}
+        />
+      )}
       {kind === 'ssh' && (
         <>
           <fieldset className={dialog.group}>

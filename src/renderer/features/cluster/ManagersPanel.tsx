@@ -1,7 +1,7 @@
 // The managers: quorum drawn, and each of them with its state, address, distance from here and zone.
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
-import { Link, useNavigate } from 'react-router'
+import { Link } from 'react-router'
 import { byName } from '../../../shared/byName.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -53,7 +53,6 @@ export function ManagersPanel() {
 
 function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   const connectionId = useConnectionId()
-  const navigate = useNavigate()
   const shortNames = useMemo(
     () => withoutCommonPart(rows.map(({ id, name }) => ({ id, hostname: name }))),
     [rows],
@@ -71,7 +70,7 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
             reachable,
             ...(latencyMs === null ? {} : { note: formatLatency(latencyMs) }),
           }))}
-          onOpen={(manager) => void navigate(address.node(connectionId, manager.id))}
+          href={(manager) => address.node(connectionId, manager.id)}
         />
       </div>
       <div className={classes.scrollX}>

@@ -35,8 +35,11 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   const [secretsOf, setSecretsOf] = useState<readonly string[]>([])
   const blocked = useProgramBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
+    // The native menu can ask for `add` while another dialog is open, whose input must not be lost.
     const unlessBlocked = (next: Open) =>
-      blocked === null ? setOpen(next) : tellFailure(new AppError('access.denied', `${blocked}.`))
+      blocked === null
+        ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
+        : tellFailure(new AppError('access.denied', `${blocked}.`))
     return {
       add: (place) => unlessBlocked({ kind: 'add', place: place ?? null }),
       edit: (connection, place) => unlessBlocked({ kind: 'edit', connection, place: place ?? null }),

@@ -1,5 +1,6 @@
 // The fields of an address, by how the engine is reached.
 import { PasswordInput, TextInput } from '@mantine/core'
+import { PathInput } from '../../ui/PathInput.tsx'
 import { spreadTls, type ConnectionForm, type FieldErrors } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 import { JumpFields } from './JumpFields.tsx'
@@ -104,14 +105,13 @@ function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
 
 function TlsFields({ form, onChange, errors, autoFocus }: EndpointFieldsProps) {
   const file = (field: 'ca' | 'cert' | 'certKey', label: string, placeholder: string) => (
-    <TextInput
+    <PathInput
+      kind="file"
       label={label}
       placeholder={placeholder}
       value={form[field]}
-      onChange={(event) => onChange({ [field]: event.currentTarget.value })}
+      onChange={(path) => onChange({ [field]: path })}
       error={errors[field]}
-      autoComplete="off"
-      spellCheck={false}
     />
   )
   return (

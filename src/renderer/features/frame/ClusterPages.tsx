@@ -12,7 +12,7 @@ import { ClusterProblem } from './ClusterProblem.tsx'
 import { ConnectionMissing } from './ConnectionMissing.tsx'
 import { LinkBanner } from './LinkBanner.tsx'
 import { NoPictureYet } from './NoPictureYet.tsx'
-import { usePageTitle } from './usePageTitle.ts'
+import { clusterPageTitle, usePageTitle } from './usePageTitle.ts'
 import classes from './Frame.module.css'
 
 export function ClusterPages() {
@@ -34,7 +34,8 @@ function Pages({ store }: { readonly store: ClusterStore }) {
   const { connection, problem, synced, live } = picture
   // Lists that need no tasks are shown before those of a large swarm are read.
   const isEarly = [address.services, address.stacks].some((of) => of(connection.id) === pathname)
-  usePageTitle(connection.demo ? `${connection.name} (demo)` : connection.name)
+  const pageTitle = clusterPageTitle(pathname, (id) => picture.nodesById.get(id)?.hostname)
+  usePageTitle(`${pageTitle} · ${connection.name}${connection.demo ? ' (demo)' : ''}`)
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
   const isAnswered = wire.state === 'open' && picture.link.state === 'connected'
   if (!mayOpen(connection, pathname)) return <BeyondStacks connection={connection} />

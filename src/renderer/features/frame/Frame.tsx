@@ -7,6 +7,7 @@ import { useShownHost } from '../../api/shownHost.ts'
 import { HostBar } from '../alwaysOn/HostBar.tsx'
 import { HostUnreached } from '../alwaysOn/HostUnreached.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
+import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { OperationsTray } from '../operations/OperationsTray.tsx'
 import { Palette } from '../palette/Palette.tsx'
 import { OpenPorts } from '../forwards/OpenPorts.tsx'
@@ -66,6 +67,7 @@ const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
           <OperationsTray />
         </div>
         <Palette connectionId={connectionId} />
+        <DesktopEvents />
       </ConnectionDialogs>
     </ModalsProvider>
   )

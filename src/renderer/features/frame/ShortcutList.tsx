@@ -1,14 +1,16 @@
 // The keys that do something everywhere, as a list.
 import { Kbd } from '@mantine/core'
 import { Fragment } from 'react'
-import { shortcuts } from './shortcuts.ts'
+import { useDesktop } from '../../api/desktop.ts'
+import { desktopShortcuts, shortcuts } from './shortcuts.ts'
 import classes from './ShortcutList.module.css'
 
 export function ShortcutList() {
+  const all = useDesktop() === null ? shortcuts : [...shortcuts, ...desktopShortcuts]
   return (
     <dl className={classes.keys}>
-      {shortcuts.map(({ keys, does }) => (
-        <Fragment key={does}>
+      {all.map(({ keys, does }) => (
+        <Fragment key={keys.join('+')}>
           <dt>
             {keys.map((key) => (
               <Kbd key={key}>{key}</Kbd>

@@ -32,3 +32,16 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: [commandKey, '+'], does: 'Larger text in a terminal; with −, smaller; with 0, as at first' },
   { keys: ['Esc'], does: 'Close a dialog or menu' },
 ]
+
+/** Handled by the desktop app's menu. */
+export const desktopShortcuts: readonly Shortcut[] = [
+  { keys: [commandKey, 'Shift', 'A'], does: 'Add a cluster' },
+  { keys: [commandKey, 'N'], does: 'Open a new window' },
+  { keys: [commandKey, 'Click'], does: 'Open a link or row in a new window' },
+  ...(commandKey === '⌘'
+    ? [
+        { keys: ['⌘', '['], does: 'Go back' },
+        { keys: ['⌘', ']'], does: 'Go forward' },
+      ]
+    : []),
+]

@@ -1,26 +1,71 @@
-// Names the window after what it shows, so that tabs and the history can be told apart.
+// Names the window after its page, so that windows, tabs and history entries can be told apart.
 import { useEffect } from 'react'
-import { useLocation } from 'react-router'
+import { matchPath } from 'react-router'
 
-/** As in `prod-eu · Services · Swarmdeck`. */
-export function usePageTitle(first: string): void {
-  const { pathname } = useLocation()
-  const place = /^\/c\/[^/]+\/([a-z]+)(?:\/(?:(?:secret|config)\/)?([^/]+))?/.exec(pathname)
-  const words = [place?.[2], place?.[1]].flatMap((part) => (part === undefined ? [] : [safeDecode(part)]))
-  const title = [...words.map(capital), first, 'Swarmdeck'].join(' · ')
+/** Routes of a cluster, first match wins. `:name` stands for the object that the page shows. */
+const clusterTitles: readonly (readonly [route: string, title: string])[] = [
+  ['overview', 'Overview'],
+  ['topology', 'Topology'],
+  ['nodes', 'Nodes'],
+  ['nodes/network-test', 'Network test · Nodes'],
+  ['nodes/:name', ':name · Nodes'],
+  ['services', 'Services'],
+  ['services/new', 'New service · Services'],
+  ['services/:name/edit', 'Edit :name · Services'],
+  ['services/:name/tasks/:task/:tab?', 'Task of :name · Services'],
+  ['services/:name/:tab?', ':name · Services'],
+  ['logs', 'Logs'],
+  ['stacks', 'Stacks'],
+  ['stacks/+new', 'New stack · Stacks'],
+  ['stacks/+templates', 'Templates · Stacks'],
+  ['stacks/:name/edit', 'Edit :name · Stacks'],
+  ['stacks/:name/*', ':name · Stacks'],
+  ['apps', 'Apps'],
+  ['apps/+new', 'New app · Apps'],
+  ['apps/:name/:tab?', ':name · Apps'],
+  ['storage', 'Storage'],
+  ['storage/+new', 'New volume · Storage'],
+  ['storage/+shares', 'Shares · Storage'],
+  ['storage/+backups', 'Backups · Storage'],
+  ['storage/:name', ':name · Storage'],
+  ['secrets', 'Secrets & configs'],
+  ['secrets/:kind/:name', ':name · Secrets & configs'],
+  ['networks', 'Networks'],
+  ['networks/:name', ':name · Networks'],
+  ['images', 'Images'],
+  ['alerts', 'Alerts'],
+  ['automation', 'Automation'],
+  ['activity', 'Activity'],
+  ['cluster', 'Cluster'],
+  ['cluster/recovery', 'Recovery · Cluster'],
+]
+
+/** For example `web · Services`. Nodes are addressed by ID, so `findHostname` supplies their name. */
+export function clusterPageTitle(pathname: string, findHostname: (id: string) => string | undefined): string {
+  for (const [route, title] of clusterTitles) {
+    const pattern: string = `/c/:connectionId/${route}`
+    const match = matchPath(pattern, safeDecode(pathname))
+    if (match === null) continue
+    const { name = '' } = match.params
+    return title.replace(':name', () => (route === 'nodes/:name' ? (findHostname(name) ?? name) : name))
+  }
+  return 'Page not found'
+}
+
+export function usePageTitle(title: string): void {
   useEffect(() => {
-    document.title = title
+    document.title = `${title} · Swarmdeck`
+    // A page without a title of its own must not show that of the previous page.
+    return () => {
+      document.title = 'Swarmdeck'
+    }
   }, [title])
 }
 
-const capital = (word: string, index: number, all: readonly string[]): string =>
-  // The name of an object is kept as it is; only the place is a word.
-  all.length === 2 && index === 0 ? word : word.charAt(0).toUpperCase() + word.slice(1)
-
-function safeDecode(part: string): string {
+function safeDecode(pathname: string): string {
   try {
-    return decodeURIComponent(part)
+    return decodeURIComponent(pathname)
   } catch {
-    return part
+    return pathname
   }
 }

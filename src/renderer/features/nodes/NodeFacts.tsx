@@ -1,5 +1,4 @@
 // The facts of a node in one strip, its tasks drawn.
-import { useNavigate } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
@@ -20,12 +19,10 @@ export interface NodeFactsProps {
 
 export function NodeFacts({ node, tasks }: NodeFactsProps) {
   const { connection, servicesById } = useCluster()
-  const navigate = useNavigate()
   const present = presentTasks(tasks)
-  const open = (id: string) => {
-    const task = tasks.find((each) => each.id === id)
-    const service = servicesById.get(task?.serviceId ?? '')
-    if (task && service) void navigate(address.task(connection.id, service.name, placeOf(task)))
+  const taskHref = (task: Task) => {
+    const service = servicesById.get(task.serviceId)
+    return service && address.task(connection.id, service.name, placeOf(task))
   }
   return (
     <FactStrip
@@ -41,7 +38,7 @@ export function NodeFacts({ node, tasks }: NodeFactsProps) {
                     radius={7.1}
                     width={300}
                     label={`Tasks of ${node.hostname}`}
-                    onOpen={(task) => open(task.id)}
+                    href={taskHref}
                   />
                 ),
               },

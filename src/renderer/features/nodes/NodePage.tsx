@@ -99,16 +99,21 @@ function Detail({ node }: { readonly node: SwarmNode }) {
       <Tabs className={classes.tabs} value={tab} onChange={setTab} keepMounted={false}>
         <div className={classes.list}>
           <Tabs.List>
-            <Tabs.Tab value="tasks">
+            <Tabs.Tab value="tasks" data-href={address.node(connectionId, node.id)}>
               Tasks <span className={classes.count}>{unheard?.length ?? running}</span>
             </Tabs.Tab>
-            <Tabs.Tab value="logs">Logs</Tabs.Tab>
-            <Tabs.Tab value="metrics">Metrics</Tabs.Tab>
-            <Tabs.Tab value="labels">
+            <Tabs.Tab value="logs" data-href={address.node(connectionId, node.id, 'logs')}>
+              Logs
+            </Tabs.Tab>
+            <Tabs.Tab value="metrics" data-href={address.node(connectionId, node.id, 'metrics')}>
+              Metrics
+            </Tabs.Tab>
+            <Tabs.Tab value="labels" data-href={address.node(connectionId, node.id, 'labels')}>
               Labels <span className={classes.count}>{Object.keys(node.labels).length}</span>
             </Tabs.Tab>
             <Tabs.Tab
               value="machine"
+              data-href={address.node(connectionId, node.id, 'machine')}
               rightSection={
                 (linkNow?.status === 'bad' || linkNow?.status === 'warn') && (
                   <StatusGlyph status={linkNow.status} size={13} label={`Link to it: ${linkNow.word}`} />
@@ -117,10 +122,16 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             >
               Machine
             </Tabs.Tab>
-            <Tabs.Tab value="failure" rightSection={<FailureMark connectionId={connectionId} node={node} />}>
+            <Tabs.Tab
+              value="failure"
+              data-href={address.node(connectionId, node.id, 'failure')}
+              rightSection={<FailureMark connectionId={connectionId} node={node} />}
+            >
               If it fails
             </Tabs.Tab>
-            <Tabs.Tab value="spec">Spec</Tabs.Tab>
+            <Tabs.Tab value="spec" data-href={address.node(connectionId, node.id, 'spec')}>
+              Spec
+            </Tabs.Tab>
           </Tabs.List>
           {tab === 'tasks' && <WithEnded checked={withEnded} onChange={setWithEnded} />}
           {tab === 'metrics' && <MetricsChoices kind="node" />}

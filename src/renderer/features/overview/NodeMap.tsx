@@ -1,6 +1,6 @@
 // Quorum and the nodes with their tasks on them.
 import { useMemo } from 'react'
-import { Link, useNavigate } from 'react-router'
+import { Link } from 'react-router'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
@@ -19,7 +19,6 @@ const mostTiles = 38
 const fewTiles = 18
 
 export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
-  const navigate = useNavigate()
   const { connection, nodes, tasksByNode, servicesById, health } = picture
   const { tiles, left, leftUnwell } = useMemo(
     () => nodeTiles({ nodes, tasksByNode }, nodes.length > mostTiles ? fewTiles : mostTiles),
@@ -36,9 +35,9 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
     }),
     [nodes],
   )
-  const openTask = (task: Task) => {
+  const taskHref = (task: Task) => {
     const service = servicesById.get(task.serviceId)
-    if (service) void navigate(address.task(connection.id, service.name, placeOf(task)))
+    return service && address.task(connection.id, service.name, placeOf(task))
   }
   return (
     <Panel
@@ -48,13 +47,7 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
       flush
     >
       <ul className={classes.tiles}>
-        {health !== null && (
-          <QuorumTile
-            quorum={health.quorum}
-            nodes={nodes}
-            onOpen={(id) => void navigate(address.node(connection.id, id))}
-          />
-        )}
+        {health !== null && <QuorumTile quorum={health.quorum} nodes={nodes} />}
         {tiles.map((tile) => (
           <NodeTile
             key={tile.node.id}
@@ -63,7 +56,7 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
             status={tile.status.status}
             word={tile.status.word}
             tasks={tile.tasks}
-            onOpenTask={openTask}
+            taskHref={taskHref}
           />
         ))}
       </ul>

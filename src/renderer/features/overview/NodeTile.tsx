@@ -19,7 +19,7 @@ export interface NodeTileProps {
   readonly status: Status
   readonly word: string
   readonly tasks: readonly Task[]
-  readonly onOpenTask: (task: Task) => void
+  readonly taskHref: (task: Task) => string | undefined
 }
 
 /** Draws again only when its node or its tasks are other ones; which handler it holds does not matter to what is seen. */
@@ -34,7 +34,7 @@ export const NodeTile = memo(DrawnTile, (before, after) => {
 
 const tipOf = (task: Task): string => `${task.name}, ${taskStatus(task).word.toLowerCase()}`
 
-function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: NodeTileProps) {
+function DrawnTile({ connectionId, node, status, word, tasks, taskHref }: NodeTileProps) {
   const { manager } = node
   const hasFigures = useStacksBlock() === null
   return (
@@ -62,7 +62,7 @@ function DrawnTile({ connectionId, node, status, word, tasks, onOpenTask }: Node
       {tasks.length === 0 ? (
         <span className={classes.noTasks}>{withoutTasks(node)}</span>
       ) : (
-        <Comb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} onOpen={onOpenTask} />
+        <Comb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} href={taskHref} />
       )}
       {hasFigures && <NodeGauges nodeId={node.id} />}
     </li>

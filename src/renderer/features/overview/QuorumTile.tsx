@@ -14,10 +14,9 @@ import classes from './Overview.module.css'
 export interface QuorumTileProps {
   readonly quorum: ClusterHealth['quorum']
   readonly nodes: readonly SwarmNode[]
-  readonly onOpen: (nodeId: string) => void
 }
 
-export function QuorumTile({ quorum, nodes, onOpen }: QuorumTileProps) {
+export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
   const shortNames = useMemo(() => withoutCommonPart(nodes.filter((node) => node.manager !== null)), [nodes])
   const managers = nodes.flatMap(({ id, hostname, manager }) =>
     manager === null
@@ -35,7 +34,7 @@ export function QuorumTile({ quorum, nodes, onOpen }: QuorumTileProps) {
   const connectionId = useConnectionId()
   return (
     <li className={classes.quorumTile}>
-      <QuorumComb managers={managers} onOpen={(manager) => onOpen(manager.id)} />
+      <QuorumComb managers={managers} href={(manager) => address.node(connectionId, manager.id)} />
       <div className={classes.quorumWords}>
         <StatusWord status={status} strong>
           {word}

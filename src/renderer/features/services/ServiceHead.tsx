@@ -97,6 +97,7 @@ function EditButton({ to }: { readonly to: string }) {
       <Button
         variant="default"
         leftSection={<IconPencil size={15} stroke={1.6} aria-hidden />}
+        data-href={to}
         onClick={() => void navigate(to)}
       >
         Edit

@@ -53,6 +53,8 @@ function Detail({ service, connectionId }: DetailProps) {
   const [withEnded, setWithEnded] = useState(false)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
   const shownTasks = tasks === null ? null : withEnded ? tasks.length : tasks.length - pastTasks(tasks).size
+  const tabHref = (name: string) =>
+    address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
   return (
     <div className={classes.page} data-fill>
       <ServiceHead service={service} connectionId={connectionId} />
@@ -70,23 +72,33 @@ function Detail({ service, connectionId }: DetailProps) {
         data-bleed={tab === 'logs' || undefined}
         value={tab}
         keepMounted={false}
-        onChange={(next) =>
-          void navigate(
-            address.service(connectionId, service.name, next === 'tasks' ? undefined : (next ?? undefined)),
-          )
-        }
+        onChange={(next) => void navigate(tabHref(next ?? 'tasks'))}
       >
         <div className={classes.list}>
           <Tabs.List>
-            <Tabs.Tab value="tasks">
+            <Tabs.Tab value="tasks" data-href={tabHref('tasks')}>
               Tasks {shownTasks !== null && <span className={classes.count}>{shownTasks}</span>}
             </Tabs.Tab>
-            <Tabs.Tab value="logs">Logs</Tabs.Tab>
-            <Tabs.Tab value="metrics">Metrics</Tabs.Tab>
-            <Tabs.Tab value="settings">Settings</Tabs.Tab>
-            <Tabs.Tab value="spec">Spec</Tabs.Tab>
-            <Tabs.Tab value="history">History</Tabs.Tab>
-            {databaseIn(service.labels) !== null && <Tabs.Tab value="database">Database</Tabs.Tab>}
+            <Tabs.Tab value="logs" data-href={tabHref('logs')}>
+              Logs
+            </Tabs.Tab>
+            <Tabs.Tab value="metrics" data-href={tabHref('metrics')}>
+              Metrics
+            </Tabs.Tab>
+            <Tabs.Tab value="settings" data-href={tabHref('settings')}>
+              Settings
+            </Tabs.Tab>
+            <Tabs.Tab value="spec" data-href={tabHref('spec')}>
+              Spec
+            </Tabs.Tab>
+            <Tabs.Tab value="history" data-href={tabHref('history')}>
+              History
+            </Tabs.Tab>
+            {databaseIn(service.labels) !== null && (
+              <Tabs.Tab value="database" data-href={tabHref('database')}>
+                Database
+              </Tabs.Tab>
+            )}
           </Tabs.List>
           {tab === 'tasks' && <WithEnded checked={withEnded} onChange={setWithEnded} />}
           {tab === 'metrics' && <MetricsChoices kind="service" />}

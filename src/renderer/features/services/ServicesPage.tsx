@@ -73,6 +73,7 @@ function CreateService({ connectionId }: { readonly connectionId: string }) {
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
+        data-href={address.newService(connectionId)}
         onClick={() => void navigate(address.newService(connectionId))}
       >
         Create

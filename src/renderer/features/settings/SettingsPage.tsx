@@ -3,6 +3,7 @@ import { Button, SegmentedControl, useMantineColorScheme } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useDesktop } from '../../api/desktop.ts'
 import { errorData } from '../../api/followStream.ts'
 import { appInfoQuery, gitLoginsQuery, keys } from '../../api/queries.ts'
 import { Barred } from '../../ui/Barred.tsx'
@@ -16,6 +17,7 @@ import { useMayAttach } from '../alwaysOn/useMayAttach.ts'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { secretsKept } from '../connections/secretsKept.ts'
+import { DesktopPanel, DesktopSupportButtons } from '../desktop/DesktopSettings.tsx'
 import { ShortcutList } from '../frame/ShortcutList.tsx'
 import { usePageTitle } from '../frame/usePageTitle.ts'
 import { NewToken } from '../people/NewToken.tsx'
@@ -34,6 +36,7 @@ const hosts = { desktop: 'Desktop window', browser: 'Browser host' } as const
 export function SettingsPage() {
   usePageTitle('Settings')
   const { data: app } = useQuery(appInfoQuery(useClient()))
+  const desktop = useDesktop()
   const sharedBlock = useProgramBlock('operator')
   const isWhole = app !== undefined && app.hasAllStacks !== false
   const [isAdding, setAdding] = useState(false)
@@ -49,6 +52,7 @@ export function SettingsPage() {
       )}
       <div className={classes.main}>
         <Appearance />
+        {desktop !== null && <DesktopPanel client={desktop.client} />}
         {useMayAttach() && <AlwaysOnPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
         {app?.host === 'desktop' && <Panel title="People and tokens">Only you use this Swarmdeck.</Panel>}
@@ -128,6 +132,7 @@ function GitLogins() {
 
 function About() {
   const client = useClient()
+  const desktop = useDesktop()
   const app = useQuery(appInfoQuery(client))
   return (
     <Panel title="About">
@@ -146,6 +151,15 @@ function About() {
           ]}
         />
       )}
+      <div className={classes.support}>
+        {desktop !== null && <DesktopSupportButtons client={desktop.client} />}
+        <a href="/manual/index.html" target="_blank" rel="noreferrer">
+          Manual
+        </a>
+        <a href="/manual/licenses.html" target="_blank" rel="noreferrer">
+          Licenses
+        </a>
+      </div>
     </Panel>
   )
 }

@@ -77,6 +77,11 @@ export function StackPage() {
       />
     )
   }
+  const tabHref = (next: string | null): string => {
+    if (next === 'logs') return address.stackLogs(connection.id, name)
+    if (next === 'metrics') return address.stackMetrics(connection.id, name)
+    return next === 'history' ? address.stackHistory(connection.id, name) : address.stack(connection.id, name)
+  }
   return (
     <div className={classes.page} data-fill>
       <Head name={name} stack={stack ?? null} connectionId={connection.id} />
@@ -93,21 +98,22 @@ export function StackPage() {
         data-bleed={shown === 'logs' || undefined}
         value={shown}
         keepMounted={false}
-        onChange={(next) => {
-          if (next === 'logs') void navigate(address.stackLogs(connection.id, name))
-          else if (next === 'metrics') void navigate(address.stackMetrics(connection.id, name))
-          else if (next === 'history') void navigate(address.stackHistory(connection.id, name))
-          else void navigate(address.stack(connection.id, name))
-        }}
+        onChange={(next) => void navigate(tabHref(next))}
       >
         <div className={classes.list}>
           <Tabs.List>
-            <Tabs.Tab value="services">
+            <Tabs.Tab value="services" data-href={tabHref('services')}>
               Services <span className={classes.count}>{stack?.services.length ?? 0}</span>
             </Tabs.Tab>
-            <Tabs.Tab value="logs">Logs</Tabs.Tab>
-            <Tabs.Tab value="metrics">Metrics</Tabs.Tab>
-            <Tabs.Tab value="history">History</Tabs.Tab>
+            <Tabs.Tab value="logs" data-href={tabHref('logs')}>
+              Logs
+            </Tabs.Tab>
+            <Tabs.Tab value="metrics" data-href={tabHref('metrics')}>
+              Metrics
+            </Tabs.Tab>
+            <Tabs.Tab value="history" data-href={tabHref('history')}>
+              History
+            </Tabs.Tab>
           </Tabs.List>
           {shown === 'metrics' && <MetricsChoices kind="stack" />}
         </div>

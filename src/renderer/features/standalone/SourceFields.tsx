@@ -1,6 +1,7 @@
 // Where files come from: typed here, chosen on this computer, a folder of Swarmdeck's machine, or a Git repository.
-import { FileButton, Button, SegmentedControl, Textarea, TextInput } from '@mantine/core'
+import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
 import { GitFields } from '../../ui/GitFields.tsx'
+import { PathInput } from '../../ui/PathInput.tsx'
 import { chosenOf, readFiles, type ChosenFile } from '../stacks/editor/readFiles.ts'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import classes from './Standalone.module.css'
@@ -115,15 +116,14 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
         </div>
       )}
       {form.kind === 'folder' && (
-        <TextInput
+        <PathInput
+          kind="folder"
           label="Folder"
           description="On the machine that Swarmdeck runs on."
           placeholder="/home/me/shop"
           value={form.folder}
-          onChange={(event) => onChange({ folder: event.currentTarget.value })}
+          onChange={(folder) => onChange({ folder })}
           classNames={{ input: classes.mono ?? '' }}
-          autoComplete="off"
-          spellCheck={false}
           data-autofocus
         />
       )}

@@ -98,6 +98,8 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   const isRunning = task.phase === 'running' || task.phase === 'stopping'
   const processes = useProcesses(connectionId, task.id, tab === 'processes' && isRunning)
   const target = useMemo(() => ({ kind: 'task', id: task.id }) as const, [task.id])
+  const tabHref = (name: string) =>
+    address.task(connectionId, service.name, params['task'] ?? '', name === 'logs' ? undefined : name)
   return (
     <div className={classes.page} data-fill>
       <Head service={service} task={task} connectionId={connectionId} />
@@ -114,26 +116,33 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
           const terminal = terminalOnPage.get()
           if (next === 'terminal' && terminal !== null) changeDock({ focus: terminal })
           else if (next === 'terminal' && tab !== next) keepKeys()
-          const inAddress = next === 'logs' ? undefined : (next ?? undefined)
-          void navigate(address.task(connectionId, service.name, params['task'] ?? '', inAddress), {
-            replace: true,
-          })
+          void navigate(tabHref(next ?? 'logs'), { replace: true })
         }}
       >
         <div className={classes.list}>
           <Tabs.List>
-            <Tabs.Tab value="logs">Logs</Tabs.Tab>
-            <Tabs.Tab value="terminal">Terminal</Tabs.Tab>
-            <Tabs.Tab value="processes">
+            <Tabs.Tab value="logs" data-href={tabHref('logs')}>
+              Logs
+            </Tabs.Tab>
+            <Tabs.Tab value="terminal" data-href={tabHref('terminal')}>
+              Terminal
+            </Tabs.Tab>
+            <Tabs.Tab value="processes" data-href={tabHref('processes')}>
               Processes{' '}
               {processes.list !== null && <span className={classes.count}>{processes.list.length}</span>}
             </Tabs.Tab>
-            <Tabs.Tab value="files">Files</Tabs.Tab>
-            <Tabs.Tab value="metrics">Metrics</Tabs.Tab>
-            <Tabs.Tab value="history">
+            <Tabs.Tab value="files" data-href={tabHref('files')}>
+              Files
+            </Tabs.Tab>
+            <Tabs.Tab value="metrics" data-href={tabHref('metrics')}>
+              Metrics
+            </Tabs.Tab>
+            <Tabs.Tab value="history" data-href={tabHref('history')}>
               History {inSlot !== null && <span className={classes.count}>{inSlot.length}</span>}
             </Tabs.Tab>
-            <Tabs.Tab value="inspect">Inspect</Tabs.Tab>
+            <Tabs.Tab value="inspect" data-href={tabHref('inspect')}>
+              Inspect
+            </Tabs.Tab>
           </Tabs.List>
           {tab === 'metrics' && <MetricsChoices kind="service" isOneLine />}
         </div>

@@ -1,4 +1,5 @@
 // How the dock of terminals stands: open or not, how high, which terminals it shows. Kept over reloads.
+// Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import { keepKeys } from './keptKeys.ts'
@@ -24,18 +25,18 @@ export const highest = 0.6
 
 const key = 'swarmdeck.terminals'
 const [smallestFont, usualFont, largestFont] = [8, 12, 28]
-const kept = z.object({
-  isOpen: z.boolean(),
+const storedView = z.object({ isOpen: z.boolean(), shown: z.array(z.string()).max(2) })
+const storedSize = z.object({
   height: z.number(),
-  shown: z.array(z.string()).max(2),
   fontSize: z.number().min(smallestFont).max(largestFont).default(usualFont),
 })
 
 function read(): Dock {
   const first: Dock = { isOpen: false, height: 280, shown: [], fontSize: usualFont, focus: null }
   try {
-    const parsed = kept.safeParse(JSON.parse(localStorage.getItem(key) ?? 'null'))
-    return parsed.success ? { ...first, ...parsed.data } : first
+    const size = storedSize.safeParse(JSON.parse(localStorage.getItem(key) ?? 'null'))
+    const view = storedView.safeParse(JSON.parse(sessionStorage.getItem(key) ?? 'null'))
+    return { ...first, ...size.data, ...view.data }
   } catch {
     return first
   }
@@ -49,8 +50,9 @@ export function changeDock(change: Partial<Dock>): void {
   if (typeof change.focus === 'string') keepKeys()
   value.set(next)
   try {
-    const { focus: _, ...lasting } = next
-    localStorage.setItem(key, JSON.stringify(lasting))
+    const { isOpen, shown, height, fontSize } = next
+    localStorage.setItem(key, JSON.stringify({ height, fontSize }))
+    sessionStorage.setItem(key, JSON.stringify({ isOpen, shown }))
   } catch {
     // A browser that keeps nothing shows it closed next time.
   }

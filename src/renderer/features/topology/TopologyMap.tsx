@@ -20,12 +20,13 @@ export interface TopologyMapProps {
   readonly selected: Thing | null
   readonly onSelect: (key: string | null) => void
   readonly onOpen: (key: string) => void
+  readonly href: (key: string) => string | null
   readonly map: RefObject<SVGSVGElement | null>
 }
 
 /** Drawn again only when something on it is another: a big swarm has hundreds of rows. */
 export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
-  const { topology, layout, focus, selected, onSelect, onOpen, map } = props
+  const { topology, layout, focus, selected, onSelect, onOpen, href, map } = props
   const selectedKey = selected === null ? null : keyOf(selected)
   const all = layout.order.flat()
   const entry =
@@ -78,6 +79,7 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
     isEntry: row.key === entry,
     onSelect,
     onOpen,
+    href,
   })
   const { stacks } = topology
   const mostTasks = useMemo(() => Math.max(1, ...[...stacks.values()].map(tasksOf)), [stacks])

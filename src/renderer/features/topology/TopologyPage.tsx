@@ -159,12 +159,13 @@ function MapView({ topology, facets, end }: ViewProps) {
     (key: string | null) => set.setSelected(new Set(key === null ? [] : [key])),
     [set],
   )
+  const href = useCallback((key: string) => pageOf(connection.id, thingOf(key)), [connection.id])
   const open = useCallback(
     (key: string) => {
-      const to = pageOf(connection.id, thingOf(key))
+      const to = href(key)
       if (to !== null) void navigate(to)
     },
-    [connection.id, navigate],
+    [href, navigate],
   )
   const isNarrow = width > 0 && width < 1040
   return (
@@ -220,6 +221,7 @@ function MapView({ topology, facets, end }: ViewProps) {
             selected={selected}
             onSelect={select}
             onOpen={open}
+            href={href}
             map={map}
           />
         )}

@@ -24,6 +24,7 @@ export interface ItemProps {
   readonly isEntry: boolean
   readonly onSelect: (key: string | null) => void
   readonly onOpen: (key: string) => void
+  readonly href: (key: string) => string | null
 }
 
 /**
@@ -36,6 +37,7 @@ export function Item({
   isEntry,
   onSelect,
   onOpen,
+  href,
   label,
   x,
   width,
@@ -57,6 +59,7 @@ export function Item({
         aria-label={label}
         tabIndex={isEntry ? 0 : -1}
         data-key={key}
+        data-href={href(key)}
         className={classes.option}
         onClick={(event) => {
           event.currentTarget.focus()

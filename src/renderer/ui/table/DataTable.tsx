@@ -264,6 +264,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   enter={enter}
                   onToggle={selection.toggle}
                   onToggleAll={selection.toggleAll}
+                  href={href}
                   onOpen={open}
                   opensOnClick={(href !== undefined || onOpen !== undefined) && inPane === undefined}
                   onPane={props.paneBelow === true && !pane.canBeBeside ? pane.showBelow : null}

@@ -32,6 +32,7 @@ export interface TableBodyProps<Row> {
   readonly enter: RefObject<() => void>
   readonly onToggle: (id: string, extend: boolean) => void
   readonly onToggleAll: () => void
+  readonly href: ((row: Row) => string) | undefined
   readonly onOpen: (id: string) => void
   readonly opensOnClick: boolean
   readonly onPane: ((id: string) => void) | null
@@ -148,6 +149,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
             row={row}
             id={id}
             name={props.rowName(row)}
+            href={props.href?.(row)}
             index={item.index}
             rowIndex={item.index + 2}
             columns={isWhole(item) || keys.activeId === id ? columns : brief}

@@ -9,6 +9,8 @@ export interface TableRowProps<Row> {
   readonly row: Row
   readonly id: string
   readonly name: string
+  /** The page that a Ctrl-click opens in a new window. */
+  readonly href: string | undefined
   /** Counted from 1, the head included. */
   readonly rowIndex: number
   readonly index: number
@@ -58,6 +60,7 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
       ref={element}
       data-index={props.index}
       data-row={id}
+      data-href={props.href}
       data-status={reason?.status}
       data-quiet={props.quiet || undefined}
       data-pane={props.inPane || undefined}

@@ -11,6 +11,7 @@ import { gitLoginsQuery, keys } from '../../../api/queries.ts'
 import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatBytes, formatPlural } from '../../../ui/format.ts'
+import { PathInput } from '../../../ui/PathInput.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { useSecretsKept } from '../../connections/secretsKept.ts'
@@ -41,12 +42,13 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
           if (event.key === 'Enter' && url !== '' && login === null && !isReading) read()
         }}
       >
-        <TextInput
-          {...plain}
+        <PathInput
+          kind="folder"
+          classNames={plain.classNames}
           label="Repository"
           placeholder="https://github.com/example/shop.git"
           value={source.url}
-          onChange={(event) => onChange({ url: event.currentTarget.value })}
+          onChange={(url) => onChange({ url })}
           data-autofocus
           autoFocus
         />

@@ -1,5 +1,5 @@
 // A new stack: from nothing, a template, files of this computer, a folder of Swarmdeck's machine, or Git; then the editor.
-import { Button, FileButton, TextInput } from '@mantine/core'
+import { Button, FileButton } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState, type DragEvent, type FormEvent, type ReactNode } from 'react'
 import { Link, useSearchParams } from 'react-router'
@@ -15,6 +15,7 @@ import { DetailHead } from '../../../ui/DetailHead.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
+import { PathInput, usePathChooser } from '../../../ui/PathInput.tsx'
 import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
 import { templateKey } from '../templates/templateForm.ts'
 import {
@@ -102,6 +103,8 @@ async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
 
 function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
   const [isOver, setOver] = useState(false)
+  // The desktop app chooses folders in the next panel, which also learns their path.
+  const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {
       const { files, folderName } = await pending
@@ -138,7 +141,7 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
               </Button>
             )}
           </FileButton>
-          <ChooseFolder onChosen={take} />
+          {!hasNativeChooser && <ChooseFolder onChosen={take} />}
         </div>
       </div>
       {read.error !== null && <ErrorNotice error={errorData(read.error)} />}
@@ -173,6 +176,7 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
 
 function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
   const client = useClient()
+  const isLocal = usePathChooser() !== null
   const [path, setPath] = useState('')
   const read = useMutation({
     mutationFn: () => client.stacks.readFolder({ path }),
@@ -180,18 +184,17 @@ function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
   })
   return (
     <Beginning
-      title="From a folder of Swarmdeck’s machine"
+      title={isLocal ? 'From a folder on this computer' : 'From a folder of Swarmdeck’s machine'}
       verb="Read folder"
       read={read}
       ready={path.trim() !== ''}
     >
-      <TextInput
+      <PathInput
+        kind="folder"
         label="Folder or compose file"
         placeholder="/srv/stacks/shop"
         value={path}
-        onChange={(event) => setPath(event.currentTarget.value)}
-        autoComplete="off"
-        spellCheck={false}
+        onChange={setPath}
       />
     </Beginning>
   )

@@ -1,0 +1,120 @@
+// Handles events from the Electron shell: menu commands, clicks on notifications, and finished downloads.
+import { Button } from '@mantine/core'
+import { notifications } from '@mantine/notifications'
+import { useContext, useEffect, useEffectEvent } from 'react'
+import { useNavigate } from 'react-router'
+import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
+import { address } from '../../api/addresses.ts'
+import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
+import { followStream } from '../../api/followStream.ts'
+import { useShownHost } from '../../api/shownHost.ts'
+import { useShow } from '../alwaysOn/useShow.ts'
+import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
+import { tellFailure } from '../connections/tellFailure.ts'
+import { openPalette } from '../palette/openPalette.ts'
+import { useStartSetup } from '../setup/useStartSetup.ts'
+
+type EventOf<Kind> = Extract<DesktopEvent, { kind: Kind }>
+
+const SAVED_NOTICE_MS = 10_000
+
+export function DesktopEvents() {
+  const desktop = useDesktop()
+  const host = useShownHost()
+  const switchHost = useShow()
+  const navigate = useNavigate()
+  const runCommand = useMenuCommands()
+
+  const handle = useEffectEvent((event: DesktopEvent, client: DesktopClient): void => {
+    switch (event.kind) {
+      case 'menu':
+        return runCommand(event.command)
+      case 'showCluster': {
+        const page = address.overview(event.connectionId)
+        return host === null ? void navigate(page) : switchHost(null, page)
+      }
+      case 'download':
+        return notifyDownload(event, client)
+      case 'notificationRefused':
+        return notifyRefusal(event)
+    }
+  })
+
+  useEffect(() => {
+    if (desktop === null) return undefined
+    const { client, wire } = desktop
+    return followStream({
+      wire,
+      open: (signal) => client.events(undefined, { signal }),
+      onItem: (event) => handle(event, client),
+    })
+  }, [desktop])
+  return null
+}
+
+/** Commands navigate through the router, so a form with unsaved changes can block them. */
+function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
+  const navigate = useNavigate()
+  const setup = useStartSetup()
+  const host = useShownHost()
+  // Null while the window waits for an always-on host: no pages or dialogs are mounted then.
+  const dialogs = useContext(ConnectionDialogsContext)
+  return (command) => {
+    if (dialogs === null) {
+      notifications.show({
+        id: 'host-not-connected',
+        title: `Not connected to ${host?.name ?? 'the always-on host'}`,
+        message: 'Wait for the connection, or switch to this computer.',
+      })
+      return
+    }
+    const commands: Record<typeof command, () => unknown> = {
+      settings: () => navigate(address.settings),
+      addCluster: () => dialogs.add(),
+      setUpSwarm: () => setup.start(),
+      palette: () => openPalette(''),
+      back: () => navigate(-1),
+      forward: () => navigate(1),
+    }
+    commands[command]()
+  }
+}
+
+function notifyDownload({ id, fileName, outcome }: EventOf<'download'>, client: DesktopClient): void {
+  if (outcome === 'failed') {
+    notifications.show({
+      color: 'red',
+      title: `Could not save ${fileName}`,
+      message: 'Check that the folder is writable and the disk has free space, then try again.',
+      autoClose: false,
+    })
+    return
+  }
+  notifications.show({
+    title: `Saved ${fileName}`,
+    message: (
+      <Button size="xs" variant="default" onClick={() => void client.showDownload({ id }).catch(tellFailure)}>
+        Show in folder
+      </Button>
+    ),
+    autoClose: SAVED_NOTICE_MS,
+  })
+}
+
+function notifyRefusal({ title, body, reason, hint }: EventOf<'notificationRefused'>): void {
+  notifications.show({
+    color: 'yellow',
+    title: 'The system did not show a notification',
+    message: (
+      <>
+        <p>
+          <b>{title}</b>
+        </p>
+        <p>{body}</p>
+        {reason.trim() !== '' && <p>Reason: {reason}</p>}
+        <p>{hint}</p>
+      </>
+    ),
+    autoClose: false,
+  })
+}

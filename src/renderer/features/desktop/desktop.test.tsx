@@ -1,0 +1,151 @@
+import { onlineManager } from '@tanstack/react-query'
+import { screen, waitFor } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
+import { useState } from 'react'
+import { describe, expect, it, vi } from 'vitest'
+import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { useDesktop } from '../../api/desktop.ts'
+import { liveValue } from '../../api/liveValue.ts'
+import { ShownHostContext } from '../../api/shownHost.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { drawCluster, type Answers } from '../../testCluster.tsx'
+import { PathInput } from '../../ui/PathInput.tsx'
+import { DesktopEvents } from './DesktopEvents.tsx'
+import { DesktopPanel, DesktopSupportButtons } from './DesktopSettings.tsx'
+
+describe('events from the shell', () => {
+  const receive = (...events: DesktopEvent[]) =>
+    drawCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': () => events } })
+
+  it.each<[string, DesktopEvent[]]>([
+    ['/settings', [{ kind: 'menu', command: 'settings' }]],
+    ['/c/c2/overview', [{ kind: 'showCluster', connectionId: 'c2' }]],
+  ])('navigates to %s', async (path, events) => {
+    const page = receive(...events)
+    await waitFor(() => expect(page.path()).toBe(path))
+  })
+
+  it('subscribes again after the connection is lost', async () => {
+    const events = vi
+      .fn<() => DesktopEvent[]>(() => [{ kind: 'menu', command: 'addCluster' }])
+      .mockImplementationOnce(() => {
+        throw new AppError('rpc.disconnected', 'Disconnected.')
+      })
+    drawCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': events } })
+    expect(await screen.findByRole('dialog')).toHaveTextContent('Local socket')
+  })
+
+  it('offers the folder of a saved download, but not of a failed download', async () => {
+    const page = receive(
+      { kind: 'download', id: 'd1', fileName: 'db.log', outcome: 'failed' },
+      { kind: 'download', id: 'd2', fileName: 'web.log', outcome: 'saved' },
+    )
+    await screen.findByText('Saved web.log')
+    expect(screen.getByText('Could not save db.log')).toBeInTheDocument()
+    await userEvent.click(screen.getByRole('button', { name: 'Show in folder' }))
+    expect(page.inputsOf('desktop.showDownload')).toEqual([{ id: 'd2' }])
+  })
+
+  it('shows a refused notification, with the reason only if there is one', async () => {
+    const refused = { kind: 'notificationRefused', body: '0 of 2 replicas', hint: 'Allow them.' } as const
+    receive(
+      { ...refused, title: 'web is down', reason: '' },
+      { ...refused, title: 'db is down', reason: 'Denied' },
+    )
+    await screen.findByText('db is down')
+    expect(screen.getByText('web is down')).toBeInTheDocument()
+    expect(screen.getAllByText(/Reason/).map((line) => line.textContent)).toEqual(['Reason: Denied'])
+  })
+})
+
+describe('PathInput', () => {
+  function KeyField() {
+    const [path, setPath] = useState('')
+    return (
+      <PathInput kind="file" label="Key" placeholder="~/.ssh/id_ed25519" value={path} onChange={setPath} />
+    )
+  }
+  function OnAlwaysOnHost() {
+    return (
+      <ShownHostContext value={{ name: 'ops', own: useClient(), trouble: liveValue(null) }}>
+        <KeyField />
+      </ShownHostContext>
+    )
+  }
+  const browse = () => userEvent.click(screen.getByRole('button', { name: 'Browse…' }))
+
+  it('takes the chosen path, and keeps it if the chooser is canceled', async () => {
+    const choosePath = vi.fn<() => string | null>(() => null).mockReturnValueOnce('C:\\keys\\prod')
+    const page = drawCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': choosePath } })
+    await browse()
+    await screen.findByDisplayValue('C:\\keys\\prod')
+    await browse()
+    expect(page.inputsOf('desktop.choosePath')).toEqual([
+      { kind: 'file', title: 'Key', defaultPath: '~/.ssh/id_ed25519' },
+      { kind: 'file', title: 'Key', defaultPath: 'C:\\keys\\prod' },
+    ])
+    expect(screen.getByLabelText('Key')).toHaveValue('C:\\keys\\prod')
+  })
+
+  it('opens the chooser while the computer is offline', async ({ onTestFinished }) => {
+    drawCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': () => '/keys/prod' } })
+    window.dispatchEvent(new Event('offline'))
+    onTestFinished(() => onlineManager.setOnline(true))
+    await browse()
+    expect(await screen.findByDisplayValue('/keys/prod')).toBeInTheDocument()
+  })
+
+  it.each([
+    ['in a browser', <KeyField key="field" />, false],
+    ['while an always-on host is shown', <OnAlwaysOnHost key="field" />, true],
+  ])('has no button %s', (_case, field, isDesktop) => {
+    drawCluster(field, { isDesktop })
+    expect(screen.getByLabelText('Key')).toBeInTheDocument()
+    expect(screen.queryByRole('button')).toBeNull()
+  })
+})
+
+describe('desktop settings', () => {
+  const settings = { startAtLogin: false, hasTray: false, canCheckForUpdates: false }
+  function Settings() {
+    const { client } = useDesktop()!
+    return (
+      <>
+        <DesktopPanel client={client} />
+        <DesktopSupportButtons client={client} />
+      </>
+    )
+  }
+  const renderSettings = (answers: Answers) =>
+    drawCluster(<Settings />, {
+      isDesktop: true,
+      answers: { 'desktop.settings': () => settings, ...answers },
+    })
+
+  it('turns "Start at login" on only after the system confirms it', async () => {
+    renderSettings({
+      'desktop.setStartAtLogin': vi
+        .fn(() => ({ ...settings, startAtLogin: true }))
+        .mockImplementationOnce(() => {
+          throw new AppError('internal', 'The autostart folder is read-only.')
+        }),
+    })
+    const toggle = await screen.findByLabelText('Start at login')
+    await userEvent.click(toggle)
+    await screen.findByText(/The autostart folder is read-only/)
+    expect(toggle).not.toBeChecked()
+    await userEvent.click(toggle)
+    await waitFor(() => expect(toggle).toBeChecked())
+    expect(screen.queryByText(/read-only/)).toBeNull()
+  })
+
+  it.each([true, false])(
+    'offers the update check only with a release page (%s)',
+    async (canCheckForUpdates) => {
+      renderSettings({ 'desktop.settings': () => ({ ...settings, canCheckForUpdates }) })
+      await screen.findByLabelText('Start at login')
+      expect(screen.queryByText('Check for updates') !== null).toBe(canCheckForUpdates)
+    },
+  )
+})

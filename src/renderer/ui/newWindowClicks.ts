@@ -1,0 +1,37 @@
+// Ctrl-click, Cmd-click and middle click for elements that lead to a page but cannot be links: table rows, tabs and SVG shapes.
+// Such an element names its page in `data-href` and handles the plain click itself.
+
+const MIDDLE_BUTTON = 1
+
+/** Opens a second window in the desktop app and a tab in a browser. Returns a function that removes the listeners. */
+export function handleNewWindowClicks(): () => void {
+  const stop = new AbortController()
+  // The capture phase keeps the element's own handler from navigating this window too.
+  const options = { capture: true, signal: stop.signal }
+  document.addEventListener('click', openInNewWindow, options)
+  document.addEventListener('auxclick', openInNewWindow, options)
+  document.addEventListener('mousedown', preventAutoscroll, options)
+  return () => stop.abort()
+}
+
+function openInNewWindow(event: MouseEvent): void {
+  const isWanted = event.type === 'click' ? event.ctrlKey || event.metaKey : event.button === MIDDLE_BUTTON
+  const page = isWanted ? findPage(event) : undefined
+  if (page === undefined) return
+  event.preventDefault()
+  event.stopPropagation()
+  // A double click opens one window, not two.
+  if (event.detail < 2) window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
+}
+
+/** On Windows, the middle button starts scrolling unless it is pressed on a link. */
+function preventAutoscroll(event: MouseEvent): void {
+  if (event.button === MIDDLE_BUTTON && findPage(event) !== undefined) event.preventDefault()
+}
+
+/** Links and controls inside the element keep their own behavior. */
+function findPage({ target }: MouseEvent): string | undefined {
+  const element = target instanceof Element ? target.closest('a, button, input, [data-href]') : null
+  if (element?.getAttribute('aria-disabled') === 'true') return undefined
+  return element?.getAttribute('data-href') ?? undefined
+}
