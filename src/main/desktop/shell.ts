@@ -42,6 +42,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   const application = import('./application.ts').then(({ openApplication }) =>
     openApplication({ dataDir, log, confirm }),
   )
+  application.catch((error: unknown) => log('error', 'The application could not start', { error }))
   const openDemo = async (): Promise<string> =>
     (await (await application).client.connections.openDemo(undefined)).id
 
@@ -99,10 +100,11 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     signal: lifecycle.exiting,
   })
 
-  for (let waited = 0; !(await tray.ensureShown()) && isHidden; waited += 1) {
-    if (windows.all.length > 0 || lifecycle.exiting.aborted) return
-    // Without a tray, only a window lets the user reach Swarmdeck.
-    if (waited === TRAY_WAIT_SECONDS) return windows.open().native.minimize()
+  if (!isHidden) return void (await tray.ensureShown())
+  for (let waited = 0; waited < TRAY_WAIT_SECONDS; waited += 1) {
+    if (await tray.ensureShown()) return
     await sleep(1000)
   }
+  // Without a tray, only a window lets the user reach Swarmdeck.
+  if (windows.all.length === 0 && !lifecycle.exiting.aborted) windows.open().native.minimize()
 }
