@@ -24,6 +24,18 @@ const pseudoElementsOfMantine = {
       : null,
 }
 
+/**
+ * dockerode always loads gRPC and ssh2, for BuildKit sessions and an SSH transport that Swarmdeck replaces with its own. Without
+ * these modules, both libraries load only when Swarmdeck needs them.
+ */
+const withoutUnusedDockerodeModules = {
+  name: 'without-unused-dockerode-modules',
+  load: {
+    filter: { id: /\/node_modules\/(dockerode\/lib\/(session|buildkit)|docker-modem\/lib\/ssh)\.js$/ },
+    handler: () => "module.exports = () => { throw new Error('This part of dockerode is not bundled.') }",
+  },
+}
+
 /** Also served by `npm run dev`. */
 export const renderer = {
   root: 'src/renderer',
@@ -34,7 +46,11 @@ export const renderer = {
     license: { fileName: 'licenses.md' },
     outDir: at('out/renderer'),
     emptyOutDir: true,
-    rollupOptions: { input: at('src/renderer/index.html') },
+    rollupOptions: {
+      input: at('src/renderer/index.html'),
+      // Everything that the first page needs is one file instead of 50: each request occupies the main process during startup.
+      output: { codeSplitting: { groups: [{ name: 'startup', tags: ['$initial' as const] }] } },
+    },
   },
 }
 
@@ -46,6 +62,7 @@ export const threads = {
 
 export default defineConfig({
   main: {
+    plugins: [withoutUnusedDockerodeModules],
     build: {
       minify: true,
       sourcemap: true,

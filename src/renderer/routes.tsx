@@ -5,13 +5,11 @@ import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { Frame } from './features/frame/Frame.tsx'
 import { NotFoundPage } from './features/frame/NotFoundPage.tsx'
 import { PageFault } from './features/frame/PageFault.tsx'
+import { OverviewPage } from './features/overview/OverviewPage.tsx'
 
 const clusterPages: RouteObject[] = [
   { index: true, element: <Navigate to="overview" replace /> },
-  {
-    path: 'overview',
-    lazy: async () => ({ Component: (await import('./features/overview/OverviewPage.tsx')).OverviewPage }),
-  },
+  { path: 'overview', element: <OverviewPage /> },
   {
     path: 'topology',
     lazy: async () => ({ Component: (await import('./features/topology/TopologyPage.tsx')).TopologyPage }),
@@ -205,7 +203,7 @@ const routes: RouteObject[] = [
   },
 ]
 
-const loadedAhead = ['overview', 'services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
+const loadedAhead = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 
 /** Loads the pages that nearly everybody opens, one by one while nothing else is to do. */
 export async function loadAhead(): Promise<void> {

@@ -7,7 +7,6 @@ import type { TerminalSize } from '../../shared/model/terminal.ts'
 import type { Channel, TerminalChannel } from './hopClient.ts'
 import type { Attempt, LinkDeps } from './linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { openChain } from './sshChain.ts'
 import type { SshSession } from './sshSession.ts'
 
 /** What a command on the far machine said. */
@@ -43,6 +42,8 @@ export class SshLink {
     deps: LinkDeps,
     attempt: Attempt,
   ): Promise<SshLink> {
+    // Imported on first use to keep ssh2 out of startup.
+    const { openChain } = await import('./sshChain.ts')
     return new SshLink(await openChain(endpoint, secrets, deps, attempt))
   }
 

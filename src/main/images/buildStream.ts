@@ -11,8 +11,8 @@ import { jsonLines } from '../live/jsonLines.ts'
 import { streamFailure } from '../live/streamFailure.ts'
 import { swarmError } from '../engine/swarmError.ts'
 import { parseImage } from './imageReference.ts'
-import { BuildProgress } from './buildProgress.ts'
-import { openBuildSession, type BuildSession } from './buildSession.ts'
+import type { BuildProgress } from './buildProgress.ts'
+import type { BuildSession } from './buildSession.ts'
 
 const said = z.looseObject({
   stream: z.string().nullish(),
@@ -50,6 +50,9 @@ export async function buildOn(
   signal: AbortSignal,
 ): Promise<string> {
   const { context, dockerfile, target, args, image, logins, secrets, node } = build
+  // Imported on first use to keep gRPC and protobuf out of startup.
+  const { BuildProgress } = await import('./buildProgress.ts')
+  const { openBuildSession } = await import('./buildSession.ts')
   const progress = new BuildProgress(say)
   const tar = Readable.from(tarOf(context.entries), { objectMode: false })
   let session: BuildSession | null = null

@@ -10,7 +10,7 @@ import { OpenThings, type OpenThingsParts } from '../live/openThings.ts'
 import { presentTask } from '../live/presentTask.ts'
 import { containerPlace, machinePlace, type Place } from './place.ts'
 import type { ScreenItem } from './screen.ts'
-import { Session } from './session.ts'
+import type { Session } from './session.ts'
 import { pause } from '../../shared/pause.ts'
 
 export interface TerminalsParts extends OpenThingsParts {
@@ -72,6 +72,8 @@ export class Terminals {
   /** Errors: `connection.readOnly`, `engine.notFound`, what keeps the cluster from being read. */
   async open(wish: Wish, size: TerminalSize, caller: Caller, signal: AbortSignal): Promise<Terminal> {
     this.#open.refuseReadOnly(wish.connectionId)
+    // Imported on first use to keep xterm out of startup.
+    const { Session } = await import('./session.ts')
     const found = await this.#find(wish, null, signal)
     const id = randomUUID()
     const session = new Session(found.name, size, {

@@ -2,14 +2,13 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Catalogues } from './catalogues.ts'
 import { fillTemplate } from './fillTemplate.ts'
-import { ownTemplates } from './own/index.ts'
-import type { Shelf } from './shelf.ts'
+import { loadBuiltInTemplates, type Shelf } from './shelf.ts'
 
 export const templatesHandlers = (shelf: Shelf, catalogues: Catalogues): Handlers['templates'] => ({
   list: async () => {
     const added = await catalogues.all()
     catalogues.refreshOld(added)
-    const templates = [...ownTemplates, ...added.flatMap((each) => each.templates)]
+    const templates = [...(await loadBuiltInTemplates()), ...added.flatMap((each) => each.templates)]
     return {
       templates: templates.map(({ entry }) => entry),
       catalogues: added.map((each) => each.catalogue),

@@ -5,7 +5,6 @@ import type { Clusters } from '../../live/clusters.ts'
 import type { AllNodeLinks } from '../../engine/nodeLinks/allNodeLinks.ts'
 import type { Catalogues } from './catalogues.ts'
 import type { Ground } from './fillTemplate.ts'
-import { ownTemplates } from './own/index.ts'
 import type { Template } from './template.ts'
 
 interface Parts {
@@ -26,9 +25,16 @@ export interface Shelf {
   ) => Promise<Ground>
 }
 
+/** Imported on first use, because each template parses its compose file when it loads. */
+export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
+  (await import('./own/index.ts')).ownTemplates
+
 export const openShelf = ({ clusters, nodeLinks, catalogues }: Parts): Shelf => ({
   find: async ({ catalogue, id }) => {
-    const all = catalogue === '' ? ownTemplates : (await catalogues.all()).flatMap((each) => each.templates)
+    const all =
+      catalogue === ''
+        ? await loadBuiltInTemplates()
+        : (await catalogues.all()).flatMap((each) => each.templates)
     const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
     if (found === undefined)
       throw new AppError('engine.notFound', `There is no template ${id}.`, {
