@@ -5,6 +5,7 @@
 import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'electron-vite'
+import { manualPlugin } from './scripts/manual.ts'
 
 const at = (path: string) => resolve(import.meta.dirname, path)
 
@@ -39,7 +40,7 @@ const withoutUnusedDockerodeModules = {
 /** Also served by `npm run dev`. */
 export const renderer = {
   root: 'src/renderer',
-  plugins: [react(), baseAtRoot, pseudoElementsOfMantine],
+  plugins: [react(), baseAtRoot, pseudoElementsOfMantine, manualPlugin(at('.'))],
   resolve: { alias: [{ find: /^zod$/, replacement: at('src/renderer/api/withoutEval.ts') }] },
   build: {
     minify: true,

@@ -13,6 +13,7 @@ const write = (path: string, text: string) => {
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-built-'))
   write('src/main/app.ts', 'one')
+  write('docs/api.md', 'one')
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
@@ -43,6 +44,12 @@ describe('whether a build is due', () => {
     write('src/main/app.ts', 'one')
     expect(fingerprint(folder)).toBe(before)
     write('src/main/new.ts', '')
+    expect(fingerprint(folder)).not.toBe(before)
+  })
+
+  it('is due when the manual changed', () => {
+    const before = fingerprint(folder)
+    write('docs/api.md', 'two')
     expect(fingerprint(folder)).not.toBe(before)
   })
 

@@ -83,7 +83,13 @@ export function fingerprint(folder: string): string {
     'package-lock.json',
     'electron.vite.config.ts',
     'tsconfig.json',
-    ...sourcesIn(folder),
+    ...filesIn(folder, 'src'),
+    // The manual is part of the build.
+    'README.md',
+    'LICENSE',
+    'scripts/manual.ts',
+    'scripts/manual.css',
+    ...filesIn(folder, 'docs'),
   ]) {
     if (!existsSync(join(folder, file))) continue
     hash
@@ -94,8 +100,8 @@ export function fingerprint(folder: string): string {
   return hash.digest('hex')
 }
 
-const sourcesIn = (folder: string): string[] =>
-  readdirSync(join(folder, 'src'), { recursive: true, withFileTypes: true })
+const filesIn = (folder: string, subfolder: string): string[] =>
+  readdirSync(join(folder, subfolder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && !/\.(test\.tsx?|lab\.ts)$/.test(entry.name))
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
     .sort()

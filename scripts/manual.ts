@@ -1,0 +1,145 @@
+// Renders README.md, docs/ and the license texts as static pages under /manual, so that the manual works offline.
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, extname, join, posix } from 'node:path'
+import { Marked } from 'marked'
+import { gfmHeadingId } from 'marked-gfm-heading-id'
+import type { Plugin } from 'vite'
+
+/** File contents by their path below /manual. */
+export type Manual = ReadonlyMap<string, string | Buffer>
+
+interface Page {
+  readonly file: string
+  readonly title: string
+  readonly html: string
+}
+
+/** Vite writes these, and electron-vite builds the main bundle before the renderer. */
+const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.png': 'image/png',
+  '.svg': 'image/svg+xml',
+}
+
+/** Writes the manual into the renderer's output folder. The dev server renders it on each request instead. */
+export const manualPlugin = (root: string): Plugin => ({
+  name: 'manual',
+  writeBundle({ dir = '' }) {
+    for (const [file, content] of renderManual(root)) {
+      const path = join(dir, 'manual', file)
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, content)
+    }
+  },
+  configureServer({ middlewares }) {
+    middlewares.use('/manual', ({ url = '' }, response) => {
+      const content = renderManual(root).get(url.slice(1))
+      response.writeHead(content === undefined ? 404 : 200, {
+        'content-type': CONTENT_TYPES[extname(url)] ?? 'application/octet-stream',
+      })
+      response.end(content)
+    })
+  },
+})
+
+export function renderManual(root: string): Manual {
+  const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
+  const sources = ['README.md', ...docs.sort().map((name) => `docs/${name}`)]
+  const files = new Map<string, string | Buffer>()
+  const addImage = (source: string): string => {
+    const file = source.replace(/^docs\//, '')
+    files.set(file, readFileSync(join(root, source)))
+    return file
+  }
+  const pages = [
+    ...sources.map((source) => renderPage(root, source, sources, addImage)),
+    renderLicenses(root),
+  ]
+  for (const page of pages) files.set(page.file, renderDocument(page, pages))
+  return files.set('manual.css', readFileSync(join(root, 'scripts/manual.css')))
+}
+
+const pageFile = (source: string): string =>
+  source === 'README.md' ? 'index.html' : `${posix.basename(source, '.md')}.html`
+
+const isRelative = (href: string): boolean => !URL.canParse(href) && !href.startsWith('#')
+
+/** @param addImage takes an image's path in the repository and returns its path in the manual */
+function renderPage(
+  root: string,
+  source: string,
+  sources: readonly string[],
+  addImage: (source: string) => string,
+): Page {
+  const resolve = (href: string): string => posix.join(posix.dirname(source), href)
+  const marked = new Marked(gfmHeadingId(), {
+    walkTokens(token) {
+      if (token.type === 'image' && typeof token.href === 'string' && isRelative(token.href))
+        token.href = addImage(resolve(token.href))
+    },
+    renderer: {
+      link({ href, tokens }) {
+        const text = this.parser.parseInline(tokens)
+        if (!isRelative(href)) return `<a href="${escapeHtml(href)}">${text}</a>`
+        const [path = '', anchor] = href.split('#')
+        // Other files of the repository are not shipped.
+        if (!sources.includes(resolve(path))) return text
+        const target = pageFile(resolve(path)) + (anchor === undefined ? '' : `#${anchor}`)
+        return `<a href="${escapeHtml(target)}">${text}</a>`
+      },
+    },
+  })
+  const markdown = readFileSync(join(root, source), 'utf8')
+  return {
+    file: pageFile(source),
+    title: source === 'README.md' ? 'Introduction' : (/^# (.+)$/m.exec(markdown)?.[1] ?? source),
+    html: marked.parse(markdown, { async: false }),
+  }
+}
+
+/** License texts are shown verbatim, not as Markdown. A package that is in both bundles is listed once. */
+function renderLicenses(root: string): Page {
+  const texts = new Map<string, string>()
+  for (const file of BUNDLE_LICENSES.map((each) => join(root, each)).filter((each) => existsSync(each))) {
+    const [, ...parts] = readFileSync(file, 'utf8').split(/^## (\S+ - \d.*)$/m)
+    for (let index = 0; index < parts.length; index += 2)
+      texts.set(parts[index] ?? '', parts[index + 1] ?? '')
+  }
+  const section = (name: string, text = ''): string =>
+    `<h2>${escapeHtml(name)}</h2>${text.trim() === '' ? '' : `<pre class="license">${escapeHtml(text.trim())}</pre>`}`
+  const html = [
+    '<h1>Licenses</h1>',
+    '<p>The license of Swarmdeck, followed by those of the packages that it bundles.</p>',
+    section('Swarmdeck', readFileSync(join(root, 'LICENSE'), 'utf8')),
+    ...[...texts.keys()].sort().map((name) => section(name, texts.get(name))),
+  ]
+  return { file: 'licenses.html', title: 'Licenses', html: html.join('\n') }
+}
+
+function renderDocument(page: Page, pages: readonly Page[]): string {
+  const links = pages.map(
+    ({ file, title }) =>
+      `<a href="${file}"${file === page.file ? ' aria-current="page"' : ''}>${escapeHtml(title)}</a>`,
+  )
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${escapeHtml(page.title)} · Swarmdeck manual</title>
+<link rel="icon" href="/icon.png">
+<link rel="stylesheet" href="manual.css">
+</head>
+<body>
+<nav aria-label="Manual"><strong>Swarmdeck manual</strong>${links.join('')}</nav>
+<main>
+${page.html}
+</main>
+</body>
+</html>
+`
+}
+
+const escapeHtml = (text: string): string => text.replaceAll(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`)
