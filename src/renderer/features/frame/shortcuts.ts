@@ -1,7 +1,9 @@
 // The keys that do something everywhere, for the handlers and for the list in the settings.
 
+export const isMac: boolean = /mac/i.test(navigator.userAgent)
+
 /** What the platform calls the key that goes with a letter. */
-export const commandKey: string = /mac/i.test(navigator.userAgent) ? '⌘' : 'Ctrl'
+export const commandKey: string = isMac ? '⌘' : 'Ctrl'
 
 export interface Shortcut {
   readonly keys: readonly string[]
@@ -23,12 +25,15 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['X'], does: 'Select the marked row' },
   { keys: ['Space'], does: 'Figures of the marked node below the list; in other lists, select the row' },
   { keys: ['?'], does: 'This list' },
-  { keys: ['Alt', '←'], does: 'Go back' },
-  { keys: ['Alt', '→'], does: 'Go forward' },
+  { keys: isMac ? ['⌘', '['] : ['Alt', '←'], does: 'Go back' },
+  { keys: isMac ? ['⌘', ']'] : ['Alt', '→'], does: 'Go forward' },
   { keys: ['Ctrl', '`'], does: 'Show or hide the terminals' },
-  { keys: ['Alt', '1…9'], does: 'Go to a terminal' },
+  { keys: [isMac ? '⌘' : 'Alt', '1…9'], does: 'Go to a terminal' },
   { keys: ['F6'], does: 'Switch between the terminal and the page' },
-  { keys: ['Ctrl', 'Shift', 'C'], does: 'Copy from a terminal; with V, paste; with F, search in it' },
+  {
+    keys: isMac ? ['⌘', 'C'] : ['Ctrl', 'Shift', 'C'],
+    does: 'Copy from a terminal; with V, paste; with F, search in it',
+  },
   { keys: [commandKey, '+'], does: 'Larger text in a terminal; with −, smaller; with 0, as at first' },
   { keys: ['Esc'], does: 'Close a dialog or menu' },
 ]
@@ -38,10 +43,4 @@ export const desktopShortcuts: readonly Shortcut[] = [
   { keys: [commandKey, 'Shift', 'A'], does: 'Add a cluster' },
   { keys: [commandKey, 'N'], does: 'Open a new window' },
   { keys: [commandKey, 'Click'], does: 'Open a link or row in a new window' },
-  ...(commandKey === '⌘'
-    ? [
-        { keys: ['⌘', '['], does: 'Go back' },
-        { keys: ['⌘', ']'], does: 'Go forward' },
-      ]
-    : []),
 ]

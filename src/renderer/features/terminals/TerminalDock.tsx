@@ -239,7 +239,7 @@ function tellUnlessGone(error: unknown): void {
   if (!(error instanceof AppError && error.code === 'terminal.notFound')) tellFailure(error)
 }
 
-/** Ctrl+` shows and hides the dock, Alt+1 to 9 choose a terminal, F6 goes between the terminal and the page. */
+/** Ctrl+` shows and hides the dock, Alt+1 to 9 (⌘1 to 9 on a Mac) choose a terminal, F6 goes between the terminal and the page. */
 function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()

@@ -16,10 +16,11 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { roles } from '../../theme/roles.ts'
+import { isMac } from '../frame/shortcuts.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
 import { takeKeys } from './keptKeys.ts'
 import { terminalColours } from './terminalColours.ts'
-import { fontStep, isCopy, isDockKey, isMac, isPaste, isSearch } from './terminalKeys.ts'
+import { fontStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
 import { typist } from './typist.ts'
 import classes from './Terminals.module.css'
 
@@ -61,7 +62,8 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       minimumContrastRatio: 4.5,
       // Also the width of the scrollbar.
       overviewRuler: { width: 8 },
-      macOptionIsMeta: true,
+      // Most Mac keyboard layouts need Option to type |, [, ], {, }, @ or ~.
+      macOptionIsMeta: false,
       theme: terminalColours('light'),
       linkHandler: { activate: (_event, address) => askToOpen(address) },
     })

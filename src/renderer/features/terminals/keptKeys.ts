@@ -1,5 +1,6 @@
 // Keys typed for a terminal before it has the focus: while its shell is opened, its page drawn, its screen loaded. No field has
 // them, and single keys would restart or edit what the page shows. The terminal types them first once it has the focus.
+import { isShortcut } from './terminalKeys.ts'
 
 /** Milliseconds after which a terminal that never took the focus gives the keys back to the page. */
 const longest = 15_000
@@ -11,10 +12,10 @@ let typed = ''
 let timer: ReturnType<typeof setTimeout> | undefined
 
 function keep(event: KeyboardEvent): void {
-  const { key, ctrlKey, altKey, metaKey, target } = event
+  const { key, target } = event
   const text = key.length === 1 ? key : controls[key]
   const isInField = target instanceof Element && target.matches(fields)
-  if (text === undefined || ctrlKey || altKey || metaKey || isInField) return
+  if (text === undefined || isShortcut(event) || isInField) return
   event.preventDefault()
   event.stopImmediatePropagation()
   typed += text

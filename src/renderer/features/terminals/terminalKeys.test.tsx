@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { fontStep, isCopy, isPaste, isSearch } from './terminalKeys.ts'
+import { chosenTerminal, fontStep, isCopy, isPaste, isSearch, isShortcut } from './terminalKeys.ts'
 
 const press = (key: string, more: KeyboardEventInit = {}) =>
   new KeyboardEvent('keydown', { key, code: `Key${key.toUpperCase()}`, ctrlKey: true, ...more })
@@ -14,4 +14,14 @@ test('a terminal takes no key from its shell but those that copy, paste, search 
   const keys = [press('+'), press('='), press('-'), press('0'), press('_', { shiftKey: true })]
   expect(keys.map(fontStep)).toEqual([1, 1, -1, 0, null])
   expect(fontStep(press('+', { ctrlKey: false }))).toBeNull()
+})
+
+test('Option and AltGr type characters, and ⌘ selects a terminal on a Mac', () => {
+  const option7 = press('|', { code: 'Digit7', ctrlKey: false, altKey: true })
+  const command7 = press('7', { code: 'Digit7', ctrlKey: false, metaKey: true })
+  const altGr7 = press('{', { code: 'Digit7', altKey: true, modifierAltGraph: true })
+  expect([option7, command7].map((key) => chosenTerminal(key, true))).toEqual([null, 7])
+  expect([option7, command7, altGr7].map((key) => chosenTerminal(key, false))).toEqual([7, null, null])
+  expect([option7, command7].map((key) => isShortcut(key, true))).toEqual([false, true])
+  expect([option7, altGr7].map((key) => isShortcut(key, false))).toEqual([true, false])
 })

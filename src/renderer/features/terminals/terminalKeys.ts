@@ -1,14 +1,20 @@
 // The keys of the dock, which work everywhere, in a terminal too; and those that a terminal itself takes from its program.
 
+import { isMac } from '../frame/shortcuts.ts'
+
 export const isToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'
 
-/** 1 to 9 with Alt; null for any other key. */
-export function chosenTerminal(event: KeyboardEvent): number | null {
+/** 1 to 9 with Alt, or with ⌘ on a Mac, where Option+digit types characters such as | and #. Null for any other key. */
+export function chosenTerminal(event: KeyboardEvent, onMac = isMac): number | null {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1]
-  const isAlone = event.altKey && !event.ctrlKey && !event.metaKey && !event.shiftKey
+  const isAlone = event.metaKey === onMac && event.altKey !== onMac && !event.ctrlKey && !event.shiftKey
   return digit === undefined || !isAlone ? null : Number(digit)
 }
+
+/** Option on a Mac and AltGr elsewhere type characters; they do not make a shortcut. */
+export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
+  !event.getModifierState('AltGraph') && (event.ctrlKey || event.metaKey || (event.altKey && !onMac))
 
 export const isLeave = (event: KeyboardEvent): boolean => event.key === 'F6'
 
@@ -21,8 +27,6 @@ export function fontStep(event: KeyboardEvent): number | null {
   if (event.key === '-') return -1
   return event.key === '0' ? 0 : null
 }
-
-export const isMac: boolean = /mac/i.test(navigator.userAgent)
 
 export const isSearch = (event: KeyboardEvent): boolean =>
   event.code === 'KeyF' && (isMac ? event.metaKey : event.ctrlKey && event.shiftKey)
