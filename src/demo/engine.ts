@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { toSocketPath } from '../shared/localPath.ts'
 import { engineServer } from './http/server.ts'
 import { startSimulation } from './simulation.ts'
 
@@ -69,7 +70,10 @@ export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoE
 async function socketPlace(given: string | undefined): Promise<{ path: string; remove(): Promise<void> }> {
   if (given !== undefined) return { path: given, remove: async () => {} }
   if (process.platform === 'win32')
-    return { path: `\\\\.\\pipe\\swarmdeck-demo-${randomBytes(16).toString('hex')}`, remove: async () => {} }
+    return {
+      path: toSocketPath(`swarmdeck-demo-${randomBytes(16).toString('hex')}`, 'win32'),
+      remove: async () => {},
+    }
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-demo-'))
   await chmod(folder, 0o700)
   return { path: join(folder, 'docker.sock'), remove: () => rm(folder, { recursive: true, force: true }) }

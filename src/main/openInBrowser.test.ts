@@ -3,10 +3,10 @@ import { forwardCommand, openerFor, redirectPage } from './openInBrowser.ts'
 
 describe('opening the browser', () => {
   it('uses the opener of the platform, and none where there is no display', () => {
-    expect(openerFor('darwin', {})?.command).toBe('open')
-    expect(openerFor('win32', {})?.command).toBe('cmd')
-    expect(openerFor('linux', { DISPLAY: ':0' })?.command).toBe('xdg-open')
-    expect(openerFor('linux', { WAYLAND_DISPLAY: 'wayland-0' })?.command).toBe('xdg-open')
+    expect(openerFor('darwin', {})?.('a')).toEqual(['open', 'a'])
+    expect(openerFor('win32', {})?.('C:\\R&D\\a')).toEqual({ shell: 'start "" "C:\\R&D\\a"' })
+    expect(openerFor('linux', { DISPLAY: ':0' })?.('a')).toEqual(['xdg-open', 'a'])
+    expect(openerFor('linux', { WAYLAND_DISPLAY: 'wayland-0' })?.('a')).toEqual(['xdg-open', 'a'])
     expect(openerFor('linux', {})).toBeNull()
   })
 

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { shellLine } from '../shared/shellQuote.ts'
+import { planSpawn, type Command } from './platform/processes.ts'
 
 /** Does its best and stays silent: the address stands on the terminal already. */
 export function openInBrowser(address: string): void {
@@ -14,7 +15,9 @@ export function openInBrowser(address: string): void {
   const page = join(folder, 'open.html')
   writeFileSync(page, redirectPage(address), { mode: 0o600 })
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
-  spawn(opener.command, [...opener.args, page], { stdio: 'ignore', detached: true })
+  const { file, args, windowsVerbatimArguments } = planSpawn(opener(page), { env: process.env })
+  // Not `startProcess`: the browser outlives Swarmdeck, so it must not hold any of its pipes.
+  spawn(file, args, { stdio: 'ignore', detached: true, windowsHide: true, windowsVerbatimArguments })
     .on('error', () => undefined)
     .unref()
 }
@@ -40,17 +43,14 @@ export function forwardCommand(address: URL, { user, platform, env, name }: Here
   return shellLine(['ssh', '-L', `${address.port}:${address.host}`, ...at, `${user}@${server}`])
 }
 
-interface Opener {
-  readonly command: string
-  readonly args: readonly string[]
-}
+type Opener = (file: string) => Command
 
 /** The command that opens a file in the default browser, or null where nothing could be seen. */
 export function openerFor(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): Opener | null {
-  if (platform === 'darwin') return { command: 'open', args: [] }
-  if (platform === 'win32') return { command: 'cmd', args: ['/c', 'start', ''] }
+  if (platform === 'darwin') return (file) => ['open', file]
+  if (platform === 'win32') return (file) => ({ shell: `start "" "${file}"` })
   const display = (env.DISPLAY ?? '') + (env.WAYLAND_DISPLAY ?? '')
-  return display === '' ? null : { command: 'xdg-open', args: [] }
+  return display === '' ? null : (file) => ['xdg-open', file]
 }
 
 export function redirectPage(address: string): string {

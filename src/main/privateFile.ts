@@ -1,6 +1,7 @@
 // Files that only this account may read: the browser host's token, and the key that seals its passwords.
 import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { isAccessibleToOthers } from './platform/fileModes.ts'
 
 /** How a person names it, and what a new one holds. */
 export interface PrivateText {
@@ -30,7 +31,7 @@ export function privateText(
     const known = readIfThere(path, (mode, owner) => {
       const isForeign = process.getuid !== undefined && owner !== process.getuid() && owner !== 0
       const isSystemds = credentials !== undefined && path.startsWith(join(credentials, '/'))
-      if (process.platform === 'win32' || isSystemds || ((mode & 0o077) === 0 && !isForeign)) return
+      if (isSystemds || (!isAccessibleToOthers(mode) && !isForeign)) return
       throw new Error(
         isForeign
           ? `${path} belongs to another account.`

@@ -21,3 +21,7 @@ export const pathSegments = (path: string): string[] =>
   cleanTypedPath(path)
     .split(/[\\/:]/)
     .filter((name) => name !== '')
+
+/** Node on Windows cannot listen on a socket file, so this returns a named pipe that is just as unique. */
+export const toSocketPath = (path: string, platform: string): string =>
+  platform === 'win32' ? `\\\\.\\pipe\\${pathSegments(path).join('-')}` : path

@@ -1,6 +1,6 @@
 // Tells somebody outside: a webhook, or a command on this machine.
-import { execFile } from 'node:child_process'
 import { AppError } from '../../shared/errors.ts'
+import { runProcess, sanitizeShellVariable } from '../platform/processes.ts'
 import type { Message } from './message.ts'
 
 const patienceMs = 10_000
@@ -58,21 +58,22 @@ function waitOf(retryAfter: string | null): number | null {
  * In the shell; the message is in its environment, so that no name becomes a part of the command.
  * @returns what it printed @throws AppError `alert.undelivered`
  */
-export function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
-  const [shell, flags] = process.platform === 'win32' ? ['cmd.exe', ['/d', '/s', '/c']] : ['/bin/sh', ['-c']]
+export async function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
   const env = {
     ...process.env,
-    ALERT_CLUSTER: cluster,
+    ALERT_CLUSTER: sanitizeShellVariable(cluster),
     ALERT_STATE: state,
-    ALERT_TEXT: text,
-    ALERT_URL: url ?? '',
+    ALERT_TEXT: sanitizeShellVariable(text),
+    ALERT_URL: sanitizeShellVariable(url ?? ''),
   }
-  return new Promise((resolve, reject) => {
-    execFile(shell, [...flags, command], { env, timeout: 3 * patienceMs }, (error, stdout, stderr) => {
-      const said = (stdout.trim() || stderr.trim()).slice(0, longestAnswer)
-      if (error === null) return resolve(said === '' ? 'The command ended well.' : said)
-      const how = error.killed ? 'did not end within 30 s' : `ended with exit code ${error.code ?? 'unknown'}`
-      reject(new AppError('alert.undelivered', `The command ${how}${said === '' ? '.' : `: ${said}`}`))
-    })
+  const { code, stdout, stderr, stopped } = await runProcess(
+    { shell: command },
+    { env, timeoutMs: 3 * patienceMs },
+  ).catch((cause: unknown) => {
+    throw new AppError('alert.undelivered', 'The shell for the command could not be started.', { cause })
   })
+  const output = (stdout.trim() || stderr.trim()).slice(0, longestAnswer)
+  if (code === 0 && !stopped) return output === '' ? 'The command ended well.' : output
+  const how = stopped ? 'did not end within 30 s' : `ended with exit code ${code ?? 'unknown'}`
+  throw new AppError('alert.undelivered', `The command ${how}${output === '' ? '.' : `: ${output}`}`)
 }

@@ -11,7 +11,7 @@ import type { ActionTools } from '../actions/accepted.ts'
 import { parseImage } from '../images/imageReference.ts'
 import type { Core } from '../live/core.ts'
 import { carried, type KeptStacks } from '../stacks/carriedRevisions.ts'
-import { gitServerOf, shown } from '../stacks/files/gitAddress.ts'
+import { gitServerOf, isLocalRepository, shown } from '../stacks/files/gitAddress.ts'
 import type { KeptRevision } from '../stacks/revisionTable.ts'
 import { owners } from '../store/secrets.ts'
 import type { FarHost } from './farHost.ts'
@@ -90,7 +90,7 @@ export function whyNotFollowed(stack: string, { newest }: PlannedStacks): string
   const kept = newest.get(stack)
   const url = kept?.document.source.git?.url
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
-  if (url.trim().startsWith('/'))
+  if (isLocalRepository(url))
     return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
   return kept?.revision.outcome === 'running'
     ? `${stack} is being deployed. Move again when that has ended.`

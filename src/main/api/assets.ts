@@ -1,7 +1,8 @@
 // The built pages as a fixed table of addresses. A path is looked up, never joined to a folder, so that no `..` in it
 // can mean anything.
 import { readdirSync, readFileSync } from 'node:fs'
-import { extname, join, relative, sep } from 'node:path'
+import { extname, join } from 'node:path'
+import { relativePosixPath } from '../platform/paths.ts'
 import { securityHeaders } from './securityHeaders.ts'
 
 export interface Asset {
@@ -32,7 +33,7 @@ export function loadAssets(folder: string): Assets {
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue
     const file = join(entry.parentPath, entry.name)
-    const path = `/${relative(folder, file).split(sep).join('/')}`
+    const path = `/${relativePosixPath(folder, file)}`
     files.set(path, assetOf(path, readFileSync(file)))
   }
   const page = files.get('/index.html')

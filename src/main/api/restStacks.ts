@@ -4,6 +4,7 @@ import { homedir } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { action } from '../../shared/actions/index.ts'
+import { isAbsoluteLocalPath } from '../../shared/localPath.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import { resolveImage, stackFile, stackName, type StackSource } from '../../shared/model/stack.ts'
 import { ended, outcomeOf, patienceIn } from './restEnded.ts'
@@ -43,7 +44,11 @@ const deployBody = z.object({
   /** As `docker compose --profile` takes them; left out: the file is taken as `docker stack deploy` takes it, which knows none. */
   profiles: z.array(z.string()).optional(),
   /** Where relative binds begin, as the docker CLI makes them; left out: where Swarmdeck was started. */
-  folder: z.string().startsWith('/', 'Give the whole path of the folder.').max(4096).optional(),
+  folder: z
+    .string()
+    .max(4096)
+    .refine((path) => isAbsoluteLocalPath(path), 'Give the whole path of the folder.')
+    .optional(),
   prune: z.boolean().default(false),
   resolveImage: resolveImage.default('always'),
   dryRun: z.boolean().default(false),

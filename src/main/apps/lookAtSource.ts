@@ -1,6 +1,5 @@
 // What a repository holds now: its newest commit, and the app that is found in it.
-import { readFile } from 'node:fs/promises'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join } from 'node:path'
 import { isRecord } from '../../shared/json.ts'
 import type { AppPlan, AppSource, AppWishes, RepositoryCommit } from '../../shared/model/app.ts'
 import {
@@ -14,6 +13,8 @@ import {
   type BuildContext,
 } from '../images/buildContext.ts'
 import { jsonOf } from '../jsonOf.ts'
+import { relativePosixPath } from '../platform/paths.ts'
+import { readTextFile } from '../platform/textFiles.ts'
 import { commitIn, withClone, type GitDeps } from '../stacks/files/cloneGit.ts'
 import { topOf } from '../stacks/files/referredFiles.ts'
 import { detectApp } from './detectApp.ts'
@@ -31,9 +32,9 @@ export const lookAtSource = (
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<FoundApp> =>
-  withClone({ ...source, whole: true }, git, signal, async (folder, root) => {
+  withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
     const read = async (from: string, kept: readonly string[]): Promise<BuildContext> => {
-      const whole = await contextOfFolder(from, signal, { dockerfile: 'Dockerfile', kept })
+      const whole = await contextOfFolder(from, signal, { dockerfile: 'Dockerfile', kept, index })
       const entries = whole.entries.filter(({ path }) => path !== '.git' && !path.startsWith('.git/'))
       return inMemory({ ...whole, entries })
     }
@@ -42,7 +43,7 @@ export const lookAtSource = (
     const plan = await planOf(own, wishes)
     const above = plan.type === 'nodejs' ? await workspaceAbove(folder, root) : null
     if (above === null) return { plan, context: own, ...commit }
-    const place = `${relative(above, folder)}/`
+    const place = `${relativePosixPath(above, folder)}/`
     const context = {
       ...(await read(
         above,
@@ -83,7 +84,7 @@ export async function sentFor(context: BuildContext, dockerfile: string): Promis
 
 /** The folder of the workspace that an app is a member of, up to `root`; null where it is of none. */
 async function workspaceAbove(folder: string, root: string): Promise<string | null> {
-  const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
+  const textOf = async (path: string): Promise<string> => (await readTextFile(path)) ?? ''
   for (let above = folder; above !== root;) {
     above = dirname(above)
     const pnpm = topOf(await textOf(join(above, 'pnpm-workspace.yaml')))['packages']
@@ -92,7 +93,7 @@ async function workspaceAbove(folder: string, root: string): Promise<string | nu
     const patterns = pnpm ?? (isRecord(named) ? named['packages'] : named)
     // They are written as in an ignore file.
     const texts = Array.isArray(patterns) ? patterns.filter((each) => typeof each === 'string') : []
-    if (readDockerignore(texts.join('\n'))(relative(above, folder))) return above
+    if (readDockerignore(texts.join('\n'))(relativePosixPath(above, folder))) return above
   }
   return null
 }

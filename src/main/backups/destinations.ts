@@ -7,8 +7,8 @@ import type {
   BackupPlace,
   DestinationDraft,
 } from '../../shared/model/backupDestination.ts'
-import { expandHome } from '../engine/endpoint.ts'
 import type { Host, OpenHost } from '../engine/hosts/host.ts'
+import { expandPath } from '../platform/paths.ts'
 import { splitEndpoint, strangersOn, type EndpointSecrets } from '../store/endpointSecrets.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { DestinationBook, KeptDestination } from './destinationBook.ts'
@@ -166,7 +166,7 @@ export class Destinations {
     const { openHost, homeDir, fetch: send } = this.#parts
     switch (where.kind) {
       case 'folder':
-        return folderPlace(expandHome(where.path, homeDir))
+        return folderPlace(expandPath(where.path, homeDir))
       case 's3': {
         const [secretKey = null] = login.hops
         // Whoever waits beside a form is told at once.

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { endpoint, type LinkState } from '../../shared/model/connection.ts'
 import { EngineConnection } from './connection.ts'
 import type { LinkDeps } from './linkDeps.ts'
@@ -16,7 +17,7 @@ const never = new AbortController().signal
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-conn-'))
-  socket = join(folder, 'engine.sock')
+  socket = toSocketPath(join(folder, 'engine.sock'), process.platform)
   engine = fakeEngine()
 })
 afterEach(async () => {

@@ -1,7 +1,7 @@
 // Address lines and paths as people write them.
 import { describe, expect, it } from 'vitest'
 import { endpoint } from '../../shared/model/connection.ts'
-import { addressOf, expandHome, hostAndPort } from './endpoint.ts'
+import { addressOf, hostAndPort } from './endpoint.ts'
 
 describe('the address line', () => {
   it.each([
@@ -19,14 +19,5 @@ describe('the address line', () => {
   it('shows the port only where it is not the usual one', () => {
     expect(hostAndPort('a', 22, 22)).toBe('a')
     expect(hostAndPort('[::1]', 23)).toBe('[::1]:23')
-  })
-})
-
-describe('a path', () => {
-  it('that begins with ~ lies in the home folder, any other stays', () => {
-    expect(expandHome('~/.ssh/id', '/home/a')).toBe('/home/a/.ssh/id')
-    expect(expandHome('~', '/home/a')).toBe('/home/a')
-    expect(expandHome('~bob/x', '/home/a')).toBe('~bob/x')
-    expect(expandHome('/etc/~/x', '/home/a')).toBe('/etc/~/x')
   })
 })

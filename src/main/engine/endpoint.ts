@@ -1,5 +1,4 @@
-// How an endpoint reads: its address line for people, a hop's name, and `~` in paths.
-import { join } from 'node:path'
+// How an endpoint reads: its address line for people, and a hop's name.
 import { assertNever } from '../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../shared/model/connection.ts'
 
@@ -61,9 +60,3 @@ export function sshTarget(text: string): {
 /** `user@host:port` of one hop, for messages. */
 export const hopName = (hop: Pick<SshHop, 'host' | 'port' | 'user'>): string =>
   `${hop.user}@${hostAndPort(hop.host, hop.port, 22)}`
-
-/** `~` and `~/…` become the home folder; every other path stays as it is. */
-export function expandHome(path: string, homeDir: string): string {
-  if (path === '~') return homeDir
-  return /^~[/\\]/.test(path) ? join(homeDir, path.slice(2)) : path
-}

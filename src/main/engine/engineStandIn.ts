@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import Dockerode from 'dockerode'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { jsonOf } from '../jsonOf.ts'
 import type { Engine } from './engine.ts'
 
@@ -42,7 +43,7 @@ export async function standInEngine(
   answer: (request: Recorded) => Answer | undefined | Promise<Answer | undefined>,
 ): Promise<EngineStandIn> {
   const folder = mkdtempSync(join(tmpdir(), 'engine-'))
-  const socketPath = join(folder, 'docker.sock')
+  const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
   const requests: Recorded[] = []
   const server: Server = createServer((request, response) => {
     void respond(request, response)

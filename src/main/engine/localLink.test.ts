@@ -4,6 +4,7 @@ import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { openLocal } from './localLink.ts'
 
 let folder = ''
@@ -12,7 +13,7 @@ const open = (env: Record<string, string> = { PATH: '' }) =>
   openLocal(path, { env, platform: process.platform }, new AbortController().signal)
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-local-'))
-  path = join(folder, 'engine.sock')
+  path = toSocketPath(join(folder, 'engine.sock'), process.platform)
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 

@@ -1,9 +1,10 @@
 // The link to an engine on this machine: a unix socket or a Windows named pipe.
-import { access, stat } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import net from 'node:net'
-import { delimiter, join } from 'node:path'
 import { AppError } from '../../shared/errors.ts'
 import type { LinkVia } from '../../shared/model/connection.ts'
+import { findProgram } from '../platform/processes.ts'
 import { linkOver, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from './linkDeps.ts'
 import { socketCount } from './socketCount.ts'
@@ -46,7 +47,7 @@ async function socketFailure(
   if (code === 'EACCES' || code === 'EPERM')
     return new AppError('docker.permission', `This account may not use the socket ${path}.`, { cause })
   if (code === 'ENOENT')
-    return (await isInstalled(deps))
+    return isInstalled(deps)
       ? new AppError('docker.notRunning', `There is no socket at ${path}: the engine is not running.`, {
           cause,
         })
@@ -72,18 +73,5 @@ async function socketFailure(
 }
 
 /** Whether the engine's program is in the search path. */
-async function isInstalled(deps: Pick<LinkDeps, 'env' | 'platform'>): Promise<boolean> {
-  const folders = (deps.env['PATH'] ?? '').split(delimiter).filter(Boolean)
-  const names = deps.platform === 'win32' ? ['dockerd.exe', 'docker.exe'] : ['dockerd', 'docker']
-  const found = await Promise.all(
-    [...folders, '/usr/sbin'].flatMap((folder) =>
-      names.map((name) =>
-        access(join(folder, name)).then(
-          () => true,
-          () => false,
-        ),
-      ),
-    ),
-  )
-  return found.includes(true)
-}
+const isInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
+  ['dockerd', 'docker'].some((name) => findProgram(name, deps) !== null || existsSync(`/usr/sbin/${name}`))

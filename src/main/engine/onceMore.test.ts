@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import Dockerode from 'dockerode'
 import { afterEach, expect, it } from 'vitest'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { dockerOver } from './dockerClient.ts'
 import { LinkAgent } from './linkAgent.ts'
 import { engineRequest } from './engineRequest.ts'
@@ -19,7 +20,7 @@ const signal = new AbortController().signal
 /** An engine that hangs up on the first `breaks` requests and answers the others. */
 async function hangingUp(breaks: number) {
   const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
-  const socketPath = join(folder, 'docker.sock')
+  const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
   let asked = 0
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
@@ -55,7 +56,7 @@ it('a question is asked once more, and no more often', async () => {
 
 it('an engine that was started again is asked anew, however many connections were kept', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
-  const socketPath = join(folder, 'docker.sock')
+  const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
   let isRestarted = false
   const all: Socket[] = []
   const server = createServer((socket) => {

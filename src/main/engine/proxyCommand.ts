@@ -1,7 +1,7 @@
 // A ProxyCommand of the ssh configuration: a program of this machine whose stdin and stdout lead to the SSH server.
-import { spawn } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../shared/errors.ts'
+import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import { hostAndPort } from './endpoint.ts'
 import type { LinkDeps } from './linkDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
@@ -27,14 +27,7 @@ export function openProxy(
       'ssh.jumpFailed',
       `The ProxyCommand for ${where} cannot be given this host name and login.`,
     )
-  const isWindows = deps.platform === 'win32'
-  const child = spawn(isWindows ? command : `exec ${command}`, {
-    shell: true,
-    detached: !isWindows,
-    env: { ...deps.env },
-    windowsHide: true,
-    stdio: 'pipe',
-  })
+  const child = startProcess({ shell: deps.platform === 'win32' ? command : `exec ${command}` }, deps)
   let said = ''
   child.stderr.on('data', (chunk: Buffer) => {
     said = (said + chunk.toString('utf8')).slice(-2000)
@@ -52,14 +45,7 @@ export function openProxy(
     })
   })
   const end = (): void => {
-    if (over || child.pid === undefined) return
-    try {
-      // The command may be a shell with programs of its own.
-      if (isWindows) child.kill()
-      else process.kill(-child.pid, 'SIGTERM')
-    } catch {
-      // It ended in this moment.
-    }
+    if (!over) stopProcessTree(child, deps)
   }
   return {
     channel: new PipeChannel({ readable: child.stdout, writable: child.stdin, ended, end }),

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import ssh2 from 'ssh2'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { keyPair } from './keyPairFixture.ts'
 import { endpointAt, fakeEngine, startSshServer } from './sshServerFixture.ts'
 import { testConnection } from './testConnection.ts'
@@ -42,7 +43,7 @@ async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Pr
     socket.on('error', () => {})
     socket.pipe(agent).pipe(socket)
   })
-  const path = join(home, 'agent')
+  const path = toSocketPath(join(home, 'agent'), process.platform)
   await new Promise<void>((resolve) => server.listen(path, resolve))
   cleanUp.push(() => new Promise((resolve) => server.close(resolve)))
   return path

@@ -3,8 +3,9 @@ import { basename } from 'node:path'
 import type { AnyAuthMethod, AuthenticationType, ParsedKey, Prompt } from 'ssh2'
 import { AppError, assertNever } from '../../shared/errors.ts'
 import type { SshHop } from '../../shared/model/connection.ts'
+import { expandPath } from '../platform/paths.ts'
 import { AgentKey, findAgent, keysOfFiles, type FoundAgent, type NoAgent } from './authAgent.ts'
-import { expandHome, hopName } from './endpoint.ts'
+import { hopName } from './endpoint.ts'
 import type { Ask, LinkDeps, Question } from './linkDeps.ts'
 import { openPrivateKey } from './privateKey.ts'
 import { namedIdentities, type SshSettings } from './sshSettings.ts'
@@ -77,7 +78,7 @@ export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Logi
       return login(hop, facts, agentProofs(username, found, [...held, ...others]))
     }
     case 'key': {
-      const path = expandHome(auth.path, facts.deps.homeDir)
+      const path = expandPath(auth.path, facts.deps.homeDir)
       const alone = { ...facts, settings: { ...facts.settings, identityFiles: [path], identitiesOnly: true } }
       try {
         const key = await openPrivateKey(path, facts.secret ?? auth.passphrase ?? null, facts.index)

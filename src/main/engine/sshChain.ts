@@ -197,7 +197,7 @@ async function openCarrier(
   attempt: Attempt,
 ): Promise<Stream & { readonly carrier: Carrier }> {
   if (hop.proxyCommand === null) {
-    const socket = await openTcp(hop.host, hop.port, attempt)
+    const socket = await openTcp(hop.host, hop.port, attempt, deps.platform)
     return { duplex: socket, carrier: socket }
   }
   const { channel, failure } = openProxy(

@@ -1,9 +1,11 @@
 // The text of ssh's configuration files: the Hosts to offer, which `ssh -G` cannot list, and what stands in for it where there is no ssh.
-import { glob, readFile } from 'node:fs/promises'
+import { glob } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
 import { glob as matchesPattern, parse, SSHConfig } from 'ssh-config'
-import { bareHost, expandHome } from './endpoint.ts'
+import { expandPath } from '../platform/paths.ts'
+import { readTextFile } from '../platform/textFiles.ts'
+import { bareHost } from './endpoint.ts'
 import type { LinkDeps } from './linkDeps.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
@@ -118,10 +120,10 @@ async function readConfig(deps: Facts): Promise<SSHConfig> {
 
 /** The text of a configuration file with every Include replaced; a missing file is empty. */
 async function readExpanded(path: string, deps: Facts, depth: number): Promise<string> {
-  const text = await readFile(path, 'utf8').catch(() => '')
+  const text = (await readTextFile(path)) ?? ''
   const lines: string[] = []
   let section = 'Host *'
-  for (const line of text.split(/\r?\n/)) {
+  for (const line of text.split('\n')) {
     if (/^\s*(Host|Match)[\s=]/i.test(line)) section = line.trim()
     // ssh-config would run nslookup for these.
     if (/^\s*canonical/i.test(line)) continue
@@ -139,7 +141,7 @@ async function readExpanded(path: string, deps: Facts, depth: number): Promise<s
 }
 
 async function filesOf(pattern: string, folder: string, deps: Facts): Promise<string[]> {
-  const expanded = expandHome(pattern, deps.homeDir)
+  const expanded = expandPath(pattern, deps.homeDir)
   const base = folder.startsWith('/etc/ssh') ? '/etc/ssh' : join(deps.homeDir, '.ssh')
   const full = isAbsolute(expanded) ? expanded : join(base, expanded)
   if (!/[*?[]/.test(full)) return [full]

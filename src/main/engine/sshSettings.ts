@@ -1,7 +1,8 @@
 // What `ssh HOST` would do, as `ssh -G` says it: address, keys, agent, jump hosts, known_hosts.
-import { execFile } from 'node:child_process'
 import { isAbsolute, join } from 'node:path'
-import { bareHost, expandHome } from './endpoint.ts'
+import { expandPath } from '../platform/paths.ts'
+import { isProgramMissing, runProcess } from '../platform/processes.ts'
+import { bareHost } from './endpoint.ts'
 import type { LinkDeps } from './linkDeps.ts'
 import {
   accountHome,
@@ -95,25 +96,21 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
   const key = JSON.stringify(words)
   const known = asked.get(key)
   if (known) return known
-  const answer = new Promise<string | null>((resolve) => {
-    const env = { ...deps.env }
-    const child = execFile(
-      'ssh',
-      words,
-      { env, timeout: longestMs, windowsHide: true },
-      (error, stdout, stderr) => {
-        if (!error) return resolve(stdout)
-        // Without ssh, or without a configuration, there is nothing to tell.
-        if (error.code !== 'ENOENT' && !/Can't open user config file/.test(stderr))
-          deps.log('warn', 'ssh cannot read its configuration', {
-            host: hop.host,
-            reason: stderr.trim() || error.message,
-          })
-        resolve(null)
+  const warn = (reason: string): null => {
+    deps.log('warn', 'ssh cannot read its configuration', { host: hop.host, reason })
+    return null
+  }
+  // A missing ssh or a missing configuration file needs no warning.
+  const answer = runProcess(['ssh', ...words], { env: deps.env, timeoutMs: longestMs })
+    .then(
+      ({ code, stdout, stderr, stopped }) => {
+        if (code === 0) return stdout
+        if (/Can't open user config file/.test(stderr)) return null
+        return warn(stderr.trim() || (stopped ? 'timed out' : `exit code ${code}`))
       },
+      (error: unknown) => (isProgramMissing(error) ? null : warn(String(error))),
     )
-    child.stdin?.end()
-  }).then((text) => (text === null ? configuredOptions(hop.host, deps) : parseOptions(text)))
+    .then((text) => (text === null ? configuredOptions(hop.host, deps) : parseOptions(text)))
   asked.set(key, answer)
   setTimeout(() => asked.delete(key), keptMs).unref()
   return answer
@@ -161,7 +158,7 @@ export function settingsFrom(
     const named = text
       .replace(/^"(.*)"$/, '$1')
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
-    const path = expandHome(expand(named), deps.homeDir)
+    const path = expandPath(expand(named), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
     // ssh has put the home of the account for ~, whatever HOME says.
     const home = accountHome()

@@ -1,5 +1,4 @@
 // Logs in with the system's ssh where ssh2 cannot: with certificates and FIDO security keys.
-import { execFile, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { access, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -7,9 +6,9 @@ import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { pipeline, type Duplex } from 'node:stream'
-import { promisify } from 'node:util'
 import { AppError } from '../../shared/errors.ts'
 import { shellQuote } from '../../shared/shellQuote.ts'
+import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
 import type { Ask, LinkDeps } from './linkDeps.ts'
@@ -42,19 +41,17 @@ const isThere = (file: string): Promise<boolean> =>
   )
 
 /** ssh2 does not list the agent's keys that it cannot use. */
-const specialKeysOf = (agent: string | null, env: Facts['env']): Promise<readonly string[]> =>
-  new Promise((resolve) => {
-    if (agent === null) return resolve([])
-    const options = { env: withAgent(agent, env), timeout: 2000, windowsHide: true }
-    const child = execFile('ssh-add', ['-L'], options, (_error, stdout) => {
-      const types = stdout.split('\n').map((line) => line.split(' ')[0] ?? '')
-      resolve([
-        ...(types.some((type) => type.includes('-cert-v01@')) ? ['the certificate in the agent'] : []),
-        ...(types.some((type) => /^sk-(?!.*-cert-)/.test(type)) ? ['the security key in the agent'] : []),
-      ])
-    })
-    child.stdin?.end()
-  })
+async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<readonly string[]> {
+  if (agent === null) return []
+  const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
+    () => null,
+  )
+  const types = (result?.stdout ?? '').split('\n').map((line) => line.split(' ')[0] ?? '')
+  return [
+    ...(types.some((type) => type.includes('-cert-v01@')) ? ['the certificate in the agent'] : []),
+    ...(types.some((type) => /^sk-(?!.*-cert-)/.test(type)) ? ['the security key in the agent'] : []),
+  ]
+}
 
 const withAgent = (agent: string, env: Facts['env']): NodeJS.ProcessEnv =>
   agent === usualAgent ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
@@ -111,12 +108,9 @@ export async function logInBySystem(
     const port = typeof at === 'object' && at ? at.port : 0
     const words = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
     const env = withAgent(login.settings.identityAgent ?? usualAgent, deps.env)
-    const asking = login.ask && login.asksNext ? await prepareQuestions(folder) : null
-    const master = spawn('ssh', words, {
-      env: { ...env, ...asking?.env },
-      detached: true,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
+    const asking = login.ask && login.asksNext ? await prepareQuestions(folder, deps) : null
+    const master = startProcess(['ssh', ...words], { env: { ...env, ...asking?.env } })
+    master.stdin.end()
     const givenUp = new AbortController()
     const tooLong = new AbortController()
     const startClock = (): NodeJS.Timeout => setTimeout(() => tooLong.abort(), longestMs)
@@ -146,13 +140,7 @@ export async function logInBySystem(
       master.once('close', () => resolve(reasonIn(said)))
     })
     // With the program that waits for an answer.
-    const stop = (): void => {
-      try {
-        if (master.pid !== undefined) process.kill(-master.pid)
-      } catch {
-        // It has ended.
-      }
-    }
+    const stop = (): void => stopProcessTree(master, deps)
     const limited = AbortSignal.any([signal, givenUp.signal, tooLong.signal])
     limited.addEventListener('abort', stop, { once: true })
     // LocalCommand prints a line after the login.
@@ -186,7 +174,7 @@ interface Questions {
 }
 
 /** A program that ssh asks: it prints the question among ssh's own messages, and gets the answer through a pipe. */
-async function prepareQuestions(folder: string): Promise<Questions> {
+async function prepareQuestions(folder: string, deps: Facts): Promise<Questions> {
   const program = join(folder, 'ask')
   const pipe = join(folder, 'answer')
   const mark = randomUUID()
@@ -197,7 +185,8 @@ async function prepareQuestions(folder: string): Promise<Questions> {
     `exec cat ${shellQuote(pipe)}`,
   ]
   await writeFile(program, `${lines.join('\n')}\n`, { mode: 0o700 })
-  await promisify(execFile)('mkfifo', ['-m', '600', pipe])
+  const { code, stderr } = await runProcess(['mkfifo', '-m', '600', pipe], deps)
+  if (code !== 0) throw new Error(`mkfifo failed: ${stderr.trim()}`)
   return {
     // DISPLAY is for OpenSSH before 8.4.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
@@ -250,7 +239,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
   // Without the master, ssh would try to connect to a host of that name.
   const through = (words: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...words]
-    return spawn('ssh', all, { env, detached: true, stdio: 'pipe' })
+    return startProcess(['ssh', ...all], { env })
   }
   const sockets = new Map<string, Promise<string>>()
   /** A local socket that is forwarded to a socket or port of the server. */

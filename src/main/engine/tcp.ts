@@ -1,6 +1,7 @@
 // Opens a TCP connection to an SSH server, with clear words where it cannot.
 import net from 'node:net'
 import { AppError } from '../../shared/errors.ts'
+import { localNetworkHint } from '../platform/localNetwork.ts'
 import { hostAndPort } from './endpoint.ts'
 import type { Attempt } from './linkDeps.ts'
 
@@ -12,6 +13,7 @@ export function openTcp(
   host: string,
   port: number,
   attempt: Pick<Attempt, 'signal' | 'tcpTimeoutMs'>,
+  platform: NodeJS.Platform,
 ): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
     const socket = net.connect({
@@ -37,7 +39,7 @@ export function openTcp(
     }, attempt.tcpTimeoutMs)
     attempt.signal.addEventListener('abort', onAbort, { once: true })
     if (attempt.signal.aborted) return onAbort()
-    socket.once('error', (error) => fail(tcpFailure(error, host, where)))
+    socket.once('error', (error) => fail(tcpFailure(error, host, where, platform)))
     socket.once('connect', () => {
       clearTimeout(timer)
       attempt.signal.removeEventListener('abort', onAbort)
@@ -48,17 +50,17 @@ export function openTcp(
   })
 }
 
-function tcpFailure(error: Error, host: string, where: string): AppError {
+function tcpFailure(error: Error, host: string, where: string, platform: NodeJS.Platform): AppError {
   const code = 'code' in error ? error.code : undefined
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return unreachable(`The host name ${host} cannot be resolved.`, 'name', error)
   if (code === 'ECONNREFUSED')
     return unreachable(`${where} refused the connection: nothing listens on that port.`, 'refused', error)
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || code === 'EHOSTDOWN')
-    return unreachable(`There is no route to ${where}.`, 'route', error)
+    return unreachable(`There is no route to ${where}.`, 'route', error, localNetworkHint(error, platform))
   if (code === 'ETIMEDOUT') return unreachable(`${where} does not answer.`, 'timeout', error)
   return unreachable(`${where} cannot be reached: ${error.message}.`, 'other', error)
 }
 
-const unreachable = (message: string, reason: string, cause?: unknown): AppError =>
-  new AppError('ssh.unreachable', message, { cause, details: { reason } })
+const unreachable = (message: string, reason: string, cause?: unknown, hint?: string): AppError =>
+  new AppError('ssh.unreachable', message, { cause, hint, details: { reason } })

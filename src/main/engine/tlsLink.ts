@@ -5,7 +5,9 @@ import { isIP } from 'node:net'
 import tls from 'node:tls'
 import { AppError } from '../../shared/errors.ts'
 import type { Endpoint } from '../../shared/model/connection.ts'
-import { bareHost, expandHome, hostAndPort } from './endpoint.ts'
+import { localNetworkHint } from '../platform/localNetwork.ts'
+import { expandPath } from '../platform/paths.ts'
+import { bareHost, hostAndPort } from './endpoint.ts'
 import { linkOver, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from './linkDeps.ts'
 import { socketCount } from './socketCount.ts'
@@ -15,7 +17,7 @@ type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 /** @throws AppError tls.fileUnreadable, tls.mismatch, docker.unreachable, docker.notAnEngine, docker.tooOld, docker.tooNew */
 export async function openTls(
   endpoint: TlsEndpoint,
-  deps: Pick<LinkDeps, 'homeDir'>,
+  deps: Pick<LinkDeps, 'homeDir' | 'platform'>,
   signal: AbortSignal,
 ): Promise<EngineLink> {
   const [ca, cert, key] = await Promise.all([
@@ -65,7 +67,7 @@ export async function openTls(
   } catch (error) {
     sockets.destroyAll()
     if (signal.aborted) throw error
-    throw tlsFailure(error, where, { secured, hasCertificate: cert !== undefined })
+    throw tlsFailure(error, where, { secured, hasCertificate: cert !== undefined }, deps.platform)
   }
 }
 
@@ -91,7 +93,7 @@ async function readPem(
   path: string,
   deps: Pick<LinkDeps, 'homeDir'>,
 ): Promise<Buffer> {
-  const file = expandHome(path, deps.homeDir)
+  const file = expandPath(path, deps.homeDir)
   const data = await readFile(file).catch((cause: unknown) => {
     throw new AppError('tls.fileUnreadable', `The file ${file} cannot be read.`, {
       cause,
@@ -126,12 +128,13 @@ function tlsFailure(
   cause: unknown,
   where: string,
   { secured, hasCertificate }: { readonly secured: boolean; readonly hasCertificate: boolean },
+  platform: NodeJS.Platform,
 ): unknown {
   if (cause instanceof AppError) return cause
   const error = cause instanceof Error ? cause : new Error(String(cause))
   const code = 'code' in error ? String(error.code) : ''
   const unreachable = (why: string): AppError =>
-    new AppError('docker.unreachable', `${where} ${why}.`, { cause })
+    new AppError('docker.unreachable', `${where} ${why}.`, { cause, hint: localNetworkHint(cause, platform) })
   if (code === 'ECONNREFUSED') return unreachable('refused the connection: nothing listens on that port')
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return unreachable('cannot be resolved to an address')
   if (code === 'ETIMEDOUT') return unreachable('does not answer')

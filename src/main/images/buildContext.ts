@@ -1,13 +1,16 @@
 // The files of a build: given, of a folder here, or of a Git repository; those that its ignore file leaves out stay behind.
 import dockerignore from '@balena/dockerignore'
 import { createReadStream, type Dirent } from 'node:fs'
-import { access, constants, lstat, readdir, readFile, readlink } from 'node:fs/promises'
+import { access, constants, lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HeldContext } from '../../shared/contract/builds.ts'
 import { AppError } from '../../shared/errors.ts'
-import { utf16Text } from '../../shared/utf16.ts'
+import { toPosixPath } from '../../shared/localPath.ts'
 import type { StackFile } from '../../shared/model/stack.ts'
 import { preciseBytes } from '../../shared/units.ts'
+import { archiveMode, modeForContent } from '../platform/fileModes.ts'
+import { decodeTextFile, readTextFile } from '../platform/textFiles.ts'
+import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../stacks/files/gitIndex.ts'
 import { memoryFile, type TarEntry } from './tar.ts'
 
 /** What is built from; its files are read when they are sent. */
@@ -22,7 +25,10 @@ const mostBytes = 4 * 1024 ** 3
 
 export const contextOfFiles = (files: readonly StackFile[]): BuildContext =>
   assembled(
-    files.map((file) => memoryFile(tidy(file.path), bytesOf(file))),
+    files.map((file) => {
+      const content = bytesOf(file)
+      return memoryFile(tidy(file.path), content, modeForContent(content))
+    }),
     0,
   )
 
@@ -33,6 +39,8 @@ export interface FolderPart {
   readonly kept?: readonly string[]
   /** Folders in those that it is asked about all the same. */
   readonly but?: readonly string[]
+  /** Set if the folder is in a Git checkout. */
+  readonly index?: GitIndex
 }
 
 /**
@@ -42,12 +50,12 @@ export interface FolderPart {
 export async function contextOfFolder(
   folder: string,
   signal: AbortSignal,
-  { dockerfile, but = [], ...part }: FolderPart = {},
+  { dockerfile, but = [], index = NO_GIT_INDEX, ...part }: FolderPart = {},
 ): Promise<BuildContext> {
   const own = dockerfile === undefined ? [] : [tidy(dockerfile), ignoreFileOf(tidy(dockerfile))]
   const kept = [...own, ...(part.kept ?? [])]
   const textOf = (path: string): Promise<string | null> =>
-    readFile(join(folder, path), 'utf8').catch(() => null)
+    resolveLinks(join(folder, path), index).then((file) => (file === null ? null : readTextFile(file)))
   const ignoreText = (await ignoreTextFor(dockerfile, textOf)) ?? ''
   const ignores = leavesOut(ignoreText)
   const isKept = (path: string): boolean =>
@@ -76,12 +84,16 @@ export async function contextOfFolder(
       if (isOut || isClosed) ignored++
       if (!isSeen || isClosed) continue
       const stat = await lstat(full)
-      const mode = stat.mode & 0o7777
+      const isExecutable = each.isDirectory() || index.executables?.has(full) === true
+      // The modes in a checkout depend on the system and the umask, but the image must not.
+      const mode = index.executables === null ? archiveMode(stat.mode) : isExecutable ? 0o755 : 0o644
+      const target = each.isSymbolicLink()
+        ? toPosixPath(await readlink(full), process.platform)
+        : index.textLinks.get(full)
       if (each.isDirectory()) {
         if (!leaves(path)) entries.push({ path, mode, content: { kind: 'folder' } })
         await look(path)
-      } else if (each.isSymbolicLink())
-        entries.push({ path, mode: 0o777, content: { kind: 'link', target: await readlink(full) } })
+      } else if (target !== undefined) entries.push({ path, mode: 0o777, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
         const content = { kind: 'file', size: stat.size, read: () => createReadStream(full) } as const
@@ -149,9 +161,7 @@ export async function textIn({ entries }: BuildContext, path: string): Promise<s
   if (found?.content.kind !== 'file') return null
   const pieces: Uint8Array[] = []
   for await (const piece of found.content.read()) pieces.push(piece)
-  // Editors and shells on Windows put a byte order mark first; the decoder drops it.
-  const bytes = Buffer.concat(pieces)
-  return utf16Text(bytes) ?? new TextDecoder().decode(bytes)
+  return decodeTextFile(Buffer.concat(pieces))
 }
 
 /** With the content in memory, for what is deleted at once. Errors: `input.invalid` over 512 MiB. */

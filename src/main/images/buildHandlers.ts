@@ -1,4 +1,5 @@
 // What images are built from, held until an action takes it.
+import { expandPath } from '../platform/paths.ts'
 import { contextOfFiles, contextOfFolder, inMemory, withFile, type BuildContext } from './buildContext.ts'
 import type { Held } from './held.ts'
 import type { Handlers } from '../../shared/contract/index.ts'
@@ -21,10 +22,10 @@ export function buildsHandlers({ contexts, git }: BuildsParts): Handlers['builds
       case 'files':
         return contextOfFiles(origin.files)
       case 'folder':
-        return contextOfFolder(origin.path, signal, { dockerfile })
+        return contextOfFolder(expandPath(origin.path), signal, { dockerfile })
       case 'git':
-        return withClone({ ...origin, whole: true }, git, signal, async (path) => {
-          const context = await contextOfFolder(path, signal, { dockerfile })
+        return withClone({ ...origin, whole: true }, git, signal, async (path, _root, _git, index) => {
+          const context = await contextOfFolder(path, signal, { dockerfile, index })
           return inMemory(without('.git', context))
         })
       default:

@@ -1,5 +1,6 @@
 // What is read of a Dockerfile before a build: that it is there, and which images it begins from.
 import { AppError } from '../../shared/errors.ts'
+import { decodeTextFile } from '../platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
 /** Errors: `input.invalid` where the context holds no such file. */
@@ -22,7 +23,7 @@ export async function dockerfileIn(context: BuildContext, path: string): Promise
   if (entry.content.kind === 'link') return ''
   const pieces: Uint8Array[] = []
   for await (const piece of entry.content.read()) pieces.push(piece)
-  return Buffer.concat(pieces).toString('utf8')
+  return decodeTextFile(Buffer.concat(pieces))
 }
 
 /** Of `# syntax=`, FROM and COPY --from, with ARGs that stand before the first FROM filled in; stages of its own are left out. */

@@ -4,6 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { toSocketPath } from '../../shared/localPath.ts'
 import { connectionDraft, type Connection } from '../../shared/model/connection.ts'
 import { testApp, type TestApp } from '../appFixture.ts'
 import { hostKeyOf } from '../engine/hostKeys.ts'
@@ -15,7 +16,7 @@ let silent: Server
 const sockets = new Set<Socket>()
 let openedAt: number[] = []
 /** An engine that accepts every connection and never answers. */
-const path = (): string => join(home, 'silent.sock')
+const path = (): string => toSocketPath(join(home, 'silent.sock'), process.platform)
 
 const start = async (): Promise<void> => {
   program = await testApp({ homeDir: home, worksInBackground: true })

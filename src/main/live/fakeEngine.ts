@@ -3,7 +3,8 @@ import Dockerode from 'dockerode'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
+import { toSocketPath } from '../../shared/localPath.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import type { Engine } from '../engine/engine.ts'
 import { connected } from './samples.ts'
@@ -50,7 +51,8 @@ export async function fakeEngine(answers: Record<string, unknown>): Promise<Fake
     if (Buffer.isBuffer(answer)) response.end(answer)
     else response.end(JSON.stringify(refused ? { message: answer.message } : answer))
   }
-  const socketPath = join(mkdtempSync(join(tmpdir(), 'swarmdeck-fake-')), 'engine.sock')
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-fake-'))
+  const socketPath = toSocketPath(join(folder, 'engine.sock'), process.platform)
   await new Promise<void>((resolve) => server.listen(socketPath, resolve))
   return {
     engine: { docker: new Dockerode({ socketPath }), apiVersion: '1.41', engineVersion: '20.10.24' },
@@ -65,7 +67,7 @@ export async function fakeEngine(answers: Record<string, unknown>): Promise<Fake
     close: async () => {
       server.closeAllConnections()
       await new Promise<void>((resolve) => server.close(() => resolve()))
-      rmSync(dirname(socketPath), { recursive: true, force: true })
+      rmSync(folder, { recursive: true, force: true })
     },
   }
 }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import Dockerode from 'dockerode'
 import { AppError } from '../../shared/errors.ts'
+import { toSocketPath } from '../../shared/localPath.ts'
 import type { Host, ShellOptions } from '../engine/hosts/host.ts'
 import { FakeSwarmApi, Refusal, type FakeMachine } from './fakeSwarmApi.ts'
 
@@ -119,7 +120,8 @@ export class FakeMachines {
     this.#servers.push(server)
   }
 
-  readonly #socketOf = (name: string): string => join(this.#folder, `${name}.sock`)
+  readonly #socketOf = (name: string): string =>
+    toSocketPath(join(this.#folder, `${name}.sock`), process.platform)
 
   async #respond(machine: FakeMachine, request: IncomingMessage, response: ServerResponse): Promise<void> {
     let text = ''

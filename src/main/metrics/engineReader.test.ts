@@ -50,8 +50,8 @@ it('tells of containers what the engine counts, and of the machine why it cannot
   reader.close()
 
   expect(now.lacking).toMatchObject({
-    code: 'nodeLink.otherMachine',
-    message: expect.stringContaining('not on demo-node1'),
+    code: 'host.noShell',
+    message: expect.stringContaining('runs in a virtual machine or on another host'),
   })
   expect(nodeFiguresOf('n1', { before, now })).toMatchObject({
     cpuPercent: null,

@@ -7,7 +7,8 @@ const SHELL_TIMEOUT_MS = 5000
 const MAX_OUTPUT_CHARS = 2 ** 20
 const IMPORTED_VARIABLE = /^(?:PATH|SSH_AUTH_SOCK|DOCKER_\w+)$/
 
-interface LoginShellOptions extends Pick<ProcessOptions, 'platform' | 'env'> {
+interface LoginShellOptions extends Pick<ProcessOptions, 'env'> {
+  readonly platform: NodeJS.Platform
   readonly timeoutMs?: number
 }
 

@@ -6,7 +6,8 @@ import { posix, win32 } from 'node:path'
 export type Environment = Readonly<Record<string, string | undefined>>
 
 export interface ProcessOptions {
-  readonly platform: NodeJS.Platform
+  /** Defaults to the current platform. */
+  readonly platform?: NodeJS.Platform
   readonly env: Environment
   readonly cwd?: string
 }
@@ -14,10 +15,12 @@ export interface ProcessOptions {
 /** A program with its arguments, or a command line for the system shell (`/bin/sh` or `cmd.exe`). */
 export type Command = readonly [program: string, ...args: string[]] | { readonly shell: string }
 
+const isWindows = ({ platform = process.platform }: ProcessOptions): boolean => platform === 'win32'
+
 /** Windows ignores the case of variable names, but a copy of `process.env` does not: it usually has `Path`. */
-function readVariable(name: string, { platform, env }: ProcessOptions): string | undefined {
-  if (platform !== 'win32') return env[name]
-  return Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1]
+function readVariable(name: string, options: ProcessOptions): string | undefined {
+  if (!isWindows(options)) return options.env[name]
+  return Object.entries(options.env).find(([key]) => key.toUpperCase() === name)?.[1]
 }
 
 const systemProgram = (name: string, options: ProcessOptions): string =>
@@ -33,12 +36,13 @@ function isFile(path: string): boolean {
 
 /** Returns the absolute path of a program in PATH, or null. The working directory is never searched. */
 export function findProgram(name: string, options: ProcessOptions, exists = isFile): string | null {
-  const isWindows = options.platform === 'win32'
-  const path = isWindows ? win32 : posix
-  const names = isWindows ? ['.com', '.exe', '.bat', '.cmd'].map((extension) => name + extension) : [name]
+  const path = isWindows(options) ? win32 : posix
+  const names = isWindows(options)
+    ? ['.com', '.exe', '.bat', '.cmd'].map((extension) => name + extension)
+    : [name]
   const candidates = (readVariable('PATH', options) ?? '')
     .split(path.delimiter)
-    .map((folder) => (isWindows ? folder.replaceAll('"', '') : folder))
+    .map((folder) => (isWindows(options) ? folder.replaceAll('"', '') : folder))
     .filter((folder) => path.isAbsolute(folder))
     .flatMap((folder) => names.map((file) => path.join(folder, file)))
   return candidates.find((candidate) => exists(candidate)) ?? null
@@ -57,12 +61,12 @@ export interface SpawnPlan {
  */
 export function planSpawn(command: Command, options: ProcessOptions, exists = isFile): SpawnPlan {
   if ('shell' in command) {
-    if (options.platform !== 'win32') return { file: '/bin/sh', args: ['-c', command.shell] }
+    if (!isWindows(options)) return { file: '/bin/sh', args: ['-c', command.shell] }
     const args = ['/d', '/s', '/c', `"${command.shell}"`]
     return { file: systemProgram('cmd.exe', options), args, windowsVerbatimArguments: true }
   }
   const [program, ...args] = command
-  if (options.platform !== 'win32') return { file: program, args }
+  if (!isWindows(options)) return { file: program, args }
   // A missing program gets an absolute path too, so that starting it fails with the usual ENOENT.
   const file = win32.isAbsolute(program)
     ? program
@@ -81,7 +85,7 @@ export function startProcess(command: Command, options: ProcessOptions): ChildPr
     cwd: options.cwd,
     env: { ...options.env },
     // Starts a process group. On Windows, it would open a console window instead.
-    detached: options.platform !== 'win32',
+    detached: !isWindows(options),
     windowsHide: true,
     windowsVerbatimArguments,
   })
@@ -97,7 +101,7 @@ export function stopProcessTree(
   signal: NodeJS.Signals = 'SIGTERM',
 ): void {
   if (child.pid === undefined) return
-  if (options.platform === 'win32') {
+  if (isWindows(options)) {
     // Windows reuses process IDs quickly.
     if (child.exitCode !== null || child.signalCode !== null) return
     const killDirectly = (): void => void child.kill()
@@ -149,12 +153,13 @@ export function runProcess(command: Command, options: RunOptions): Promise<Proce
       stderr = (stderr + text).slice(-MAX_STDERR_CHARS)
     })
     const stop = (): void => {
-      if (stopped) return
-      stopped = true
-      stopProcessTree(child, options)
+      if (forceTimer !== undefined) return
+      // If the command has finished, what it left running in the background is meant to stay.
+      stopped = child.exitCode === null
+      if (stopped) stopProcessTree(child, options)
       forceTimer = setTimeout(() => {
-        stopProcessTree(child, options, 'SIGKILL')
-        // A daemon that left the process group may still hold the pipes open.
+        if (stopped) stopProcessTree(child, options, 'SIGKILL')
+        // A background process may still hold the pipes open.
         child.stdout.destroy()
         child.stderr.destroy()
       }, FORCE_STOP_AFTER_MS)
@@ -172,6 +177,13 @@ export function runProcess(command: Command, options: RunOptions): Promise<Proce
     child.stdin.end(options.input)
   })
 }
+
+/**
+ * Prepares untrusted text for an environment variable of a shell command. cmd.exe replaces `%NAME%` before it parses
+ * the line, so operators in the value would run as commands. POSIX shells do not parse the value.
+ */
+export const sanitizeShellVariable = (value: string, platform = process.platform): string =>
+  platform === 'win32' ? value.replaceAll('"', "'").replaceAll(/[&|<>^\r\n]/g, ' ') : value
 
 export const isProgramMissing = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && error.code === 'ENOENT'

@@ -1,12 +1,12 @@
 // The logins of the docker CLI on this machine: DOCKER_AUTH_CONFIG, ~/.docker/config.json and the credential helpers it names,
 // as the CLI reads them.
-import { execFile } from 'node:child_process'
-import { readFile } from 'node:fs/promises'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { z } from 'zod'
 import { registryNamed } from '../../shared/model/registry.ts'
 import type { AppDeps } from '../deps.ts'
 import { jsonOf } from '../jsonOf.ts'
+import { isProgramMissing, runProcess, type ProcessResult } from '../platform/processes.ts'
+import { readTextFile } from '../platform/textFiles.ts'
 
 /** As engines take it. */
 export interface Login {
@@ -140,7 +140,7 @@ async function fromHelper(helper: string, server: string, deps: HelperDeps): Pro
 
 /** Null without a file. */
 const readConfig = async (path: string): Promise<ConfigFile | null> =>
-  parseConfig(await readFile(path, 'utf8').catch(() => ''))
+  parseConfig((await readTextFile(path)) ?? '')
 
 /** Null for what docker itself would not take. */
 const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(jsonOf(json)).data ?? null
@@ -218,46 +218,24 @@ async function runHelper<T>(
   if (!/^[A-Za-z0-9._-]+$/.test(name)) return { value: null, trouble: 'its name cannot be a helper’s' }
   const program = `docker-credential-${name}`
   const patienceMs = deps.patienceMs ?? 10_000
-  return new Promise((resolve) => {
-    const child = execFile(
-      program,
-      [verb],
-      { timeout: patienceMs, killSignal: 'SIGKILL', env: withUsualPaths(deps), windowsHide: true },
-      (error, stdout, stderr) => {
-        if (error === null) {
-          const read = schema.safeParse(safeJson(stdout))
-          resolve(
-            read.success
-              ? { value: read.data, trouble: null }
-              : { value: null, trouble: `${program} answers what is not understood` },
-          )
-        } else if (error.code === 'ENOENT') {
-          resolve({ value: null, trouble: `there is no ${program} on this machine` })
-        } else if (error.killed === true) {
-          resolve({ value: null, trouble: `${program} does not answer within ${patienceMs / 1000} s` })
-        } else {
-          const words = `${stdout}\n${stderr}`.trim().split('\n', 1)[0] ?? ''
-          const knowsNone = /credentials not found|not found in native keychain|no credentials/i.test(words)
-          resolve({ value: null, trouble: knowsNone ? null : `${program} failed: ${words.slice(0, 200)}` })
-        }
-      },
-    )
-    child.stdin?.on('error', () => {})
-    child.stdin?.end(input)
-  })
-}
-
-/** A window that was not started from a terminal has a short PATH, where Docker Desktop's helpers are not. */
-function withUsualPaths({ env, homeDir }: HelperDeps): NodeJS.ProcessEnv {
-  if (process.platform === 'win32') return { ...env }
-  const usual = ['/usr/local/bin', '/opt/homebrew/bin', join(homeDir, '.docker', 'bin')]
-  return { ...env, PATH: [env['PATH'] ?? '/usr/bin:/bin', ...usual].join(delimiter) }
-}
-
-function safeJson(output: string): unknown {
+  let result: ProcessResult
   try {
-    return JSON.parse(output)
-  } catch {
-    return null
+    result = await runProcess([program, verb], { env: deps.env, input, timeoutMs: patienceMs })
+  } catch (error) {
+    const trouble = isProgramMissing(error)
+      ? `there is no ${program} on this machine`
+      : `${program} cannot be started`
+    return { value: null, trouble }
   }
+  if (result.stopped)
+    return { value: null, trouble: `${program} does not answer within ${patienceMs / 1000} s` }
+  if (result.code === 0) {
+    const parsed = schema.safeParse(jsonOf(result.stdout))
+    return parsed.success
+      ? { value: parsed.data, trouble: null }
+      : { value: null, trouble: `${program} answers what is not understood` }
+  }
+  const [message = ''] = `${result.stdout}\n${result.stderr}`.trim().split(/\r?\n/, 1)
+  const knowsNone = /credentials not found|not found in native keychain|no credentials/i.test(message)
+  return { value: null, trouble: knowsNone ? null : `${program} failed: ${message.slice(0, 200)}` }
 }

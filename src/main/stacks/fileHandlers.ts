@@ -22,8 +22,8 @@ export function stackFileHandlers(
     },
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
     readGit: (place, { signal }) =>
-      withClone(place, git, signal, async (path, root) => {
-        const source = await readStackFolder(path, signal, root)
+      withClone(place, git, signal, async (path, root, _git, index) => {
+        const source = await readStackFolder(path, signal, root, index)
         const { commit } = await commitIn(root, git, signal)
         // A login in the address is for this time only.
         const url = place.url.replace(/^(https?:\/\/)[^/@]*@/i, '$1')

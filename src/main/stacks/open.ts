@@ -35,7 +35,11 @@ export function openStacks(
     scaledByLoad,
   }: Pick<ActionTools, 'logins'> & Pick<StackTools, 'scaledByLoad'> & { readonly profiles: ShareProfiles },
 ) {
-  const git: GitDeps = { env: deps.env, gitLogin: (server) => store.secrets.one(owners.gitServer(server)) }
+  const git: GitDeps = {
+    env: deps.env,
+    fetch: deps.fetch,
+    gitLogin: (server) => store.secrets.one(owners.gitServer(server)),
+  }
   const stacks: StackTools = {
     plans: new HeldPlans(),
     revisions: revisionTable(store.database),

@@ -37,7 +37,7 @@ export async function findCompose(
       'host.noShell',
       'Compose runs on the machine itself, and this connection has no shell there.',
     )
-  const shell = await host.shell(signal)
+  const shell = await (host.clientShell?.(signal) ?? host.shell(signal))
   const preface = `DOCKER_HOST=${shellQuote(`unix://${socket}`)}; export DOCKER_HOST; unset DOCKER_CONTEXT COMPOSE_FILE COMPOSE_PROJECT_NAME COMPOSE_PROFILES`
   const look = async (asRoot: boolean): Promise<Answer> => {
     const { stdout } = await shell.run(`${preface}\n${lookScript}`, { signal, asRoot })

@@ -2,6 +2,7 @@
 import type { Held } from '../images/held.ts'
 import type { Handlers } from '../../shared/contract/index.ts'
 import type { Host } from '../engine/hosts/host.ts'
+import { expandPath } from '../platform/paths.ts'
 import { findCompose, type FoundCompose } from './findCompose.ts'
 import { lookThere } from './lookThere.ts'
 import { projectOf, type Project } from './project.ts'
@@ -34,7 +35,7 @@ export function standaloneHandlers(parts: StandaloneParts): Handlers['standalone
       return all[0]?.containers ?? []
     },
     hold: async ({ source, folder }, { signal }) => {
-      const project = await projectOf(source, folder, signal)
+      const project = await projectOf(source, folder && expandPath(folder), signal)
       return { id: projects.keep(project), files: project.files, bytes: project.bytes }
     },
     unset: async ({ connectionId, project, held }, { signal }) => {

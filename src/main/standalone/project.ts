@@ -10,6 +10,7 @@ import type { Lookup } from '../compose/load/variables.ts'
 import { contextOfFolder } from '../images/buildContext.ts'
 import { dockerfileIn, imagesUsed } from '../images/dockerfile.ts'
 import { memoryFile, type TarEntry } from '../images/tar.ts'
+import { modeForContent } from '../platform/fileModes.ts'
 import { topOf, referredFiles } from '../stacks/files/referredFiles.ts'
 import { isRecord, listOf, recordOf } from '../../shared/json.ts'
 
@@ -81,9 +82,7 @@ export async function projectOf(
     const tidy = insidePath(path)
     if (ignoredFiles.has(tidy)) continue
     const content = Buffer.from(text, encoding)
-    // Whether it may be run did not come along; a script that is mounted must be.
-    const isScript = content.subarray(0, 2).toString() === '#!'
-    entries.set(tidy, memoryFile(tidy, content, isScript ? 0o755 : 0o644))
+    entries.set(tidy, memoryFile(tidy, content, modeForContent(content)))
   }
   const compose = source.compose.map(insidePath)
   const missing = compose.find((path) => !entries.has(path))

@@ -5,6 +5,7 @@ import type { Engine } from '../engine/engine.ts'
 import { toAppError } from '../engine/toAppError.ts'
 import { dropContainer, makeContainer } from '../images/makeContainer.ts'
 import { memoryFile, tarOf } from '../images/tar.ts'
+import { modeForContent } from '../platform/fileModes.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { copyLabel } from './copyData.ts'
 import { createVolume, type VolumeWish } from './volumeVerbs.ts'
@@ -44,8 +45,7 @@ export async function fillVolume(
   try {
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
-      const isScript = bytes.subarray(0, 2).toString() === '#!'
-      return { ...memoryFile(path, bytes, isScript ? 0o755 : 0o644), owner }
+      return { ...memoryFile(path, bytes, modeForContent(bytes)), owner }
     })
     const archive = Readable.from(tarOf(entries))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })

@@ -17,6 +17,13 @@ async function read(path: string, answer: unknown, login: string | null = 'ada:t
   return openPullRequests(url, { env: {}, gitLogin: () => login }, new AbortController().signal)
 }
 
+it('uses the fetch of the host, which knows the system proxy and certificates', async () => {
+  const git = { env: {}, fetch: async () => Response.json([]) }
+  expect(
+    await openPullRequests('http://127.0.0.1:1/shop/web.git', git, new AbortController().signal),
+  ).toEqual([])
+})
+
 it('reads merge requests of GitLab', async () => {
   const common = {
     title: 'Search',

@@ -122,7 +122,7 @@ async function ask<T>(
   const statuses: number[] = []
   for (const api of apis) {
     const [address, schema] = question(api)
-    const { status, text } = await get(address, api, signal).catch(() => {
+    const { status, text } = await get(address, api, git, signal).catch(() => {
       signal.throwIfAborted()
       throw failed(
         `${new URL(address).origin} does not answer`,
@@ -140,8 +140,8 @@ async function ask<T>(
   )
 }
 
-async function get(address: string, { authorization }: Api, signal: AbortSignal) {
-  const response = await fetch(address, {
+async function get(address: string, { authorization }: Api, git: GitDeps, signal: AbortSignal) {
+  const response = await (git.fetch ?? fetch)(address, {
     headers: { accept: 'application/json', ...(authorization ? { authorization } : {}) },
     signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
   })

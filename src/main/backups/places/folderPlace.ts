@@ -1,7 +1,8 @@
 // A folder on this machine, such as a mounted disk or share.
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
-import { dirname, join, relative, sep } from 'node:path'
+import { dirname, join } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
+import { relativePosixPath } from '../../platform/paths.ts'
 import { partSuffix, type Place, type PlacedFile } from './place.ts'
 
 const readBytes = 1024 * 1024
@@ -21,7 +22,7 @@ export function folderPlace(root: string): Place {
         const path = join(parentPath, name)
         try {
           const { size, mtime } = await stat(path)
-          return [{ path: relative(root, path).split(sep).join('/'), bytes: size, changedAt: mtime }]
+          return [{ path: relativePosixPath(root, path), bytes: size, changedAt: mtime }]
         } catch (error) {
           // Removed meanwhile
           if (codeOf(error) === 'ENOENT') return []

@@ -1,12 +1,14 @@
 // This very machine: /bin/sh here, and the engine behind its socket. Also engines that come without a shell.
-import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import net from 'node:net'
-import { hostname } from 'node:os'
+import { hostname, release } from 'node:os'
 import type { Duplex } from 'node:stream'
+import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { startProcess, stopProcessTree } from '../../platform/processes.ts'
+import { askJson } from '../ask.ts'
 import type { Engine } from '../engine.ts'
 import type { LinkDeps } from '../linkDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
@@ -19,17 +21,23 @@ import { StandingEngine } from './standingEngine.ts'
 import { terminalHere } from './localTerminal.ts'
 import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
 
+const INFO_TIMEOUT_MS = 5000
+const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
+
 /** An engine by any endpoint, and a shell where there is one. */
 export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
   readonly #engine: StandingEngine
   readonly #env: LinkDeps['env']
+  /** Whether the engine runs directly on this computer; null until it has responded. */
+  #isNode: boolean | null
   #closed = false
 
   constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, wrong: WrongPasswords) {
     this.address = hostAddress(endpoint)
     this.#env = deps.env
+    this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
     this.#engine = new StandingEngine((signal) =>
       openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
@@ -43,6 +51,34 @@ export class EngineHost implements Host {
   }
 
   async shell(signal: AbortSignal): Promise<Shell> {
+    const shell = await this.clientShell(signal)
+    if (await this.#runsEngine(signal)) return shell
+    throw new AppError(
+      'host.noShell',
+      `The engine at ${this.address} runs in a virtual machine or on another host.`,
+      {
+        hint: 'This needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
+      },
+    )
+  }
+
+  /** A local socket may lead into a VM, as with Docker Desktop, whose files, addresses and process IDs are not those here. */
+  async #runsEngine(signal: AbortSignal): Promise<boolean> {
+    if (this.#isNode !== null) return this.#isNode
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
+    try {
+      const response = await askJson(await this.engine(limit), { path: '/info', about: 'the engine' }, limit)
+      const { Name, KernelVersion } = engineInfo.parse(response)
+      this.#isNode = Name === hostname() && KernelVersion === release()
+      return this.#isNode
+    } catch {
+      signal.throwIfAborted()
+      // The shell is needed to install, start or restart an engine that does not respond.
+      return true
+    }
+  }
+
+  async clientShell(signal: AbortSignal): Promise<Shell> {
     signal.throwIfAborted()
     if (this.#closed) throw gone()
     if (this.#shell instanceof AppError) throw this.#shell
@@ -59,8 +95,12 @@ export class EngineHost implements Host {
     return terminalHere(words, size, this.#env)
   }
 
-  async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
-    if (this.#shell instanceof AppError)
+  async listen(
+    port: number,
+    onConnection: (socket: Duplex) => void,
+    signal: AbortSignal,
+  ): Promise<() => void> {
+    if (!(await this.#runsEngine(signal)))
       throw new AppError(
         'ssh.forwardRefused',
         `${this.address} is not reached over SSH: it has no way back to here.`,
@@ -103,8 +143,7 @@ const gone = (): AppError => new AppError('cancelled', 'The link to the machine 
 
 async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<Running> {
   signal.throwIfAborted()
-  // A process group of its own, to be ended whole.
-  const child = spawn('/bin/sh', [...command.words], { detached: true, env: { ...env }, stdio: 'pipe' })
+  const child = startProcess(['/bin/sh', ...command.words], { env })
   let over = false
   const status = new Promise<number | null>((resolve) => child.once('exit', resolve))
   const ended = new Promise<number | null>((resolve, reject) => {
@@ -117,7 +156,6 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
       resolve(code)
     })
   })
-  child.stdin.on('error', () => {}) // a script need not read all of its input
   return {
     stdin: child.stdin,
     stdout: child.stdout,
@@ -129,12 +167,7 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
       child.stdout.resume()
       child.stderr.resume()
       // The end of its stdin tells it.
-      if (over || command.lifeline || child.pid === undefined) return
-      try {
-        process.kill(-child.pid, 'SIGTERM')
-      } catch {
-        // It ended in this moment, or is root's, which ends once it can read no more.
-      }
+      if (!over && !command.lifeline) stopProcessTree(child, { env })
     },
   }
 }

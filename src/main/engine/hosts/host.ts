@@ -76,6 +76,11 @@ export interface Host {
   readonly address: string
   /** Works without an engine there; stays of use over a loss. Errors: `ssh.*`, `host.noShell` over TLS or to the demo. */
   shell(signal: AbortSignal): Promise<Shell>
+  /**
+   * A shell next to the engine's socket, for Docker clients such as Compose. Unlike `shell`, it may be outside the VM
+   * that runs the engine. If absent, use `shell`.
+   */
+  clientShell?(signal: AbortSignal): Promise<Shell>
   /** Errors: `ssh.*`, `docker.*`. */
   engine(signal: AbortSignal): Promise<Engine>
   /**

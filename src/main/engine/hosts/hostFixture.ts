@@ -7,7 +7,8 @@ import { openHost } from './openHost.ts'
 export const localDeps = (folder: string): LinkDeps => ({
   homeDir: folder,
   env: { PATH: process.env['PATH'] },
-  platform: process.platform,
+  // Tests use the local shell as the shell of a node, which Swarmdeck allows only on Linux.
+  platform: process.platform === 'darwin' ? 'linux' : process.platform,
   dataDir: folder,
   log: () => {},
   startDemo: () => Promise.reject(new Error('no demo here')),

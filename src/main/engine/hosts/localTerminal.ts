@@ -1,9 +1,9 @@
 // A program with a terminal on this very machine. Node has none to give; `script` of util-linux has.
-import { spawn } from 'node:child_process'
 import { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/shellQuote.ts'
+import { startProcess } from '../../platform/processes.ts'
 import type { LinkDeps } from '../linkDeps.ts'
 import type { HostTerminal } from './host.ts'
 
@@ -15,17 +15,15 @@ export async function terminalHere(
 ): Promise<HostTerminal> {
   if (process.platform !== 'linux') throw unavailable()
   const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${words.map(shellQuote).join(' ')}`
-  const child = spawn('script', ['-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'], {
+  const child = startProcess(['script', '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'], {
     env: { ...env, TERM: 'xterm-256color' },
-    detached: true,
-    stdio: ['pipe', 'pipe', 'ignore'],
   })
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
   await new Promise<void>((resolve, reject) => {
     child.once('spawn', resolve)
     child.once('error', (cause) => reject(unavailable(cause)))
   })
-  child.stdin.on('error', () => {}) // it may end while somebody types
+  child.stderr.resume()
   return {
     stream: Duplex.from({ readable: child.stdout, writable: child.stdin }),
     setSize: null,

@@ -1,15 +1,17 @@
 // Git repositories, reached with this machine's git: cloned for the moment into a private folder that is always removed, or only
 // asked for their newest commit.
-import { execFile, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { basename, isAbsolute, join, relative, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import { mostCommits, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
 import { shellQuote } from '../../../shared/shellQuote.ts'
+import { isInsideFolder } from '../../platform/paths.ts'
+import { isProgramMissing, runProcess } from '../../platform/processes.ts'
 import { completeClone } from './completeClone.ts'
-import { checkedAddress, gitServerOf, shown } from './gitAddress.ts'
+import { checkedAddress, gitServerOf, isLocalRepository, shown } from './gitAddress.ts'
+import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
 
 export interface GitPlace {
   readonly url: string
@@ -25,6 +27,8 @@ export interface GitDeps {
   readonly env: Readonly<Record<string, string | undefined>>
   /** The login that is kept for a Git server, as in `https://github.com`: `USER:TOKEN`; null where there is none. */
   readonly gitLogin?: (origin: string) => string | null
+  /** For the API of a Git server; see `AppDeps.fetch`. */
+  readonly fetch?: typeof fetch
 }
 
 /** As in `refs/pull/12/head`: `git clone` does not take it. */
@@ -45,7 +49,7 @@ export async function withClone<T>(
   place: GitPlace,
   deps: GitDeps,
   signal: AbortSignal,
-  then: (path: string, root: string, git: Git) => Promise<T>,
+  then: (path: string, root: string, git: Git, index: GitIndex) => Promise<T>,
 ): Promise<T> {
   const given = checkedAddress(place.url)
   checkedRef(place.ref)
@@ -57,7 +61,8 @@ export async function withClone<T>(
     const env: Run['env'] = place.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
     const run = { folder, deps, limit, signal, url: given, what: 'cloned', limitMs, env } as const
     const git = (...words: string[]) => runGit(words, run)
-    const url = (await isPlainFolder(given)) ? await committed(given, folder, git) : given
+    const isPlain = await isPlainFolder(given)
+    const url = isPlain ? await committed(given, folder, git) : given
     if (/^[0-9a-f]{40}$/.test(place.ref) || isOfPullRequest(place.ref)) {
       await git('init', '-q', '--', clone)
       await git('-C', clone, 'fetch', '-q', '--depth', '1', '--', url, place.ref)
@@ -75,19 +80,25 @@ export async function withClone<T>(
     }
     const root = await realpath(clone)
     const inClone: Git = (words, more) => runGit(['-C', clone, ...words], { ...run, ...more })
-    if (place.whole === true) await completeClone(root, given, inClone)
-    const wanted = await realpath(resolve(root, place.path)).catch(() => null)
-    if (wanted === null || relative(root, wanted).startsWith('..') || isAbsolute(relative(root, wanted)))
+    const submodules = place.whole === true ? await completeClone(root, given, inClone) : []
+    const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
+    const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
+    const wanted = await resolveLinks(resolve(root, place.path), index)
+    if (wanted === null || !isInsideFolder(root, wanted))
       throw new AppError('input.invalid', `There is no ${place.path} in ${shown(given)}.`, { field: 'path' })
-    return await then(wanted, root, inClone)
+    return await then(wanted, root, inClone, index)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await removeClone(folder)
   }
 }
 
+/** On Windows, a virus scanner may briefly lock new files. */
+const removeClone = (folder: string): Promise<void> =>
+  rm(folder, { recursive: true, force: true, maxRetries: 5 })
+
 /** A folder of this machine that is no repository. */
 const isPlainFolder = async (url: string): Promise<boolean> =>
-  url.startsWith('/') &&
+  isLocalRepository(url) &&
   (await stat(url).then(
     (found) => found.isDirectory(),
     () => false,
@@ -168,7 +179,7 @@ async function refusePlainFolder(url: string): Promise<void> {
 /** `more.env` comes on top of what git gets anyway. @returns what it printed */
 export type Git = (
   words: readonly string[],
-  more?: Partial<Pick<Run, 'env' | 'what' | 'url'>>,
+  more?: Partial<Pick<Run, 'env' | 'what' | 'url' | 'fullOutput'>>,
 ) => Promise<string>
 
 interface Part {
@@ -207,7 +218,7 @@ export async function withHistory<T>(
     } else await git(['clone', '-q', ...history, '--single-branch', '--no-tags', ...branch, '--', url, 'log'])
     return await then((words, more) => git(['-C', 'log', ...words], more), folder)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await removeClone(folder)
   }
 }
 
@@ -341,6 +352,8 @@ interface Run {
   readonly what: 'cloned' | 'read' | 'written to'
   readonly limitMs: number
   readonly env?: Readonly<Record<string, string>>
+  /** Lifts the limit on the length of the output. */
+  readonly fullOutput?: true
 }
 
 /** By the environment, where no other user can read it; git sends it to this server only. */
@@ -361,31 +374,38 @@ async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> 
   const own = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
   const command =
     env['GIT_SSH_COMMAND'] ??
-    (await new Promise<string>((done) => {
-      execFile('git', ['config', '--get', 'core.sshCommand'], { cwd: folder, env }, (_, printed) => {
-        done(printed.trim() || own)
-      })
-    }))
+    (await runProcess(['git', 'config', '--get', 'core.sshCommand'], { cwd: folder, env }).then(
+      ({ stdout }) => stdout.trim() || own,
+      () => own,
+    ))
   return `${command} ${/plink/i.test(command) ? '-batch' : '-o BatchMode=yes'}`
 }
 
-interface Ended {
-  readonly code: number | null
-  readonly said: string
-  readonly printed: string
-}
-/** Nothing that is read here is longer. */
+/** Longer output is cut at the end of a line. */
 const mostPrinted = 100_000
+
+const GIT_OPTIONS = [
+  // A repository must not be able to run programs.
+  'core.hooksPath=/dev/null',
+  'protocol.ext.allow=never',
+  'core.fsmonitor=false',
+  // The files go to Linux, but Git for Windows converts them to CRLF by default.
+  'core.autocrlf=false',
+  'core.eol=lf',
+  'core.longpaths=true',
+].flatMap((setting) => ['-c', setting])
 
 /** @returns what it printed */
 async function runGit(
   words: readonly string[],
-  { folder, deps, limit, signal, url, what, limitMs: longest, env: more }: Run,
+  { folder, deps, limit, signal, url, what, limitMs: longest, env: more, fullOutput }: Run,
 ): Promise<string> {
   const env = {
     ...deps.env,
     LC_ALL: 'C',
     GIT_TERMINAL_PROMPT: '0',
+    // Git Credential Manager would open a sign-in window. It still provides the credentials that it has stored.
+    GCM_INTERACTIVE: '0',
     GIT_ASKPASS: '',
     SSH_ASKPASS: '',
     GIT_SSH_COMMAND: await sshCommand(deps.env, folder),
@@ -398,40 +418,17 @@ async function runGit(
     ...loginIn(url, deps),
     ...more,
   }
-  // Links in a repository may point anywhere, and its filters may run programs: neither is followed.
-  const safe = [
-    '-c',
-    'core.hooksPath=/dev/null',
-    '-c',
-    'protocol.ext.allow=never',
-    '-c',
-    'core.fsmonitor=false',
-  ]
-  const { code, said, printed } = await new Promise<Ended>((done, reject) => {
-    const child = spawn('git', [...safe, ...words], { cwd: folder, env, stdio: ['ignore', 'pipe', 'pipe'] })
-    let said = ''
-    let printed = ''
-    child.stdout.setEncoding('utf8')
-    child.stdout.on('data', (text: string) => {
-      if (printed.length < mostPrinted) printed += text
-    })
-    const end = (): void => void child.kill('SIGTERM')
-    limit.addEventListener('abort', end, { once: true })
-    child.stderr.setEncoding('utf8')
-    child.stderr.on('data', (text: string) => {
-      said = (said + text).slice(-4000)
-    })
-    child.once('error', reject)
-    child.once('close', (code) => {
-      limit.removeEventListener('abort', end)
-      done({ code, said, printed })
-    })
-    if (limit.aborted) end()
-  }).catch((cause: unknown) => {
-    throw isMissing(cause)
-      ? new AppError('git.missing', 'This machine has no git that can be started.', { cause })
-      : new AppError('git.failed', 'git could not be started.', { cause })
-  })
+  const {
+    code,
+    stdout,
+    stderr: said,
+  } = await runProcess(['git', ...GIT_OPTIONS, ...words], { cwd: folder, env, signal: limit }).catch(
+    (cause: unknown) => {
+      throw isProgramMissing(cause)
+        ? new AppError('git.missing', 'This machine has no git that can be started.', { cause })
+        : new AppError('git.failed', 'git could not be started.', { cause })
+    },
+  )
   if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
   if (limit.aborted)
     throw new AppError('git.failed', `${shown(url)} was not ${what} within ${longest / 1000} s.`, {
@@ -451,7 +448,8 @@ async function runGit(
       ...hintFor(said, url),
       details: { said: said.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
     })
-  return printed
+  const isTooLong = stdout.length > mostPrinted && fullOutput !== true
+  return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', mostPrinted) + 1) : stdout
 }
 
 /** What helps where ssh, not git, has failed: the terminal can ask what nobody is asked here. */
@@ -490,6 +488,3 @@ function reason(said: string): string {
     .replaceAll(/\/\/[^/@\s]*@/g, '//…@')
     .replace(/\.$/, '')
 }
-
-const isMissing = (cause: unknown): boolean =>
-  cause instanceof Error && 'code' in cause && cause.code === 'ENOENT'

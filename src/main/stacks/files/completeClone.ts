@@ -1,29 +1,34 @@
 // What `git clone` leaves out of a repository: submodules, in the commits that it names, and files that are kept in Git LFS.
 import { lstat, realpath, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { AppError } from '../../../shared/errors.ts'
+import { toPosixPath } from '../../../shared/localPath.ts'
 import type { Git } from './cloneGit.ts'
-import { checkedAddress, gitServerOf } from './gitAddress.ts'
+import { checkedAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
+import { readGitIndex, type GitIndex } from './gitIndex.ts'
 
 /**
  * @param root of the clone, without links in its path @param url where it was cloned from
+ * @returns the indexes of the submodules
  * Errors: `git.*` with the submodule or the file that cannot be had.
  */
-export async function completeClone(root: string, url: string, git: Git): Promise<void> {
+export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {
   await fetchLargeFiles(url, git)
+  const indexes: GitIndex[] = []
   for (const { path, address, commit } of await submodulesIn(root, url, git)) {
     const folder = join(root, path)
     const within: Git = (words, more) => git(['-C', path, ...words], { url: address, ...more })
     try {
       // A repository must not have this machine write or read elsewhere.
       if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a link.`)
-      if (address.startsWith('/') && !url.startsWith('/'))
+      if (isLocalRepository(address) && !isLocalRepository(url))
         throw new AppError('git.failed', `${address} is a folder of this machine.`)
-      checkedAddress(address)
+      const checked = checkedAddress(address)
       await within(['init', '-q'])
-      await within(['fetch', '-q', '--depth', '1', '--', address, commit])
+      await within(['fetch', '-q', '--depth', '1', '--', checked, commit])
       await within(['checkout', '-q', 'FETCH_HEAD', '--'])
-      await completeClone(folder, address, within)
+      indexes.push(await readGitIndex(folder, within), ...(await completeClone(folder, checked, within)))
       await rm(join(folder, '.git'), { recursive: true, force: true })
     } catch (error) {
       throw error instanceof AppError && error.code.startsWith('git.')
@@ -31,6 +36,7 @@ export async function completeClone(root: string, url: string, git: Git): Promis
         : error
     }
   }
+  return indexes
 }
 
 function missing(
@@ -80,7 +86,7 @@ async function submodulesIn(root: string, url: string, git: Git): Promise<Submod
 /** `../lib.git` lies beside the repository that names it. */
 function addressFrom(url: string, address: string): string {
   if (!/^\.\.?\//.test(address)) return address
-  let base = url.replace(/\/+$/, '')
+  let base = toPosixPath(url, process.platform).replace(/\/+$/, '')
   let rest = address
   for (let step = /^\.\.?\//.exec(rest); step !== null; step = /^\.\.?\//.exec(rest)) {
     rest = rest.slice(step[0].length)
@@ -101,7 +107,7 @@ async function fetchLargeFiles(url: string, git: Git): Promise<void> {
   const [first = '', ...others] = pointers.split('\n').filter((line) => line !== '')
   if (first === '' || !(await git(['check-attr', 'filter', '--', first])).endsWith(': lfs\n')) return
   try {
-    await git(['config', 'remote.origin.url', url.startsWith('/') ? `file://${url}` : url])
+    await git(['config', 'remote.origin.url', isLocalRepository(url) ? pathToFileURL(url).href : url])
     await git(['lfs', 'install', '--local', '--skip-repo'])
     await git(['lfs', 'pull'], { env: {} })
   } catch (error) {

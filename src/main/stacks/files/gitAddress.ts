@@ -1,6 +1,7 @@
 // Addresses of repositories, as git takes them.
 import { unescape } from 'node:querystring'
 import { AppError } from '../../../shared/errors.ts'
+import { cleanTypedPath, isAbsoluteLocalPath, toPosixPath } from '../../../shared/localPath.ts'
 
 /** Null for addresses that take no user name and token. */
 export function gitServerOf(url: string): string | null {
@@ -8,13 +9,17 @@ export function gitServerOf(url: string): string | null {
   return parsed === null || parsed.username !== '' ? null : parsed.origin
 }
 
+/** Whether the address is a folder. It may have been saved on another system. */
+export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
+
 /** Only what git reaches by itself: https, http, ssh, git, `user@host:path`, or a repository here by its whole path. */
-export function checkedAddress(given: string): string {
-  const url = given.trim()
+export function checkedAddress(given: string, platform = process.platform): string {
+  const url = cleanTypedPath(given)
   const isKnown =
     /^(https?|ssh|git):\/\/[^\s-][^\s]*$/i.test(url) ||
     /^[A-Za-z0-9_.][A-Za-z0-9_.-]*@[A-Za-z0-9][A-Za-z0-9.-]*:(?!:)[^\s]+$/.test(url) ||
-    /^\/[^\0\n]*$/.test(url)
+    // Except on Windows, Git would take `C:\src` for a path on the SSH host C.
+    (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
   if (isKnown && !url.includes('::')) return url
   throw new AppError('git.failed', `${shown(url)} is not an address that can be cloned from here.`, {
     hint: 'Use an address that begins with https://, http:// or ssh://, one like git@host:team/stack.git, or a whole path of this machine.',
@@ -35,8 +40,12 @@ export interface RepositoryAt {
 }
 
 export function repositoryAt(given: string): RepositoryAt {
-  const url = URL.parse(given.trim().replace(/^([^/@:]+@[^/:]+):\/?/, 'ssh://$1/'))
-  const path = (url?.pathname ?? given).replace(/^\/+/, '').replace(/(?:\/?\.git)?\/*$/, '')
+  const url = isLocalRepository(given)
+    ? null
+    : URL.parse(given.trim().replace(/^([^/@:]+@[^/:]+):\/?/, 'ssh://$1/'))
+  const path = (url?.pathname ?? toPosixPath(given, process.platform))
+    .replace(/^\/+/, '')
+    .replace(/(?:\/?\.git)?\/*$/, '')
   if (url === null) return { origin: null, path, login: null }
   if (!url.protocol.startsWith('http')) return { origin: `https://${url.hostname}`, path, login: null }
   const token = url.password || url.username

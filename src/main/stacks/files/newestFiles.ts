@@ -2,7 +2,9 @@
 import { join } from 'node:path'
 import { readFile, writeFile } from 'node:fs/promises'
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
+import { normalizeLineEndings } from '../../platform/textFiles.ts'
 import { commitIn, withClone, type Git, type GitDeps } from './cloneGit.ts'
+import { readGitIndex } from './gitIndex.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
 /**
@@ -15,12 +17,13 @@ export function newestFiles(
   signal: AbortSignal,
 ): Promise<StackSource> {
   const { commit, ...place } = before.git
-  return withClone(place, deps, signal, async (path, root, git) => {
-    const fetched = await readStackFolder(path, signal, root)
+  return withClone(place, deps, signal, async (path, root, git, index) => {
+    const fetched = await readStackFolder(path, signal, root, index)
     const newest = await commitIn(root, deps, signal)
     const base = await git(['fetch', '-q', '--depth', '1', 'origin', commit])
       .then(() => git(['checkout', '-q', '-f', 'FETCH_HEAD', '--']))
-      .then(() => readStackFolder(path, signal, root))
+      .then(() => readGitIndex(root, git))
+      .then((baseIndex) => readStackFolder(path, signal, root, baseIndex))
       // That commit is no longer there, or held no stack: what was changed here cannot be told from what was changed there.
       .catch(() => null)
     signal.throwIfAborted()
@@ -63,7 +66,10 @@ export async function merged(
 ): Promise<string> {
   const paths = ['ours', 'base', 'theirs'].map((name) => join(folder, `swarmdeck-${name}`))
   const [into = '', ...others] = paths
-  for (const [index, { text }] of [ours, base, theirs].entries()) await writeFile(paths[index] ?? '', text)
+  // Earlier versions cloned with CRLF on Windows. That is not a change to keep.
+  const ourText = base.text.includes('\r') ? ours.text : normalizeLineEndings(ours.text)
+  for (const [index, text] of [ourText, base.text, theirs.text].entries())
+    await writeFile(paths[index] ?? '', text)
   await git(['merge-file', '-q', '--theirs', into, ...others])
   return readFile(into, 'utf8')
 }

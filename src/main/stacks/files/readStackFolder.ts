@@ -1,11 +1,14 @@
 // Reads Compose files and what they name from a folder of this machine. Nothing else in it is read, whoever asks.
-import { open, readdir, readFile, realpath, stat } from 'node:fs/promises'
+import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { basename, dirname, isAbsolute, join, posix, relative, resolve, sep } from 'node:path'
+import { basename, dirname, join, posix, resolve, sep } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import { preciseBytes } from '../../../shared/units.ts'
 import { yamlInUtf16 } from '../../../shared/utf16.ts'
+import { expandPath, isInsideFolder, relativePosixPath } from '../../platform/paths.ts'
+import { readTextFile } from '../../platform/textFiles.ts'
+import { NO_GIT_INDEX, resolveLinks, type GitIndex } from './gitIndex.ts'
 import { referredFiles } from './referredFiles.ts'
 
 const composeNames = [
@@ -37,15 +40,16 @@ export async function readStackFolder(
   path: string,
   signal: AbortSignal,
   root?: string,
+  index = NO_GIT_INDEX,
 ): Promise<StackSource> {
-  const given = isAbsolute(path) ? path : resolve(path)
+  const given = resolve(expandPath(path))
   const kind = await stat(given).catch(() => null)
   if (kind === null) throw refused(`There is no ${given} here.`, 'Enter the whole path of a folder or file.')
   const isOneFile = kind.isFile()
   if (isOneFile && !composeLike.test(given))
     throw refused(`${basename(given)} is no Compose file.`, 'Choose a file that ends with .yml or .yaml.')
   const folder = await realpath(isOneFile ? dirname(given) : given)
-  const reader = new Reader(folder, root === undefined ? folder : await realpath(root), signal)
+  const reader = new Reader(folder, root === undefined ? folder : await realpath(root), index, signal)
   const compose = isOneFile
     ? [basename(given)]
     : await composeFilesIn(folder, root === undefined ? null : await realpath(root))
@@ -108,7 +112,7 @@ async function composeFilesIn(folder: string, root: string | null): Promise<stri
   }
   const yaml = names.filter((name) => composeLike.test(name))
   if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
-  if (root !== null) throw await notInClone(relative(root, folder), root)
+  if (root !== null) throw await notInClone(relativePosixPath(root, folder), root)
   throw refused(
     yaml.length === 0
       ? `There is no Compose file in ${folder}.`
@@ -122,11 +126,11 @@ async function notInClone(below: string, root: string): Promise<AppError> {
   const all = await readdir(root, { recursive: true, withFileTypes: true })
   const yaml = all
     .filter((each) => each.isFile() && composeLike.test(each.name))
-    .map((each) => relative(root, join(each.parentPath, each.name)).split(sep).join('/'))
+    .map((each) => relativePosixPath(root, join(each.parentPath, each.name)))
     .filter((path) => !/(^|\/)(\.|node_modules\/)/.test(path))
     .toSorted((a, b) => a.split('/').length - b.split('/').length || a.localeCompare(b, 'en'))
     .slice(0, mostFiles)
-  const texts = await Promise.all(yaml.map((path) => readFile(join(root, path), 'utf8').catch(() => '')))
+  const texts = await Promise.all(yaml.map((path) => readTextFile(join(root, path))))
   const choices = yaml
     .filter((_, index) => /^["']?services["']?\s*:/m.test(texts[index] ?? ''))
     .slice(0, mostChoices)
@@ -148,13 +152,15 @@ async function notInClone(below: string, root: string): Promise<AppError> {
 class Reader {
   readonly #folder: string
   readonly #root: string
+  readonly #index: GitIndex
   readonly #signal: AbortSignal
   readonly #files = new Map<string, StackFile>()
   #bytes = 0
 
-  constructor(folder: string, root: string, signal: AbortSignal) {
+  constructor(folder: string, root: string, index: GitIndex, signal: AbortSignal) {
     this.#folder = folder
     this.#root = root
+    this.#index = index
     this.#signal = signal
   }
 
@@ -180,10 +186,9 @@ class Reader {
   async may(path: string, as: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if (this.#files.has(path)) return
-    const full = await realpath(join(this.#folder, path)).catch(() => null)
+    const full = await resolveLinks(join(this.#folder, path), this.#index)
     if (full === null) return
-    const away = relative(this.#root, full)
-    if (away === '..' || away.startsWith(`..${sep}`) || isAbsolute(away)) {
+    if (!isInsideFolder(this.#root, full)) {
       if (as !== 'compose') return
       throw refused(
         `${path} leads out of ${this.#root}.`,
@@ -205,14 +210,16 @@ class Reader {
   async #mounted(path: string, full: string): Promise<void> {
     const all = await readdir(full, { recursive: true, withFileTypes: true }).catch(() => [])
     const found = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
-    const files = found.filter((each) => each.isFile())
+    const files = found.filter(
+      (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
+    )
     if (files.length > mostMountFiles || found.length > 10 * mostMountFiles) return
     const sizes = await Promise.all(
       files.map(async (each) => (await stat(join(each.parentPath, each.name))).size),
     )
     if (sizes.reduce((sum, size) => sum + size, 0) > mostMountBytes) return
     for (const each of files) {
-      const inside = relative(full, join(each.parentPath, each.name)).split(sep).join('/')
+      const inside = relativePosixPath(full, join(each.parentPath, each.name))
       await this.may(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
     }
   }

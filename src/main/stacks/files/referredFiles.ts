@@ -1,5 +1,6 @@
 // Which files beside a Compose file it refers to, by their paths as written: what an import has to bring along.
 import { parseDocument } from 'yaml'
+import { isAbsoluteLocalPath } from '../../../shared/localPath.ts'
 
 export interface Referred {
   /** Files that loading needs or may need: env_file, configs, secrets, label files, files of `extends`. */
@@ -18,7 +19,7 @@ export function referredFiles(text: string): Referred {
   const top = topOf(text)
   const add = (to: Set<string>, value: unknown): void => {
     if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
-    if (value.startsWith('/') || value.startsWith('~') || /^[A-Za-z]:[\\/]/.test(value)) return
+    if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
     to.add(value)
   }
   const addPaths = (to: Set<string>, value: unknown): void => {

@@ -1,14 +1,16 @@
 // Catalogues that were added by their Git address. Each is cloned once; of the clone only the files of its templates are kept,
 // one JSON file a catalogue, and read again when the repository has something newer.
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { basename, join, relative, sep } from 'node:path'
+import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { z, ZodError } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { catalogueSource, type Catalogue, type CatalogueSource } from '../../../shared/model/template.ts'
 import type { Log } from '../../deps.ts'
+import { relativePosixPath } from '../../platform/paths.ts'
+import { decodeTextFile } from '../../platform/textFiles.ts'
 import { commitIn, newestCommit, withClone, type GitDeps } from '../files/cloneGit.ts'
-import { shown } from '../files/gitAddress.ts'
+import { isLocalRepository, shown } from '../files/gitAddress.ts'
 import { readStackFolder } from '../files/readStackFolder.ts'
 import { dokployTemplate } from './dokploy.ts'
 import { portainerEntries, type ReadStack } from './portainer.ts'
@@ -102,7 +104,7 @@ export class Catalogues {
         (commit) => commit === kept.commit,
         (error: unknown) => {
           // A folder without Git has no commits to ask for.
-          if (url.startsWith('/')) return false
+          if (isLocalRepository(url)) return false
           throw error
         },
       )
@@ -136,8 +138,8 @@ export class Catalogues {
   }
 
   readonly #readStack: ReadStack = ({ url, path }, signal) =>
-    withClone({ url, ref: '', path }, this.#parts.git, signal, async (at, root) => {
-      const source = await readStackFolder(at, signal, root)
+    withClone({ url, ref: '', path }, this.#parts.git, signal, async (at, root, _git, index) => {
+      const source = await readStackFolder(at, signal, root, index)
       const { commit } = await commitIn(root, this.#parts.git, signal)
       return { ...source, git: { url, ref: '', path, commit } }
     })
@@ -171,7 +173,7 @@ async function filesOf(
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<Pick<KeptCatalogue, 'files' | 'commit'>> {
-  return withClone({ url, ref, path }, git, signal, async (at, root) => {
+  return withClone({ url, ref, path }, git, signal, async (at, root, _git, { textLinks }) => {
     const isFile = (await stat(at)).isFile()
     // A link may lead out of the clone: only files themselves are read.
     const found = isFile ? [] : await readdir(at, { recursive: true, withFileTypes: true })
@@ -179,7 +181,9 @@ async function filesOf(
       ? ['']
       : found
           .filter((each) => each.isFile())
-          .map((each) => relative(at, join(each.parentPath, each.name)).split(sep).join('/'))
+          .map((each) => join(each.parentPath, each.name))
+          .filter((file) => !textLinks.has(file))
+          .map((file) => relativePosixPath(at, file))
           .filter(isTemplateFile)
     const files: Record<string, string> = {}
     let bytes = 0
@@ -193,9 +197,7 @@ async function filesOf(
           field: 'path',
         })
       // As Windows saves them: a script would not run in a container.
-      files[name === '' ? basename(at) : name] = (await readFile(whole, 'utf8'))
-        .replace(/^\uFEFF/, '')
-        .replaceAll(/\r\n?/g, '\n')
+      files[name === '' ? basename(at) : name] = decodeTextFile(await readFile(whole))
     }
     if (wanted.length === 0)
       throw new AppError('input.invalid', `There are no templates in ${shown(url)}.`, {

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import type { TemplateField } from '../../../shared/model/template.ts'
+import { isLocalRepository } from '../files/gitAddress.ts'
 import { containerStack, variableOf } from './portainerContainer.ts'
 import { digestOf, toldBy, type Template, type Wish } from './template.ts'
 
@@ -99,7 +100,7 @@ function portainerTemplate(given: unknown, id: string, catalogue: string, read: 
     }
   }
   const { repository } = stackOf.parse(given)
-  if (repository.url.startsWith('/') && !catalogue.startsWith('/'))
+  if (isLocalRepository(repository.url) && !isLocalRepository(catalogue))
     throw new Error(
       'Its files are in a folder of this machine, which a catalogue from elsewhere cannot know.',
     )

@@ -1,6 +1,7 @@
 // What a new app is made of: what its repository says, and what was set by hand, which always wins. Pure.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { isForPages, secretsUsed } from '../../../../shared/dockerfileParts.ts'
+import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/localPath.ts'
 import type { AppPlan, AppSource, AppType, AppWishes, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
@@ -112,7 +113,7 @@ export const isWhole = (url: string): boolean =>
   loginIn(url) === null &&
   (/^(?:https?|ssh|git):\/\/[^/\s]+\/[^\s]*[^/\s]$/i.test(url) ||
     /^[\w.-]+@[\w.-]+:[^\s]+$/.test(url) ||
-    /^\/[^\s]/.test(url))
+    (isAbsoluteLocalPath(cleanTypedPath(url)) && /[\\/][^\s\\/]/.test(url)))
 
 /** What a change of these fields asks of the plan. */
 export function wishesIn({ type, version, port, build, start }: Edits): AppWishes {
