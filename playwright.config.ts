@@ -1,11 +1,13 @@
-// End-to-end specs: the same ones in a real Chromium against the browser host, and in Electron where its binary is.
-// The scripts of `npm test` and `npm run test:all` start labs and build first. Specs tagged @demo run without a lab, too:
-// `npx playwright test --project=browser --grep @demo`.
+// End-to-end specs. They run in Electron, except those tagged @browser, which test the browser host in Chromium.
+// `npm test` and `npm run test:all` build and start labs first. Specs tagged @demo also run without a lab:
+// `npx playwright test --grep @demo`.
 import { defineConfig } from '@playwright/test'
 import { chromiumFlags, findChromium } from './e2e/chromium.ts'
 import type { HostOptions } from './e2e/fixtures/swarmdeck.ts'
 
 const chromium = findChromium()
+/** Set by the test scripts if Electron is unavailable. Chromium then runs every spec that does not need Electron. */
+const hasElectron = process.env.SWARMDECK_NO_ELECTRON === undefined
 
 export default defineConfig<object, HostOptions>({
   testDir: 'e2e/specs',
@@ -29,6 +31,8 @@ export default defineConfig<object, HostOptions>({
     viewport: { width: 1280, height: 800 },
     actionTimeout: 40_000,
     navigationTimeout: 60_000,
+    // Electron then shows its save dialog, as it does for users. Specs that read a download turn this on.
+    acceptDownloads: false,
     screenshot: 'only-on-failure',
     // Recording every page takes more of two cores than the specs themselves; what a failure looked like is kept all the
     // same, in words and as a picture. To see how it came there: SWARMDECK_TRACE=1.
@@ -38,8 +42,12 @@ export default defineConfig<object, HostOptions>({
     launchOptions: { args: chromiumFlags, ...(chromium === null ? {} : { executablePath: chromium }) },
   },
   projects: [
+    ...(hasElectron
+      ? [{ name: 'electron', use: { hostKind: 'desktop' } as const, grepInvert: /@browser\b/ }]
+      : []),
     {
       name: 'browser',
+      ...(hasElectron ? { grep: /@browser\b/ } : { testIgnore: 'desktop/**' }),
       use: {
         browserName: 'chromium',
         hostKind: 'browser',
@@ -47,7 +55,5 @@ export default defineConfig<object, HostOptions>({
         permissions: ['clipboard-read', 'clipboard-write'],
       },
     },
-    // REST and the command line belong to the browser host alone.
-    { name: 'electron', use: { hostKind: 'desktop' }, grepInvert: /@browser\b/ },
   ],
 })

@@ -1,11 +1,10 @@
-// `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: pictures of the built program. With a folder
+// `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: pictures of the Electron window. With a folder
 // all of them, light and dark, some of them narrow; without one those that the manual shows, in docs/screenshots. Those of the
 // set-up and of a swarm in trouble are of real machines: where no lab can run they are left as they are.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { chromium } from '@playwright/test'
-import { chromiumFlags, findChromium } from '../e2e/chromium.ts'
+import { startDesktopSession } from '../e2e/electron/session.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 import { Camera } from './pictures/camera.ts'
@@ -27,21 +26,19 @@ const manual = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `d
 const inManual = new Set(manual.flatMap((text) => text.match(/(?<=screenshots\/)[\w-]+\.png/g) ?? []))
 mkdirSync(folder, { recursive: true })
 await ensureBuilt()
-const executablePath = findChromium()
-if (executablePath === null) throw new Error('No Chromium here; CHROMIUM_PATH names one.')
-const browser = await chromium.launch({ executablePath, args: chromiumFlags })
+const session = await startDesktopSession()
 const camera = new Camera(folder, positionals[0] === undefined ? inManual : null)
 const failed: string[] = []
 try {
   const isWhole = values.only === undefined && values.demo === undefined
   if (isWhole || values.only === 'demo' || values.demo !== undefined)
-    failed.push(...(await takeDemo(browser, camera, values.demo)))
-  if (isWhole || values.only === 'machines') await takeMachines(browser, camera)
+    failed.push(...(await takeDemo(session, camera, values.demo)))
+  if (isWhole || values.only === 'machines') await takeMachines(session, camera)
   // A part of the machines' pictures, for whoever changes its pages.
-  if (values.only === 'trouble') await takeTroubleAlone(browser, camera)
-  if (values.only === 'sizes') await takeSizes(browser, camera)
+  if (values.only === 'trouble') await takeTroubleAlone(session, camera)
+  if (values.only === 'sizes') await takeSizes(session, camera)
 } finally {
-  await browser.close()
+  await session.close()
 }
 if (failed.length > 0) {
   process.stderr.write(`Not taken:\n${failed.join('\n')}\n`)

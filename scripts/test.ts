@@ -1,14 +1,13 @@
-// `npm test`, what every change has to pass: types, lint, format, all unit tests, the shell, a browser spec for each page on
-// the demo engine, and the core on a real swarm. All of it runs even when something fails. Everything else: `npm run test:all`.
+// `npm test`, what every change has to pass: types, lint, format, all unit tests, the shell, an Electron spec for each page
+// on the demo engine, and the core on a real swarm. All of it runs even when something fails. Everything else: `npm run test:all`.
 //   npm test -- --only unit,shell       some parts: types lint format unit shell lab e2e
 //   npm test -- --grep "drain"          only tests whose name has this in it (of unit, shell, lab and e2e)
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import { findChromium } from '../e2e/chromium.ts'
-import { findElectron } from '../src/cli/electronBinary.ts'
+import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { labFilesTagged } from './testParts.ts'
 import { TestRun } from './testRun.ts'
-import { check, type Outcome, playwright, vitest } from './testRunners.ts'
+import { check, type Outcome, playwright, type SpecHosts, vitest } from './testRunners.ts'
 
 const partNames = ['types', 'lint', 'format', 'unit', 'shell', 'lab', 'e2e'] as const
 type PartName = (typeof partNames)[number]
@@ -22,6 +21,7 @@ const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void>
 // Tests on the lab mostly wait for the swarm, so they run beside everything else.
 const prepared = only.has('lab') || only.has('e2e') ? run.prepare() : Promise.resolve()
 const lab = prepared.then(() => (only.has('lab') || only.has('e2e') ? run.lab() : {}))
+const specHosts = only.has('e2e') ? prepared.then(() => run.specHosts()) : null
 const core = part('lab', async () => {
   const env = await lab
   if ('SWARMDECK_NO_LAB' in env) return run.skipped('lab', 'there is none')
@@ -43,24 +43,17 @@ async function built(): Promise<void> {
   const failure = await run.build()
   if (failure !== null) return await run.part('build', () => Promise.resolve(failure))
   await part('shell', () => vitest('shell', ['shell'], { grep }))
-  if (!only.has('e2e')) return
-  await prepared
-  if (findChromium() === null) {
-    await part('e2e', () => Promise.resolve(run.skipped('e2e', 'no Chromium here; CHROMIUM_PATH names one')))
-  } else await specs('browser')
-  if (findElectron() === null) process.stdout.write('electron: skipped, no binary\n')
-  else await specs('electron')
+  if (specHosts !== null) await specs(await specHosts)
 }
 
 /** Those on the demo engine beside those on the lab, once its other tests are through. */
-async function specs(project: 'browser' | 'electron'): Promise<void> {
-  const demo = { tag: 'demo', grep, show: true, workers: Math.min(availableParallelism(), 4) }
+async function specs(hosts: SpecHosts): Promise<void> {
+  // Windows on one display would take the focus and the clipboard from each other.
+  const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
-    part('e2e', () => playwright(`${project}Demo`, project, demo)),
+    part('e2e', () => playwright('demo', hosts, { tag: 'demo', grep, show: true, workers })),
     core.then(() =>
-      part('e2e', async () =>
-        playwright(project, project, { tag: 'smoke', grep, show: true, env: await lab }),
-      ),
+      part('e2e', async () => playwright('smoke', hosts, { tag: 'smoke', grep, show: true, env: await lab })),
     ),
   ])
 }

@@ -5,8 +5,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { findChromium } from '../e2e/chromium.ts'
-import { findElectron } from '../src/cli/electronBinary.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
 import { none } from './reports.ts'
@@ -71,15 +69,9 @@ async function onScreen(): Promise<void> {
   if (specs.length === 0) return
   const unbuilt = await run.build()
   if (unbuilt !== null) return await run.part('build', () => Promise.resolve(unbuilt))
+  const hosts = await run.specHosts()
   const env = await run.lab()
-  const options = { env, files: specs, grep, show: true }
-  await run.part('browser', async () =>
-    findChromium() === null
-      ? run.skipped('browser', 'no Chromium here; CHROMIUM_PATH names one')
-      : await playwright('browser', 'browser', options),
-  )
-  if (findElectron() === null) process.stdout.write('electron: skipped, no binary\n')
-  else await run.part('electron', () => playwright('electron', 'electron', options))
+  await run.part('e2e', () => playwright('e2e', hosts, { env, files: specs, grep, show: true }))
 }
 
 /** Its last line has the same form as that of this program. */

@@ -3,7 +3,6 @@
 //   npm run test:engines -- 28.5        only the Engines that are named
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { findChromium } from '../e2e/chromium.ts'
 import { installMissing, labBasePackages } from './debianPackages.ts'
 import { builtOrExit } from './ensureBuilt.ts'
 import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
@@ -11,7 +10,7 @@ import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
 import { add, closingLine, type Counts, none } from './reports.ts'
 import { labFilesTagged } from './testParts.ts'
-import { playwright, vitest } from './testRunners.ts'
+import { playwright, prepareSpecHosts, vitest } from './testRunners.ts'
 
 const engines = [
   { suite: '', version: '20.10' },
@@ -34,7 +33,11 @@ process.on('exit', () => {
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
 const lacking = await installMissing(labBasePackages)
-const obstacle = (await whyNoLab()) ?? (findChromium() === null ? 'no Chromium is here' : null)
+const hosts = await prepareSpecHosts()
+const obstacle =
+  (await whyNoLab()) ??
+  hosts.noElectron ??
+  (hosts.projects.includes('browser') ? null : 'no Chromium is here')
 if (obstacle !== null) {
   process.stderr.write(
     `The engines cannot be tested here: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.\n`,
@@ -63,7 +66,7 @@ async function testEngine(suite: string, version: string): Promise<Counts> {
       vitest(`lab-${version}`, ['lab'], { env, files: labFilesTagged('core'), tag: 'core' }),
     )
     const screen = onLab(suite, (env) =>
-      playwright(`e2e-${version}`, 'browser', { env, tag: 'core', show: true }),
+      playwright(`e2e-${version}`, hosts, { env, tag: 'core', show: true }),
     )
     const outcomes = await Promise.all([wire, screen])
     return outcomes.reduce(add)

@@ -7,7 +7,7 @@ import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
 import { add, closingLine, type Failure, type FileTime, inOrder, none, slowest } from './reports.ts'
-import type { Outcome } from './testRunners.ts'
+import { type Outcome, prepareSpecHosts, type SpecHosts } from './testRunners.ts'
 
 /** What tests need to find their lab; or why there is none. */
 export type LabEnvironment = Readonly<Record<string, string>>
@@ -19,6 +19,8 @@ export class TestRun {
   #total = none
   #lacking: string | null = null
   #noLab: string | null = null
+  /** Gaps in what this run tests, for the summary. */
+  readonly #warnings: string[] = []
 
   /** Empties test-results. Whatever ends this process takes its programs and labs along. */
   constructor() {
@@ -41,6 +43,21 @@ export class TestRun {
   async prepare({ debootstrap = false } = {}): Promise<void> {
     this.#lacking = await installMissing(debootstrap ? labBasePackages : labPackages)
     this.#noLab = await whyNoLab()
+    if (this.#noLab !== null)
+      this.#warnings.push(`Not tested on a real swarm: ${this.#noLab}${this.#missing()}`)
+  }
+
+  /** Obtains Electron. Call it after `prepare`. In CI, a run without Electron fails. */
+  async specHosts(): Promise<SpecHosts> {
+    const hosts = await prepareSpecHosts()
+    if (!hosts.projects.includes('browser'))
+      this.#warnings.push('The browser host was not tested: Chromium was not found. Set CHROMIUM_PATH.')
+    if (hosts.noElectron !== null) {
+      const warning = `The desktop app was not tested: ${hosts.noElectron}`
+      this.#warnings.push(warning)
+      if (process.env.CI) this.#take('electron', 0, failed(warning))
+    }
+    return hosts
   }
 
   /** Makes base systems for labs where they are missing. Tests that need one that cannot be made are skipped and say so. */
@@ -91,11 +108,9 @@ export class TestRun {
   end(): void {
     for (const each of this.#labs) each.down()
     this.#labs.clear()
-    if (this.#noLab !== null) {
+    if (this.#warnings.length > 0) {
       const line = '!'.repeat(72)
-      process.stdout.write(
-        `\n${line}\nNot tested on a real swarm: ${this.#noLab}${this.#missing()}\n${line}\n`,
-      )
+      process.stdout.write(`\n${line}\n${this.#warnings.join('\n')}\n${line}\n`)
     }
     const told = [slowest(this.#files), inOrder(this.#failures), closingLine(this.#total)]
     process.stdout.write(`\n${told.filter((text) => text !== '').join('\n\n')}\n`)

@@ -1,8 +1,10 @@
 // The programs that a test run is made of, each run to its end and its tests counted.
 import { join } from 'node:path'
+import { findChromium } from '../e2e/chromium.ts'
+import { obtainRuntime } from '../e2e/electron/runtime.ts'
 import { root } from './nodeVersion.mjs'
 import { type Ended, run } from './processes.ts'
-import { type Counts, type Failure, type FileTime, readReport } from './reports.ts'
+import { type Counts, type Failure, type FileTime, none, readReport } from './reports.ts'
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
@@ -62,22 +64,49 @@ export async function vitest(
   return { output, ...read, counts: isNarrowed ? { ...read.counts, skipped: 0 } : read.counts }
 }
 
-/** One project of playwright.config.ts. `name` names the report. */
+/** What the specs can run in on this machine. */
+export interface SpecHosts {
+  /** Projects of playwright.config.ts. */
+  readonly projects: readonly ('electron' | 'browser')[]
+  readonly env: Readonly<Record<string, string>>
+  /** Why Electron is unavailable, or null. */
+  readonly noElectron: string | null
+}
+
+/** Obtains Electron once, so that Playwright's workers do not each try to download it. */
+export async function prepareSpecHosts(): Promise<SpecHosts> {
+  const browser = findChromium() === null ? [] : (['browser'] as const)
+  try {
+    const { distDir, version } = await obtainRuntime()
+    process.stdout.write(`Specs run in Electron ${version}\n`)
+    return {
+      projects: ['electron', ...browser],
+      env: { ELECTRON_OVERRIDE_DIST_PATH: distDir },
+      noElectron: null,
+    }
+  } catch (error) {
+    const noElectron = error instanceof Error ? error.message : String(error)
+    return { projects: browser, env: { SWARMDECK_NO_ELECTRON: '1' }, noElectron }
+  }
+}
+
+/** Runs the specs. `name` names the report. */
 export async function playwright(
   name: string,
-  project: 'browser' | 'electron',
+  hosts: SpecHosts,
   options: RunnerOptions & {
     /** How many specs run at once. */
     readonly workers?: number
   },
 ): Promise<Outcome> {
+  if (hosts.projects.length === 0) return { counts: { ...none, skipped: 1 }, output: '' }
   const report = join(reports, `${name}.json`)
   const { tag, grep = '' } = options
   const { code, output } = await node(
     [
       join(modules, '@playwright/test/cli.js'),
       'test',
-      `--project=${project}`,
+      ...hosts.projects.map((project) => `--project=${project}`),
       `--output=test-results/${name}`,
       '--pass-with-no-tests',
       ...(options.workers === undefined ? [] : [`--workers=${options.workers}`]),
@@ -86,7 +115,7 @@ export async function playwright(
       tag === undefined ? grep : `${grep}.*@${tag}\\b`,
       ...(options.files ?? []),
     ],
-    { ...options, env: { ...options.env, SWARMDECK_REPORT: report } },
+    { ...options, env: { ...hosts.env, ...options.env, SWARMDECK_REPORT: report } },
   )
   return { output, ...readReport(report, code) }
 }

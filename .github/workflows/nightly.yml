@@ -1,4 +1,4 @@
-# Every night: `npm run test:all`, each part on a machine of its own.
+# Every night: `npm run test:all`, each part on a machine of its own, and `npm run test:package`.
 name: nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -20,6 +20,26 @@ jobs:
       - run: npm ci
       - id: list
         run: echo "names=$(npm run --silent test:all -- --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    # Chromium's sandbox needs namespaces, which an unprivileged container denies.
+    container:
+      image: debian:12
+      options: --privileged
+    steps:
+      - name: Install what a bare Debian lacks
+        env: { DEBIAN_FRONTEND: noninteractive }
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm run test:package
 
   test:
     needs: parts
@@ -46,6 +66,9 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
+      # The S3 tests install SeaweedFS from conda-forge.
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+        with: { init-shell: none, generate-run-shell: false }
       - run: npm run test:all -- "$PART"
         env: { PART: '${{ matrix.part }}' }
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2

@@ -1,5 +1,5 @@
-# Every push and pull request: `npm test`, with the real swarm lab, in Chromium and in Electron under Xvfb. The rest of the
-# tests: nightly.yml.
+# Every push and pull request: `npm test`, with the real swarm lab, in Electron and Chromium. The run obtains
+# Electron itself and fails if it cannot. The rest of the tests: nightly.yml.
 name: test
 on:
   push: { branches: [main] }
@@ -24,28 +24,21 @@ jobs:
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates git xauth xvfb chromium libasound2
+          apt-get install -q -y --no-install-recommends ca-certificates git
       - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
         with: { persist-credentials: false }
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      - name: Fetch Electron’s binary
-        run: node node_modules/electron/install.js
-      # The lab needs root, and Electron's sandbox an ordinary user: e2e/fixtures/ordinaryUser.ts starts Electron as this one.
-      - name: Make an ordinary user for Electron, and its sandbox usable
-        run: |
-          useradd --create-home --user-group swarmdeck-e2e
-          chown root:root node_modules/electron/dist/chrome-sandbox
-          chmod 4755 node_modules/electron/dist/chrome-sandbox
-      # -ac: that user's windows are let in without root's cookie.
-      - run: xvfb-run --auto-servernum --server-args='-screen 0 1280x1024x24 -ac' npm test
-        env: { SWARMDECK_E2E_USER: swarmdeck-e2e }
+      # The S3 tests install SeaweedFS from conda-forge.
+      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+        with: { init-shell: none, generate-run-shell: false }
+      - run: npm test
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: { name: test-results, path: test-results, retention-days: 7 }
 
-  # No lab there: types, lint, unit, the shell, and what the demo swarm shows.
+  # No lab there: types, lint, unit tests, and the specs on the demo swarm.
   others:
     strategy:
       fail-fast: false

@@ -3,8 +3,10 @@ import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { _electron, type ElectronApplication, type Page } from '@playwright/test'
 import { type Folders, kill, logFile, stop } from '../fixtures/host.ts'
+import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 
 /** After SIGTERM, the app restarts the services that an operation stopped before it exits. */
@@ -18,6 +20,8 @@ export interface LaunchOptions {
 export interface DesktopAppOptions extends LaunchOptions {
   readonly folders: Folders
   readonly actionTimeoutMs?: number
+  /** Playwright saves downloads and emits its `download` event. Otherwise the app shows its save dialog. */
+  readonly acceptDownloads?: boolean
 }
 
 export class DesktopApp {
@@ -57,10 +61,13 @@ export class DesktopApp {
       args: this.#args(options),
       env: this.#env(options),
       cwd: this.#options.folders.home,
+      ...(this.#options.acceptDownloads === true && { acceptDownloads: true }),
       // The default folder is closed to the user who runs Electron.
       artifactsDir: this.#path('downloads'),
     })
     app.context().setDefaultTimeout(this.#options.actionTimeoutMs ?? 30_000)
+    // The app handles `beforeunload` itself. Without a listener, Playwright would try to close a dialog that does not exist.
+    app.context().on('dialog', () => {})
     this.#running = { app, process: app.process() }
     this.#recordOutput(app.process())
     app.process().once('exit', () => (this.#running = undefined))
@@ -92,10 +99,26 @@ export class DesktopApp {
     }
   }
 
+  /** The open windows; none if the app is not running. */
+  windows(): Page[] {
+    return this.#running?.app.windows() ?? []
+  }
+
   /** The URLs and paths that the app has passed to `xdg-open`. Linux only. */
   openedExternally(): string[] {
     const file = this.#path('opened')
     return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : []
+  }
+
+  /** The system clipboard. On a virtual display, another process reads it. */
+  async clipboardText(): Promise<string> {
+    if (!needsVirtualDisplay())
+      return await (await this.launch()).evaluate(({ clipboard }) => clipboard.readText())
+    const reader = this.session.spawn('xclip', ['-out', '-selection', 'clipboard'], {
+      home: this.#options.folders.home,
+    })
+    const [content] = await Promise.all([text(reader.stdout), once(reader, 'close')])
+    return content
   }
 
   /** Quits with SIGTERM, which never shows a dialog. Playwright's `close` could wait for one forever. */

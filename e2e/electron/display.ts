@@ -15,7 +15,12 @@ export interface Display {
   close(): Promise<void>
 }
 
-export const displayPackages: Needs = { xvfb: ['Xvfb'], openbox: ['openbox'], 'x11-utils': ['xprop'] }
+export const displayPackages: Needs = {
+  xvfb: ['Xvfb'],
+  openbox: ['openbox'],
+  'x11-utils': ['xprop'],
+  xclip: ['xclip'],
+}
 
 /** Root always gets a virtual display, because its own would not admit the ordinary user who runs Electron. */
 export const needsVirtualDisplay = (): boolean =>

@@ -14,7 +14,7 @@ export interface ElectronRuntime {
   readonly version: string
 }
 
-const libraries: Needs = {
+const packages: Needs = {
   'libgtk-3-0': ['libgtk-3.so.0'],
   libnss3: ['libnss3.so'],
   libasound2: ['libasound.so.2'],
@@ -30,7 +30,7 @@ const libraries: Needs = {
 export async function obtainRuntime(): Promise<ElectronRuntime> {
   const executable = (await obtainElectron()) ?? (await obtainFallback())
   if (process.platform === 'linux') {
-    const problem = await installMissing({ ...libraries, ...(needsVirtualDisplay() && displayPackages) })
+    const problem = await installMissing({ ...packages, ...(needsVirtualDisplay() && displayPackages) })
     if (problem !== null) throw new Error(`Electron needs system packages (${problem})`)
   }
   const distDir = process.platform === 'darwin' ? join(executable, '../../../..') : dirname(executable)

@@ -17,6 +17,8 @@ export const electronFlags = ['--disable-gpu']
 
 export interface DesktopSession {
   readonly runtime: ElectronRuntime
+  /** The ordinary user who runs Electron. Null if that is this process's own user. */
+  readonly user: { readonly uid: number; readonly gid: number } | null
   /** The built app, to pass to Electron as its first argument. Build before you start the session. */
   readonly appDir: string
   /** The `executablePath` for Playwright's `_electron.launch`. Undefined on Windows, where the default works. */
@@ -77,6 +79,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
 
   return {
     runtime: { ...original, distDir, executable },
+    user,
     // The repository may be closed to the ordinary user. Always copying keeps both cases the same.
     appDir: user === null ? projectDir : copyForUser(projectDir, ['package.json', 'out', 'build']),
     playwrightExecutable: process.platform === 'win32' ? undefined : launcher,
@@ -95,7 +98,7 @@ export async function startDesktopSession(): Promise<DesktopSession> {
 }
 
 /** Null if this process is not root. `nobody` exists on every Linux, so the tests need not create an account. */
-function findOrdinaryUser(): { uid: number; gid: number } | null {
+function findOrdinaryUser(): DesktopSession['user'] {
   if (process.getuid?.() !== 0) return null
   const name = process.env.SWARMDECK_E2E_USER || 'nobody'
   const id = (flag: string): number => Number(execFileSync('id', [flag, name], { encoding: 'utf8' }))

@@ -1,12 +1,30 @@
 // Backups: a destination is chosen on the way to the first one, the copy is listed, tested and restored.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from '../fixtures/cluster.ts'
+import { hasS3Server, type S3Server, startS3Server } from '../../src/main/backups/places/s3Fixture.ts'
+import { test as base, expect } from '../fixtures/cluster.ts'
+import { runs } from '../fixtures/docker.ts'
+import { ActionDialog } from '../pages/actionDialog.ts'
 
-test('a database is backed up to a folder and restored', { tag: '@demo' }, async ({ cluster, docker }) => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
-  try {
+const test = base.extend<{ s3: S3Server }>({
+  s3: [
+    async ({}, provide, info) => {
+      info.skip(!hasS3Server, 'needs SeaweedFS: install micromamba or set SEAWEEDFS_PATH')
+      const server = await startS3Server()
+      await provide(server)
+      await server.stop()
+    },
+    // The first run installs SeaweedFS.
+    { timeout: 10 * 60_000 },
+  ],
+})
+
+test(
+  'a database is backed up to a folder and restored',
+  { tag: '@demo' },
+  async ({ cluster, docker, swarmdeck }) => {
+    const folder = join(swarmdeck.home, 'backups')
+    mkdirSync(folder)
     const mount = 'type=volume,source=shop_db-data,target=/var/lib/postgresql/data'
     await docker.run('shop_db', 'postgres:17', '--mount', mount, '--constraint', 'node.hostname==node1')
     const screen = await cluster.open()
@@ -40,7 +58,62 @@ test('a database is backed up to a folder and restored', { tag: '@demo' }, async
     await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
     await screen.main.getByRole('link', { name: 'Volumes', exact: true }).click()
     await expect(screen.main.getByRole('row', { name: /shop_db-again/ })).toBeVisible({ timeout: 30_000 })
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
-})
+  },
+)
+
+test(
+  'an encrypted backup to S3 restores the same data',
+  { tag: '@smoke' },
+  async ({ cluster, docker, lab, s3 }) => {
+    const mount = 'type=volume,source=uploads,target=/data'
+    await docker.run(
+      'files',
+      'registry.lab:5000/web:1.0',
+      '--mount',
+      mount,
+      '--constraint',
+      'node.hostname==node1',
+    )
+    await runs(docker, 'files')
+    const inVolume = async (volume: string, script: string): Promise<string> => {
+      const path = await docker('node1', 'volume', 'inspect', '--format', '{{.Mountpoint}}', volume)
+      return await lab.exec('node1', 'sh', '-ec', `cd ${path}; ${script}`)
+    }
+    const checksums = (volume: string) => inVolume(volume, 'find . -type f -exec sha256sum {} + | sort')
+    // Large enough for a multipart upload.
+    await inVolume('uploads', 'mkdir photos; head -c 20M /dev/urandom > photos/large; echo hello > note')
+    const original = await checksums('uploads')
+    expect(original).toContain('./photos/large')
+
+    const screen = await cluster.open('storage/+backups')
+    const dialog = new ActionDialog(screen.page)
+    await screen.button('Back up uploads').click()
+    await dialog.root.getByText('S3 storage').click()
+    await dialog.field('Name').fill('offsite')
+    await dialog.field('Address').fill(s3.place.url)
+    await dialog.field('Bucket').fill(s3.place.bucket)
+    await dialog.field('Access key').fill(s3.place.accessKey)
+    await dialog.root.getByLabel('Secret key', { exact: true }).fill(s3.secretKey)
+    await dialog.root.getByRole('switch', { name: /^Encrypt backups/ }).press('Space')
+    await dialog.root.getByLabel('Passphrase', { exact: true }).fill('correct horse battery staple')
+    await dialog.verb('Add destination').click()
+    await dialog.confirm('Back up uploads')
+    const row = screen.main.getByRole('row', { name: /Backed up uploads/ })
+    await expect(row).toContainText('offsite', { timeout: 90_000 })
+
+    const keys = (await s3.client.listObjects())?.map(({ Key }) => Key) ?? []
+    const archive = keys.find((key) => key.endsWith('.tar.zst.age'))
+    expect(archive, keys.join(', ')).toBeDefined()
+    const stored = Buffer.from((await s3.client.getObjectArrayBuffer(archive ?? '')) ?? new ArrayBuffer(0))
+    expect(stored.toString('latin1', 0, 21)).toBe('age-encryption.org/v1')
+
+    // The restore must come from the backup, not from the volume.
+    await inVolume('uploads', 'rm -r photos note')
+    await row.getByRole('button', { name: 'Restore uploads' }).click()
+    await dialog.field('Name').fill('uploads-restored')
+    await expect(dialog.root).toContainText('new volume uploads-restored on node1')
+    await dialog.confirm('Restore into new volume')
+    await expect(screen.operations.item('Restoring uploads')).toContainText('done', { timeout: 90_000 })
+    expect(await checksums('uploads-restored')).toBe(original)
+  },
+)

@@ -58,7 +58,7 @@ function covered(): string[] {
   })
 }
 
-test('every control is what the mouse hits', { tag: '@browser' }, async ({ swarmdeck }) => {
+test('every control is what the mouse hits', async ({ swarmdeck }) => {
   test.setTimeout(300_000)
   const page = await swarmdeck.open()
   await page.setViewportSize({ width: 1024, height: 700 })

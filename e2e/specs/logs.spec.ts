@@ -3,6 +3,8 @@ import { type Docker, runs } from '../fixtures/docker.ts'
 import { expect, test } from '../fixtures/cluster.ts'
 import { type DownloadedLine, Logs } from '../pages/logs.ts'
 
+test.use({ acceptDownloads: true })
+
 const chatty = 'registry.lab:5000/chatty:1.0'
 /** Its node may still have to pull the image. */
 const pulled = { timeout: 60_000 }

@@ -1,8 +1,7 @@
 // A token for one stack: made in the settings, it opens pages that show this stack alone and are refused nothing.
 import { expect, test } from '../fixtures/swarmdeck.ts'
 
-test('a developer looks after one stack', { tag: '@demo' }, async ({ hostKind, page, host }) => {
-  test.skip(hostKind === 'desktop', 'Only the browser host has tokens.')
+test('a developer looks after one stack', { tag: ['@demo', '@browser'] }, async ({ page, host }) => {
   await page.goto(host.address)
   await page.getByRole('button', { name: /demo/i }).first().click()
   await page.waitForURL(/\/overview$/)

@@ -1,6 +1,9 @@
 // Takes a picture of what a page shows: light and dark, wide and, where asked, in the smallest window.
 import { join } from 'node:path'
-import type { Browser, Page } from '@playwright/test'
+import type { Page } from '@playwright/test'
+import { DesktopApp } from '../../e2e/electron/desktopApp.ts'
+import type { DesktopSession } from '../../e2e/electron/session.ts'
+import { type Folders, freshFolders } from '../../e2e/fixtures/host.ts'
 
 export const wide = { width: 1440, height: 900 } as const
 /** The smallest window that the program allows. */
@@ -57,8 +60,26 @@ export class Camera {
   }
 }
 
-export const newPage = (browser: Browser): Promise<Page> =>
-  browser.newPage({ viewport: wide, reducedMotion: 'reduce' })
+/** Runs `work` with a new app in new folders. `open` starts the app, so `work` can fill the folders first. */
+export async function withWindow<T>(
+  session: DesktopSession,
+  work: (open: (place: string) => Promise<Page>, folders: Folders) => Promise<T>,
+  args: readonly string[] = [],
+): Promise<T> {
+  const folders = freshFolders()
+  const app = new DesktopApp(session, { folders, args })
+  const open = async (place: string): Promise<Page> => {
+    const page = await app.open(place)
+    await page.setViewportSize(wide)
+    return page
+  }
+  try {
+    return await work(open, folders)
+  } finally {
+    await app.stop()
+    folders.remove()
+  }
+}
 
 /** Pages draw after their first answers; a second without one is taken for the end of it. */
 export async function settled(page: Page): Promise<void> {

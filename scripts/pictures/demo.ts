@@ -1,8 +1,10 @@
 // The pictures of the demo swarm: every page, and the states and dialogs worth a look.
-import type { Browser, Page } from '@playwright/test'
-import { type BrowserHost, freshFolders, startBrowserHost } from '../../e2e/fixtures/host.ts'
+import type { Page } from '@playwright/test'
+import type { DesktopSession } from '../../e2e/electron/session.ts'
+import { ActionDialog } from '../../e2e/pages/actionDialog.ts'
+import { Screen } from '../../e2e/pages/cluster.ts'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
-import { type Camera, newPage, settled } from './camera.ts'
+import { type Camera, settled, withWindow } from './camera.ts'
 import {
   deployUpdate,
   editSettings,
@@ -109,24 +111,20 @@ const pictures: readonly Picture[] = [
 /**
  * Takes them all, or the one of this name; a picture whose page cannot be brought there is named, and the rest is taken.
  */
-export async function takeDemo(browser: Browser, camera: Camera, only?: string): Promise<string[]> {
+export const takeDemo = (session: DesktopSession, camera: Camera, only?: string): Promise<string[]> =>
+  withWindow(session, async (open) => await takeAll(await open('/'), camera, only), ['--demo'])
+
+async function takeAll(page: Page, camera: Camera, only: string | undefined): Promise<string[]> {
   const failed: string[] = []
-  const folders = freshFolders()
-  const host = await startBrowserHost(folders, ['--demo'])
+  await page.waitForURL(/\/c\/[^/]+\/overview/)
+  const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
+  await changeSomething(new Screen(page, id))
   const stranger = await startStranger()
   try {
-    await changeSomething(host)
-    const page = await newPage(browser)
-    await page.goto(host.address)
-    await page.waitForURL(/\/c\/[^/]+\/overview/)
-    const cluster = /#(\/c\/[^/]+)/.exec(page.url())?.[1] ?? ''
     const all = [...pictures, { name: 'first-contact', path: '/', act: meet(stranger) }]
     for (const { name, path, act, narrow = false } of all) {
       if ((only !== undefined && only !== name) || !camera.wants(name)) continue
-      const hash = path.startsWith('/') ? path : `${cluster}/${path}`
-      await page.goto(`${host.origin}/#${hash}`)
-      await page.reload()
-      await settled(page)
+      await reset(page, path.startsWith('/') ? path : `/c/${id}/${path}`)
       try {
         await act?.(page)
         await settled(page)
@@ -135,26 +133,32 @@ export async function takeDemo(browser: Browser, camera: Camera, only?: string):
         failed.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
       }
     }
-    await page.close()
   } finally {
     stranger.close()
-    await host.stop()
-    folders.remove()
   }
   return failed
 }
 
+/** Loads a page from scratch, and discards what was typed for the previous picture. */
+async function reset(page: Page, place: string): Promise<void> {
+  await page.evaluate((hash) => {
+    addEventListener('beforeunload', (event) => event.stopImmediatePropagation(), { capture: true })
+    // Unlike a navigation, this does not make a changed form ask for confirmation.
+    history.replaceState(null, '', `#${hash}`)
+  }, place)
+  await page.reload()
+  await settled(page)
+}
+
 /** A little history, so that Activity and the tray have something true to show. */
-async function changeSomething({ origin, token }: BrowserHost): Promise<void> {
-  const ask = async (method: string, path: string, body?: object): Promise<void> => {
-    const answer = await fetch(`${origin}/api${path}`, {
-      method,
-      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    })
-    if (!answer.ok) throw new Error(`${method} ${path}: ${await answer.text()}`)
-  }
-  await ask('POST', '/swarm/services/shop_web/scale', { replicas: 8 })
-  await ask('PUT', '/swarm/services/monitoring_grafana/image', { image: 'grafana/grafana:11.4.0' })
-  await ask('PUT', '/swarm/nodes/demo-node5/labels', { labels: { zone: 'zone-b', disk: 'ssd', rack: '4' } })
+async function changeSomething(screen: Screen): Promise<void> {
+  const dialog = new ActionDialog(screen.page)
+  await screen.goTo('services/shop_web')
+  await screen.button('Scale').click()
+  await dialog.field('Replicas').fill('8')
+  await dialog.confirm('Scale shop_web to 8')
+  await screen.goTo('services/monitoring_grafana')
+  await screen.button('Change image').click()
+  await dialog.field('Image').fill('grafana/grafana:11.4.0')
+  await dialog.confirm('Update monitoring_grafana')
 }

@@ -3,36 +3,44 @@ import { execFile } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { Browser } from '@playwright/test'
-import { freshFolders, startBrowserHost } from '../../e2e/fixtures/host.ts'
+import type { DesktopSession } from '../../e2e/electron/session.ts'
+import { saveConnection } from '../../e2e/fixtures/host.ts'
 import { freshLab, noBase, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
 import { root } from '../nodeVersion.mjs'
-import { type Camera, newPage } from './camera.ts'
+import { type Camera, withWindow } from './camera.ts'
 import { takeSetup } from './setup.ts'
-import { goTo, type Stage } from './stage.ts'
-import { connect, takeNoSwarm, takeTrouble } from './trouble.ts'
+import { takeNoSwarm, takeTrouble } from './trouble.ts'
 
 /** From fresh machines to a swarm, and that swarm in trouble. */
-export const takeMachines = (browser: Browser, camera: Camera): Promise<void> =>
-  onLab(browser, camera, { hosts: 3, more: { node4: 'bare' } }, async (stage) => {
-    await takeNoSwarm(stage)
-    await takeSetup(stage)
-    await takeTrouble(stage)
+export const takeMachines = (session: DesktopSession, camera: Camera): Promise<void> =>
+  onLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
+    // In an app of its own, because the setup needs this machine without a saved connection.
+    await withWindow(session, async (open, { data }) => {
+      const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
+      await takeNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
+    })
+    await withWindow(session, async (open) => {
+      const stage = { page: await open('/'), machines, camera }
+      await takeSetup(stage)
+      await takeTrouble(stage)
+    })
   })
 
 /** Only the trouble, on a swarm that is there: some minutes less. */
-export const takeTroubleAlone = (browser: Browser, camera: Camera): Promise<void> =>
-  onLab(browser, camera, { hosts: 3, managers: 3 }, async (stage) => {
-    await goTo(stage.page, `/c/${await connect(stage, 'node1', 'prod-eu')}/overview`)
-    await takeTrouble(stage)
-  })
+export const takeTroubleAlone = (session: DesktopSession, camera: Camera): Promise<void> =>
+  onLab(session, { hosts: 3, managers: 3 }, (machines) =>
+    withWindow(session, async (open, { home, data }) => {
+      know(machines, 3, home)
+      const id = saveConnection(data, { name: 'prod-eu', endpoint: machines.ssh('node1') })
+      await takeTrouble({ page: await open(`/c/${id}/overview`), machines, camera })
+    }),
+  )
 
 /** Works on a lab of its own; where none can run it says so and leaves the pictures that are there. */
 async function onLab(
-  browser: Browser,
-  camera: Camera,
+  session: DesktopSession,
   options: FreshLabOptions,
-  take: (stage: Stage) => Promise<void>,
+  take: (machines: FreshLab) => Promise<void>,
 ): Promise<void> {
   const lacking = (await noLab()) ?? (options.more === undefined ? null : noBase('bare'))
   if (lacking !== null) {
@@ -40,17 +48,10 @@ async function onLab(
     return
   }
   const machines = await freshLab(options)
-  const folders = freshFolders()
-  if (options.managers !== undefined) know(machines, options.hosts, folders.home)
-  const host = await startBrowserHost(folders)
   try {
-    const page = await newPage(browser)
-    await page.goto(host.address)
-    await take({ page, host, machines, camera })
-    await page.close()
+    session.giveToUser(machines.key)
+    await take(machines)
   } finally {
-    await host.stop()
-    folders.remove()
     await machines.down()
   }
 }

@@ -1,10 +1,7 @@
 // Every place of the sidebar in the smallest, a usual and a wide window, of a swarm with 5 services and of one with 10,000.
-import type { Browser } from '@playwright/test'
-import { freshFolders, startBrowserHost } from '../../e2e/fixtures/host.ts'
-import { openWebSocketWire } from '../../src/renderer/api/webSocketWire.ts'
-import { contract } from '../../src/shared/contract/index.ts'
-import { createClient } from '../../src/shared/rpc/client.ts'
-import { type Camera, newPage, settled } from './camera.ts'
+import type { DesktopSession } from '../../e2e/electron/session.ts'
+import { saveConnection } from '../../e2e/fixtures/host.ts'
+import { type Camera, settled, withWindow } from './camera.ts'
 
 const swarms = [
   { nodes: 3, services: 5 },
@@ -13,20 +10,16 @@ const swarms = [
 /** For the large swarm to start and be read, on a busy machine; milliseconds. */
 const timeout = 600_000
 
-export async function takeSizes(browser: Browser, camera: Camera): Promise<void> {
-  const folders = freshFolders()
-  const host = await startBrowserHost(folders)
-  const ending = new AbortController()
-  try {
-    const client = createClient(contract, await openWebSocketWire(host.token, ending.signal, host.origin))
-    const page = await newPage(browser)
-    page.setDefaultTimeout(timeout)
-    await page.goto(host.address)
-    for (const swarm of swarms) {
-      const endpoint = { kind: 'demo', ...swarm } as const
-      const { id } = await client.connections.add({ name: `${swarm.services} services`, endpoint })
-      for await (const { synced } of client.cluster.watch({ connectionId: id })) if (synced) break
-      await page.goto(`${host.origin}/#/c/${id}/overview`)
+export async function takeSizes(session: DesktopSession, camera: Camera): Promise<void> {
+  for (const swarm of swarms) {
+    await withWindow(session, async (open, { data }) => {
+      const id = saveConnection(data, {
+        name: `${swarm.services} services`,
+        endpoint: { kind: 'demo', ...swarm },
+      })
+      const page = await open(`/c/${id}/overview`)
+      page.setDefaultTimeout(timeout)
+      await page.getByRole('region', { name: 'Needs attention' }).waitFor()
       await settled(page)
       for (const place of await page.getByRole('navigation', { name: 'Places' }).getByRole('link').all()) {
         await place.click()
@@ -39,10 +32,6 @@ export async function takeSizes(browser: Browser, camera: Camera): Promise<void>
         const name = (await place.getAttribute('href'))?.split('/').at(-1)
         await camera.take(page, `${name}-${swarm.services}`, { narrow: true, largest: true })
       }
-    }
-  } finally {
-    ending.abort()
-    await host.stop()
-    folders.remove()
+    })
   }
 }

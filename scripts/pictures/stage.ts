@@ -1,12 +1,10 @@
 // What a picture of real machines is taken with.
 import type { Page } from '@playwright/test'
-import type { BrowserHost } from '../../e2e/fixtures/host.ts'
 import type { FreshLab } from '../../e2e/lab/freshLab.ts'
 import type { Camera } from './camera.ts'
 
 export interface Stage {
   readonly page: Page
-  readonly host: BrowserHost
   readonly machines: FreshLab
   readonly camera: Camera
 }

@@ -3,33 +3,8 @@ import type { Page } from '@playwright/test'
 import { type Camera, settled } from './camera.ts'
 import { goTo, patience, type Stage } from './stage.ts'
 
-/** Saves a connection to a machine; answers its id. */
-export async function connect({ host, machines }: Stage, node: string, name: string): Promise<string> {
-  const answer = await connections(host, 'POST', '', { name, endpoint: machines.ssh(node) })
-  return /"id":"([^"]+)"/.exec(answer)?.[1] ?? ''
-}
-
-async function connections(
-  { origin, token }: Stage['host'],
-  method: string,
-  path: string,
-  body?: object,
-): Promise<string> {
-  const answer = await fetch(`${origin}/api/connections${path}`, {
-    method,
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-    ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-  })
-  const text = await answer.text()
-  if (!answer.ok) throw new Error(`${method} ${path}: ${text}`)
-  return text
-}
-
-/** A connection to an engine in no swarm. It is taken away again: its machine becomes part of the set-up. */
-export async function takeNoSwarm(stage: Stage): Promise<void> {
-  const { page, host, camera } = stage
-  const id = await connect(stage, 'node3', 'edge-1')
-  await goTo(page, `/c/${id}/overview`)
+/** Starts on the overview of an engine in no swarm. */
+export async function takeNoSwarm({ page, camera }: Stage): Promise<void> {
   await page.getByRole('button', { name: 'Create a swarm…' }).waitFor(patience)
   await settled(page)
   await camera.take(page, 'no-swarm')
@@ -40,9 +15,6 @@ export async function takeNoSwarm(stage: Stage): Promise<void> {
   await page.getByRole('button', { name: 'Join a swarm…' }).click()
   await settled(page)
   await camera.take(page, 'join-swarm')
-  await close(page)
-  await goTo(page, '/')
-  await connections(host, 'DELETE', `/${id}`)
 }
 
 async function close(page: Page): Promise<void> {

@@ -4,7 +4,8 @@ import { Screen } from '../../pages/cluster.ts'
 
 test(
   'a branch gets a preview under its app, and the webhook shows its last delivery',
-  { tag: '@demo' },
+  // Only the browser host receives webhooks.
+  { tag: ['@demo', '@browser'] },
   async ({ swarmdeck }) => {
     const page = await swarmdeck.open()
     await page.getByRole('button', { name: 'Open the demo swarm' }).click()

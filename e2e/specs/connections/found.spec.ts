@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { engineSocket, expect, meet, test } from '../../fixtures/connect.ts'
+import { expect, meet, test } from '../../fixtures/connect.ts'
 
 test.beforeEach(({ swarmdeck, lab }) => meet(swarmdeck, lab, 'node1', 'node2'))
 
@@ -32,8 +32,12 @@ test('hosts of ~/.ssh/config, also of included files and behind jump hosts, are 
   await expect(welcome.found('inner').getByRole('button')).toHaveCount(0)
 })
 
-test('docker contexts are listed, and one is added by one press', async ({ show, lab, swarmdeck }) => {
-  const socket = await engineSocket(lab, 'node1')
+test('docker contexts are listed, and one is added by one press', async ({
+  show,
+  lab,
+  swarmdeck,
+  managerSocket: socket,
+}) => {
   context(swarmdeck.home, 'on-this-machine', `unix://${socket}`)
   context(swarmdeck.home, 'over-ssh', `ssh://ops@${lab.address('node1')}`)
   context(swarmdeck.home, 'bare-tcp', `tcp://${lab.address('node1')}:2375`)

@@ -7,7 +7,7 @@ import type { Lab } from '../../fixtures/lab.ts'
 import { FirstContact } from '../../pages/connectFirstContact.ts'
 import type { Welcome } from '../../pages/connectWelcome.ts'
 
-test('an unknown key is trusted once it is compared', { tag: '@smoke' }, async ({ show, lab, swarmdeck }) => {
+test('an unknown key is trusted once it is compared', async ({ show, lab, swarmdeck }) => {
   const { page, welcome, link } = await show()
   await add(welcome, lab)
   await link.fails('ssh.hostKeyUnknown', lab.fingerprint('node1'), 'Compare the fingerprint')

@@ -49,47 +49,45 @@ test('a key with a passphrase asks for it, refuses a wrong one, and goes on with
   await link.isUp()
 })
 
-test('a password is kept only until the program ends, and the form says so', async ({
-  show,
-  lab,
-  swarmdeck,
-  hostKind,
-}) => {
-  test.skip(hostKind === 'desktop', 'the desktop may have a keychain that keeps it')
-  const { page, welcome, link } = await show()
-  const dialog = await welcome.addByAddress()
-  await dialog.ssh({
-    name: 'by password',
-    host: lab.address('node1'),
-    user: 'ops',
-    login: 'password',
-    secret: 'swarm',
-  })
-  await expect(dialog.root).toContainText(kept)
-  await dialog.add()
-  await link.isUp()
-  await page.getByRole('link', { name: 'Settings' }).click()
-  await expect(page.getByRole('main')).toContainText(kept)
+test(
+  'a password is kept only until the program ends, and the form says so',
+  { tag: '@browser' },
+  async ({ show, lab, swarmdeck }) => {
+    const { page, welcome, link } = await show()
+    const dialog = await welcome.addByAddress()
+    await dialog.ssh({
+      name: 'by password',
+      host: lab.address('node1'),
+      user: 'ops',
+      login: 'password',
+      secret: 'swarm',
+    })
+    await expect(dialog.root).toContainText(kept)
+    await dialog.add()
+    await link.isUp()
+    await page.getByRole('link', { name: 'Settings' }).click()
+    await expect(page.getByRole('main')).toContainText(kept)
 
-  await swarmdeck.restart()
-  const again = await show()
-  await again.page
-    .getByRole('navigation', { name: 'Clusters' })
-    .getByRole('link', { name: /^by password/ })
-    .click()
-  await again.link.fails('ssh.secretNeeded', 'password of ops@', 'it is not kept from the last session')
-  await again.link.notice.getByRole('button', { name: 'Enter the password…' }).click()
-  const asked = again.page.getByRole('dialog', { name: 'Password for by password' })
-  await expect(asked).toContainText(kept)
-  await asked.getByLabel('The password of').fill('swarm')
-  await asked.getByRole('button', { name: 'Connect' }).click()
-  await again.link.isUp()
-})
+    await swarmdeck.restart()
+    const again = await show()
+    await again.page
+      .getByRole('navigation', { name: 'Clusters' })
+      .getByRole('link', { name: /^by password/ })
+      .click()
+    await again.link.fails('ssh.secretNeeded', 'password of ops@', 'it is not kept from the last session')
+    await again.link.notice.getByRole('button', { name: 'Enter the password…' }).click()
+    const asked = again.page.getByRole('dialog', { name: 'Password for by password' })
+    await expect(asked).toContainText(kept)
+    await asked.getByLabel('The password of').fill('swarm')
+    await asked.getByRole('button', { name: 'Connect' }).click()
+    await again.link.isUp()
+  },
+)
 
 test.describe('with an SSH agent', () => {
   test.use({
-    hostEnv: async ({ folders, lab }, provide) => {
-      const agent = await startAgent(folders.home, lab.key())
+    hostEnv: async ({ desktopSession, folders, lab }, provide) => {
+      const agent = await startAgent(desktopSession, folders.home, lab.key())
       await provide({ SSH_AUTH_SOCK: agent.socket })
       agent.stop()
     },

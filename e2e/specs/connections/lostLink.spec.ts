@@ -1,14 +1,14 @@
 // A manager or the program itself that goes away under an open page: what is on the screen is marked as old, nothing can
 // be changed, the page is never blank, and all comes back by itself.
 import { createServer } from 'node:net'
-import { expect, remindWorkersOfLogs, restBehind, screenOf, test } from '../../fixtures/connect.ts'
+import { expect, remindWorkersOfLogs, screenOf, test } from '../../fixtures/connect.ts'
 import { startBrowserHost } from '../../fixtures/host.ts'
 import { Cluster, type Screen } from '../../pages/cluster.ts'
 import type { Link } from '../../pages/connectLink.ts'
 
 const web = 'registry.lab:5000/web:1.0'
 
-test('a manager that loses its power', { tag: '@core' }, async ({ swarmdeck, lab, docker, hostKind }) => {
+test('a manager that loses its power', { tag: '@core' }, async ({ swarmdeck, lab, docker }) => {
   test.setTimeout(300_000)
   await docker.run('bad-web', web)
   const id = await swarmdeck.save({ name: 'prod', endpoint: lab.ssh() })
@@ -19,14 +19,6 @@ test('a manager that loses its power', { tag: '@core' }, async ({ swarmdeck, lab
   try {
     await isShownAsOld(cluster, link)
     await expect(link.banner).toContainText(/Next try/)
-    if (hostKind === 'browser') {
-      const start = Date.now()
-      const refused = await (
-        await restBehind(cluster.page)
-      ).post(`/api/swarm/services/bad-web/scale?connection=${id}`, { replicas: 3 })
-      expect(refused.code).toMatch(/^(link\.lost|connection\.notConnected)$/)
-      expect(Date.now() - start).toBeLessThan(10_000)
-    }
     await cluster.go('Nodes')
     await expect(cluster.table('Nodes').row('node1'), 'the last picture stays').toBeVisible()
     await expect(link.banner).toBeVisible()

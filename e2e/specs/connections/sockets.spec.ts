@@ -13,10 +13,10 @@ import type { Welcome } from '../../pages/connectWelcome.ts'
 
 const execute = promisify(execFile)
 
-test('a socket of this machine shows its swarm', async ({ show, lab }) => {
+test('a socket of this machine shows its swarm', async ({ show, managerSocket }) => {
   const { welcome, link } = await show()
   const dialog = await welcome.addByAddress()
-  await dialog.local(await engineSocket(lab, 'node1'), 'local')
+  await dialog.local(managerSocket, 'local')
   await dialog.test()
   await expect(dialog.found).toContainText('through the socket')
   await dialog.add()

@@ -34,12 +34,14 @@ test('settings of a running service are changed in one form, and only those', as
 
   // Somebody else scales it meanwhile.
   await field('Replicas').fill('4')
-  const other = await page.context().newPage()
-  await other.goto(page.url().replace(/\/edit$/, ''))
+  const [other] = await Promise.all([
+    page.context().waitForEvent('page'),
+    page.evaluate(() => void window.open(location.href.replace(/\/edit$/, ''))),
+  ])
   await other.getByRole('button', { name: 'Scale', exact: true }).click()
   await other.getByRole('dialog').getByRole('textbox', { name: 'Replicas' }).fill('5')
   await other.getByRole('dialog').getByRole('button', { name: 'Scale shop_web to 5' }).click()
-  await expect(form.getByRole('alert')).toContainText('it is 5 now')
+  await expect(form.getByRole('alert').filter({ hasText: 'Keep mine' })).toContainText('it is 5 now')
   await form.getByRole('button', { name: 'Keep mine' }).click()
   await expect(form.getByRole('alert')).toHaveCount(0)
 

@@ -5,6 +5,8 @@ import { expect, test } from '../../fixtures/swarmdeck.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 import { Screen } from '../../pages/cluster.ts'
 
+test.use({ acceptDownloads: true })
+
 test('a task is looked into, changed and replaced from its page', async ({ swarmdeck }) => {
   const endpoint = { kind: 'demo', nodes: 3, services: 12 } as const
   const id = await swarmdeck.save({ name: 'tasks', endpoint })

@@ -1,4 +1,5 @@
-// For tests: a real S3 server on this machine, by the program of SeaweedFS that SEAWEEDFS_PATH names.
+// For tests: a real S3 server on this machine, SeaweedFS. SEAWEEDFS_PATH names its program `weed`;
+// otherwise it is installed from conda-forge.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,15 +7,19 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { S3mini } from 's3mini'
+import { obtainCondaPackage } from '../../../../scripts/condaForge.ts'
+import { isOnPath } from '../../../../scripts/debianPackages.ts'
 import type { BackupPlace } from '../../../shared/model/backupDestination.ts'
 import { eventually } from '../../live/lab/eventually.ts'
 
-const program = process.env['SEAWEEDFS_PATH'] ?? ''
-export const hasS3Server = program !== ''
+const givenProgram = process.env['SEAWEEDFS_PATH'] ?? ''
+export const hasS3Server = givenProgram !== '' || isOnPath('micromamba')
 
 export interface S3Server {
   readonly place: Extract<BackupPlace, { kind: 's3' }>
   readonly secretKey: string
+  /** An independent client for the bucket. */
+  readonly client: S3mini
   readonly stop: () => Promise<void>
 }
 
@@ -23,6 +28,9 @@ const [accessKey, secretKey, bucket, region] = ['lab', 'secret of the lab', 'bac
 
 /** With one empty bucket. It listens on loopback only, and sends no telemetry. */
 export async function startS3Server(): Promise<S3Server> {
+  const program =
+    givenProgram ||
+    join(await obtainCondaPackage({ name: 'seaweedfs', version: '4.18', folder: 'bin' }), 'weed')
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-s3-'))
   const logins = join(folder, 'logins.json')
   const identity = { name: accessKey, credentials: [{ accessKey, secretKey }], actions: ['Admin'] }
@@ -35,6 +43,7 @@ export async function startS3Server(): Promise<S3Server> {
       'server',
       `-dir=${folder}`,
       `-ip=${loopback}`,
+      `-ip.bind=${loopback}`,
       '-master.telemetry=false',
       '-master.volumeSizeLimitMB=256',
       '-volume.max=30',
@@ -65,7 +74,12 @@ export async function startS3Server(): Promise<S3Server> {
     await stop()
     throw error
   }
-  return { place: { kind: 's3', url, region, bucket, folder: 'swarms', accessKey }, secretKey, stop }
+  return {
+    place: { kind: 's3', url, region, bucket, folder: 'swarms', accessKey },
+    secretKey,
+    client: s3,
+    stop,
+  }
 }
 
 async function freePorts(count: number): Promise<number[]> {

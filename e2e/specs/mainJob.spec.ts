@@ -1,0 +1,91 @@
+// Swarmdeck's main job from a first start, in the desktop app and on a real swarm.
+import { expect, keygenLine, test } from '../fixtures/connect.ts'
+import { Screen } from '../pages/cluster.ts'
+import { ClusterPage } from '../pages/clusterPage.ts'
+import { FirstContact } from '../pages/connectFirstContact.ts'
+import { Logs } from '../pages/logs.ts'
+import { StackScreen } from '../pages/stackScreen.ts'
+
+// The lab has no routing mesh, so the port is published in host mode.
+const stackFile = `services:
+  web:
+    image: registry.lab:5000/web:2.0
+    stop_grace_period: 1s
+    ports:
+      - { target: 80, published: 8080, mode: host }
+    deploy:
+      placement:
+        constraints: [node.hostname == node1]
+`
+
+test(
+  'connect over SSH, copy a join token, deploy a stack, open its port and read its logs',
+  { tag: '@smoke' },
+  async ({ desktop, show, lab, docker }) => {
+    const { page, welcome, link } = await show()
+
+    await test.step('connect and trust the host key', async () => {
+      const form = await welcome.addByAddress()
+      await form.ssh({ name: 'prod', host: lab.address('node1'), user: 'root', keyPath: lab.key() })
+      await form.add()
+      await link.notice.getByRole('button', { name: 'Compare its key…' }).click()
+      const contact = new FirstContact(page)
+      await contact.paste(keygenLine(lab, 'node2'))
+      await expect(contact.verdict).toContainText('Another key')
+      await expect(contact.trust).toBeDisabled()
+      await contact.paste(keygenLine(lab, 'node1'))
+      await contact.accept()
+      await link.isUp()
+    })
+    const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+
+    await test.step('see the nodes', async () => {
+      await screen.go('Nodes')
+      for (const node of ['node1', 'node2', 'node3'])
+        await expect(screen.table('Nodes').row(node)).toContainText('Ready')
+    })
+
+    await test.step('copy the join command', async () => {
+      await screen.go('Cluster')
+      await new ClusterPage(screen).joinLine('worker').copy.click()
+      const command = /docker swarm join --token .*/.exec(
+        await docker('node1', 'swarm', 'join-token', 'worker'),
+      )
+      await expect.poll(() => desktop.clipboardText()).toBe(command?.[0])
+    })
+
+    await test.step('deploy a stack', async () => {
+      const stack = new StackScreen(screen)
+      await screen.goTo('stacks/+new')
+      await screen.button('Begin with an empty file').click()
+      await stack.name.fill('shop')
+      await stack.write(stackFile)
+      await stack.isRight()
+      await stack.plan()
+      await stack.deploy('shop')
+      await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
+    })
+
+    const url = `http://${lab.address('node1')}:8080/`
+    await test.step('open its port', async () => {
+      await screen.main.getByRole('link', { name: /^http:.*:8080/ }).click()
+      await expect.poll(() => desktop.openedExternally()).toEqual([url])
+      expect(await (await fetch(url)).text()).toBe('web 2.0\n')
+    })
+
+    await test.step('find that request in its logs', async () => {
+      await screen.goTo('services/shop_web/logs')
+      await expect(new Logs(page).lines).toContainText('response:200')
+    })
+
+    await test.step('reconnect after a restart, without questions', async () => {
+      await desktop.stop()
+      const again = await show()
+      await again.page
+        .getByRole('navigation', { name: 'Clusters' })
+        .getByRole('link', { name: /^prod/ })
+        .click()
+      await again.link.isUp()
+    })
+  },
+)
