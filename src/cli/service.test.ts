@@ -30,6 +30,9 @@ it('runs the program where it was installed, with an account that may use Docker
     ExecStart=/usr/bin/node /usr/lib/node_modules/swarmdeck/out/main/cli.js serve --port 7780 --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
     Restart=always
     RestartSec=5
+    # Swarmdeck needs its SSH child processes to restart services that a running backup has stopped.
+    KillMode=mixed
+    TimeoutStopSec=90
 
     [Install]
     WantedBy=multi-user.target

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileS
 import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { SHUTDOWN_TIMEOUT_MS } from '../main/deps.ts'
 import { forwardCommand } from '../main/openInBrowser.ts'
 import { pause } from '../shared/pause.ts'
 import { shellLine } from '../shared/shellQuote.ts'
@@ -120,6 +121,9 @@ StateDirectoryMode=0700
 ExecStart=${command.join(' ')} serve --port ${port} --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
 Restart=always
 RestartSec=5
+# Swarmdeck needs its SSH child processes to restart services that a running backup has stopped.
+KillMode=mixed
+TimeoutStopSec=${SHUTDOWN_TIMEOUT_MS / 1000 + 30}
 
 [Install]
 WantedBy=multi-user.target

@@ -17,8 +17,9 @@ import { openAutomation } from './automation/open.ts'
 import { openBackups } from './backups/open.ts'
 import { openSwarm } from './cluster/open.ts'
 import { goneAddress } from './cluster/recovery/goneAddress.ts'
-import type { AppDeps } from './deps.ts'
+import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './deps.ts'
 import { socketOf } from './engine/endpoint.ts'
+import { guardHandlers } from './guardHandlers.ts'
 import { openImages } from './images/open.ts'
 import { openCore } from './live/core.ts'
 import { logsHandlers } from './live/logs/handlers.ts'
@@ -49,7 +50,10 @@ export interface App {
   onStatusChange(listener: () => void): () => void
   /** Call when the computer wakes up or comes back online. */
   resume(): void
-  /** Cancels running work, then closes the connections and the database. Idempotent. */
+  /**
+   * Refuses new commands, cancels running work and waits up to `SHUTDOWN_TIMEOUT_MS` for its cleanup. Then ends all streams and
+   * closes the connections and the database, which takes at most 2 seconds. Idempotent.
+   */
   close(): Promise<CloseResult>
 }
 
@@ -183,8 +187,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     ...people.handlers,
     ...alwaysOn.handlers,
   }
+  const finished = new AbortController()
   return {
-    handlers,
+    handlers: guardHandlers(contract, handlers, { started: core.work.signal, finished: finished.signal }),
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
     status,
@@ -263,19 +268,24 @@ export async function createApp(deps: AppDeps): Promise<App> {
   async function end(): Promise<CloseResult> {
     freezeCounts()
     stopBackground()
+    automation.close()
+    await core.work.cancelAll(SHUTDOWN_TIMEOUT_MS)
+    const abandoned = core.work.list().map(({ title }) => title)
+    if (abandoned.length > 0) deps.log('warn', 'Running work did not stop in time', { abandoned })
+    const unfinished = operations.close()
+    for (const problem of unfinished)
+      deps.log('error', 'A change was not reverted before quitting', { problem })
+    finished.abort()
     people.people.close()
     void alwaysOn.close()
     nodes.close()
-    automation.close()
-    operations.close()
     images.close()
-    await setups.close()
     void backups.close()
     const late = new AbortController()
-    const closing = tasks.close().then(() => Promise.all([metrics.close(), core.close()]))
+    const closing = Promise.all([setups.close(), tasks.close()]).then(() => Promise.all([metrics.close(), core.close()]))
     await Promise.race([closing, pause(closingMs, late.signal)])
     late.abort()
     store.close()
-    return { unfinished: [] }
+    return { unfinished }
   }
 }

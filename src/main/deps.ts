@@ -20,6 +20,9 @@ export type Log = (
   facts?: Readonly<Record<string, unknown>>,
 ) => void
 
+/** How long a host must let `App.close` wait for cancelled work to clean up. */
+export const SHUTDOWN_TIMEOUT_MS = 60_000
+
 export interface AppDeps {
   readonly host: 'desktop' | 'browser'
   readonly version: string

@@ -2,6 +2,7 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process'
 
 export const endingWithParent: Readonly<Record<string, string>>
 export function endWithParent(): void
+export function stopWatchingParent(): void
 export function runInstead(
   command: string,
   args: readonly string[],

@@ -9,6 +9,8 @@ const mark = 'SWARMDECK_ENDS_WITH_PARENT'
 /** The environment of a child that calls `endWithParent`. */
 export const endingWithParent = { [mark]: '1' }
 
+let parentWatch
+
 /**
  * Sends this process SIGTERM once its parent is gone, even by SIGKILL: nobody could stop it from there any more. Only
  * where npm, npx or Swarmdeck is the parent: what a shell starts in the background may outlive the shell.
@@ -17,12 +19,17 @@ export function endWithParent() {
   if (process.env[mark] === undefined && process.env.npm_lifecycle_event === undefined) return
   const parent = process.ppid
   const npm = isShell(parent) ? parentOf(parent) : null
-  const timer = setInterval(() => {
+  parentWatch = setInterval(() => {
     if (process.ppid === parent && isThere(parent) && (npm === null || parentOf(parent) === npm)) return
-    clearInterval(timer)
+    stopWatchingParent()
     process.kill(process.pid, 'SIGTERM')
   }, 500)
-  timer.unref()
+  parentWatch.unref()
+}
+
+/** For a process that is already shutting down: the SIGTERM from `endWithParent` would count as a second signal. */
+export function stopWatchingParent() {
+  clearInterval(parentWatch)
 }
 
 /**

@@ -6,9 +6,10 @@ import { resolve } from 'node:path'
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
-import { createApp, type App } from './app.ts'
+import { createApp } from './app.ts'
 import { usualDataDir } from './dataDir.ts'
-import type { Log, SecretStore } from './deps.ts'
+import type { SecretStore } from './deps.ts'
+import { exitOnSignals } from './exitOnSignals.ts'
 import { readOptions, usage, type HeadlessOptions } from './headlessOptions.ts'
 import { openLog } from './log.ts'
 import { forwardCommand, openInBrowser } from './openInBrowser.ts'
@@ -20,11 +21,8 @@ import { freshKey, keyFileSecrets } from './store/keyFile.ts'
 import { version } from './version.ts'
 import { loadAssets } from './api/assets.ts'
 import { isLoopback } from './api/origin.ts'
-import { startWebHost, type WebHost } from './api/webHost.ts'
+import { startWebHost } from './api/webHost.ts'
 import { freshToken, tokenForm } from './people/token.ts'
-
-/** What is told to whoever ends this process: everything is closed within that time. */
-const closingMs = 2_000
 
 async function main(): Promise<void> {
   const options = readOrExplain()
@@ -70,7 +68,7 @@ async function main(): Promise<void> {
       log,
       ...startPage,
     })
-    endOnSignals(app, host, log)
+    exitOnSignals({ app, server: host, log })
     warn(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`
@@ -153,27 +151,6 @@ async function openDemo(handlers: Handlers, user: string): Promise<string> {
     undefined,
   )
   return `/c/${encodeURIComponent(id)}/overview`
-}
-
-function endOnSignals(app: App, host: WebHost, log: Log): void {
-  let ending = false
-  const end = (signal: NodeJS.Signals): void => {
-    if (ending) return
-    ending = true
-    log('info', 'The browser host ends', { signal })
-    // Should something hang, the process ends all the same and the kernel closes what is left.
-    setTimeout(() => process.exit(0), closingMs - 100).unref()
-    Promise.all([host.close(), app.close()]).then(
-      () => process.exit(0),
-      (error: unknown) => {
-        log('error', 'Ending failed', { error })
-        process.exit(1)
-      },
-    )
-  }
-  process.on('SIGTERM', end)
-  process.on('SIGINT', end)
-  process.on('SIGHUP', end)
 }
 
 /** One plain sentence for whatever kept the host from starting. */

@@ -95,6 +95,16 @@ export interface Accepted {
   readonly begun?: (operationId: string) => void
   /** Told once it is over. */
   readonly ended?: (state: OperationState, detail: string) => void
+  /**
+   * Temporary changes that are in place right now, one sentence each, ending with the command that reverts it. Shutdown reports
+   * them if the cleanup fails. Replica counts noted in `secondTasks` are reported without this.
+   */
+  readonly leftovers?: () => readonly string[]
+  /**
+   * Reverts a temporary change that a stop by the user leaves for Undo. Runs at shutdown, after the steps have ended.
+   * @returns a sentence for the audit log, or null if there was nothing to revert
+   */
+  readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>
 }
 
 export type { RawSpec }

@@ -174,7 +174,10 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin }:
     move: ({ connectionId }, { caller }) =>
       withFar(async (far, there) => {
         const connection = await own().connections.get({ id: connectionId })
-        return moveCluster(connection, far, there, parts(caller))
+        return core.work.track(
+          { title: `Moving the cluster to ${far.name}`, clusterName: connection.name },
+          () => moveCluster(connection, far, there, parts(caller)),
+        )
       }),
   }
 

@@ -9,6 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
 import { whileSpeaking } from '../images/whileSpeaking.ts'
 import { readService, type RawService, type RawSpec } from '../live/rawService.ts'
+import { isShutdown } from '../runningWork.ts'
 import { changeService } from '../services/changeService.ts'
 import { created, labelsOf, withPublished, withRecord, type DeployApp } from './appSpec.ts'
 import { findService, refuseOldTraefik, runBeside } from './beside.ts'
@@ -147,6 +148,7 @@ export async function deployApp(
             by,
             node: plan.builder.node.hostname,
             listensOn: () => finding?.instead ?? null,
+            wasInterrupted: () => isShutdown(ending),
           },
           takeSteps(
             [

@@ -7,11 +7,13 @@ import type { AppBook } from '../store/appBook.ts'
 interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Asked at the end. */
   readonly listensOn: () => AppBuild['listensOn']
+  /** True if shutdown cancelled the deploy. An automatic deploy then starts again after the restart. */
+  readonly wasInterrupted: () => boolean
 }
 
 /** Passes on what `sightings` tells. @param add keeps the build */
 export async function* recordBuild(
-  { listensOn, ...about }: About,
+  { listensOn, wasInterrupted, ...about }: About,
   sightings: AsyncIterable<StepSighting>,
   add: (...build: Parameters<AppBook['addBuild']> extends [string, ...infer Rest] ? Rest : never) => void,
 ): AsyncGenerator<StepSighting> {
@@ -21,7 +23,11 @@ export async function* recordBuild(
   const end = (state: AppBuild['state'], detail: string): void => {
     try {
       const at = new Date(began).toISOString()
-      add({ ...about, state, detail, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
+      const outcome =
+        state !== 'deployed' && wasInterrupted()
+          ? { state: 'stopped' as const, detail: cutOff }
+          : { state, detail }
+      add({ ...about, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
     } catch {
       // What was deployed is deployed, also where it cannot be written down.
     }

@@ -74,6 +74,7 @@ function program(): Automation {
   book = automationBook(store.database)
   return new Automation({
     book,
+    track: (_, run) => run(),
     run: (_, action) =>
       new Promise((resolve, reject) => {
         begun.push(action)

@@ -48,6 +48,8 @@ export interface AutomationParts {
   readonly newestAlertId: () => number
   /** Commits that wait on the branch of a stack, newest first, and when it was last deployed from there as a whole. */
   readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews>
+  /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
+  readonly track: (rule: AutomationRule, run: () => Promise<void>) => Promise<void>
   readonly caller: Caller
   readonly log: Log
 }
@@ -341,7 +343,8 @@ export class Automation {
       book.begin(rule, reason, next, { outcome: 'skipped', detail: 'The last run still went on', log: [] })
       return
     }
-    void this.#runToItsEnd(book.begin(rule, reason, next), rule)
+    const runId = book.begin(rule, reason, next)
+    void this.#parts.track(rule, () => this.#runToItsEnd(runId, rule))
   }
 
   /** Alerts that begin together, or during a run that is waited for, are answered by one run. */
@@ -465,13 +468,13 @@ export class Automation {
   async #runToItsEnd(id: number, rule: AutomationRule): Promise<void> {
     const { book, log } = this.#parts
     const ended = await this.#run(rule)
-    // What is ended by closing the program is for the next one to tell.
-    if (this.#closing.signal.aborted) return
     try {
       book.end(id, ended)
       if (rule.when.kind === 'schedule' && rule.when.once && ended.outcome === 'done') book.remove(rule.id)
     } catch (error) {
-      log('error', 'A run could not be written down', { error: String(error) })
+      // After the shutdown deadline the database is closed, and the next start records the run.
+      if (!this.#closing.signal.aborted)
+        log('error', 'A run could not be written down', { error: String(error) })
     }
   }
 
@@ -497,6 +500,13 @@ export class Automation {
         failures.push(said)
       }
     }
+    if (this.#closing.signal.aborted && failures.length > 0)
+      return {
+        outcome: 'failed',
+        detail: 'Interrupted because Swarmdeck quit',
+        log: lines.slice(-mostLog),
+        ...(when.kind === 'commit' ? { again: true } : {}),
+      }
     const [first] = failures
     const more =
       failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''

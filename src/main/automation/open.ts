@@ -43,7 +43,7 @@ const serviceIn = ({ services }: Pick<ClusterState, 'services'>, reference: stri
   services.get(reference) ?? [...services.values()].find(({ name }) => name === reference)
 
 export function openAutomation(
-  { deps, store, clusters, nodeLinks, self }: Core,
+  { deps, store, clusters, nodeLinks, self, work }: Core,
   { operations, alerts, metrics, commits }: Parts,
 ) {
   const jobOf = (connectionId: string, action: Action): Service | null => {
@@ -77,9 +77,9 @@ export function openAutomation(
   const automation = new Automation({
     book,
     run: async (connectionId, action, caller, signal) => {
-      const ended = await runToItsEnd(operations, connectionId, action, caller, signal)
+      const ended = await runToItsEnd(operations, connectionId, action, caller)
       const job = jobOf(connectionId, action)
-      if (job === null) return ended
+      if (job === null || signal.aborted) return ended
       const output = await outputOf(ended, (until) => clusters.engine(connectionId, until), signal)
       const at = new Date().toISOString()
       const tidied = (await tidy(connectionId, job, signal)).map((text) => ({ at, text }))
@@ -125,6 +125,11 @@ export function openAutomation(
       })),
     newestAlertId: () => alerts.newestId(),
     commits,
+    track: ({ name, connectionId }, run) =>
+      work.track(
+        { title: `Running the rule “${name}”`, clusterName: clusters.connection(connectionId).name },
+        run,
+      ),
     caller: { ...self, user: ruleUser },
     log: deps.log,
   })
@@ -208,21 +213,23 @@ async function outputOf(
   return lines.slice(-20)
 }
 
+/** Needs no signal: shutdown ends every operation. */
 async function runToItsEnd(
   operations: Operations,
   connectionId: string,
   action: Action,
   caller: Caller,
-  signal: AbortSignal,
 ): Promise<Operation> {
   const begun = await operations.run(connectionId, action, caller)
   if (begun.state !== 'running') return begun
-  for await (const { reset, operations: changed, removed } of operations.watch(signal)) {
+  for await (const { reset, operations: changed, removed } of operations.watch(
+    new AbortController().signal,
+  )) {
     const now = changed.find(({ id }) => id === begun.id)
     if (now !== undefined && now.state !== 'running') return now
     // Cleared from the list at the very moment that it ended.
     if (removed.includes(begun.id) || (reset && now === undefined))
       return { ...begun, state: 'detached', detail: 'It was cleared before its end was seen' }
   }
-  throw new AppError('cancelled', 'Swarmdeck is closing.')
+  throw new AppError('internal', 'The stream of operations ended unexpectedly.')
 }

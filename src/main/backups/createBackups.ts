@@ -37,11 +37,13 @@ export async function createBackups(
   const { items } = await backupPlan({ engine, state: await tools.picture(signal), tools }, action, signal)
   if (items.length === 0) throw nothingToBackUp()
   let bytes = 0
+  const pausedBy = new Map<Present, readonly string[]>()
   const places = items.map((item) => ({
     title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.on.hostname}` : ''}`,
     async *take(stop: AbortSignal, steps: StepTools) {
       if (item.kind === 'missing') throw item.error
-      const kept = yield* backUp(item, action, { tools, steps }, stop)
+      const onPaused = (ids: readonly string[]): void => void pausedBy.set(item, ids)
+      const kept = yield* backUp(item, action, { tools, steps, onPaused }, stop)
       bytes += kept.bytes
       const detail = `${preciseBytes(kept.bytes)}, ${preciseBytes(kept.storedBytes)} compressed`
       return { state: 'done', detail } as const
@@ -56,6 +58,12 @@ export async function createBackups(
     warnings: [],
     undo: null,
     action,
+    leftovers: () =>
+      [...pausedBy].flatMap(([item, ids]) =>
+        item.kind === 'volume' && ids.length > 0
+          ? `Containers that use ${item.data.name} may still be paused; to fix it, run on ${item.on.hostname}: docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
+          : [],
+      ),
   }
 }
 
@@ -74,6 +82,7 @@ export const nameOf = (item: BackupItem | undefined): string =>
 interface Means {
   readonly tools: ActionTools
   readonly steps: StepTools
+  readonly onPaused: (ids: readonly string[]) => void
 }
 
 /** Begins anew where the link broke in the middle: a part is of no use. */
@@ -154,7 +163,7 @@ function runningTask(steps: StepTools, name: string): Task | undefined {
 async function keepFiles(
   { data, on }: Extract<Present, { kind: 'volume' }>,
   { destination, keep, meanwhile }: BackupAction,
-  { tools, steps }: Means,
+  { tools, steps, onPaused }: Means,
   reading: Reading,
   signal: AbortSignal,
 ): Promise<KeptCopy> {
@@ -178,8 +187,15 @@ async function keepFiles(
       paused: running.map(({ id }) => id),
       logins: tools.logins,
       say: reading.say,
+      onPaused,
     }
-    return tools.copies.add(destination, copy, reading.count(readFiles(host, wish, signal)), keep, signal)
+    const files = readFiles(host, wish, signal)
+    try {
+      return await tools.copies.add(destination, copy, reading.count(files), keep, signal)
+    } finally {
+      // After a cancel or a write error, the pipeline does not wait for its source, which still has to unpause the containers.
+      await files.return(undefined)
+    }
   }
   if (meanwhile !== 'stop') return read()
   const stops = [...steps.state().services.values()].flatMap(({ id, name, mode }): StoppedService[] =>

@@ -20,6 +20,7 @@ const folder = 'volume'
 const removingMs = 20_000
 const resumingMs = 15 * 60_000
 const againMs = 2000
+const PAUSE_TIMEOUT_MS = 30_000
 
 interface ReadWish {
   readonly volume: string
@@ -28,12 +29,14 @@ interface ReadWish {
   readonly logins: RegistryLogins
   /** Told while the link is away and something still stands still. */
   readonly say: (detail: string) => void
+  /** Receives the IDs of the containers that may be paused, each time that list changes. */
+  readonly onPaused: (ids: readonly string[]) => void
 }
 
 /** Errors: `engine.notFound` where there is no such volume, `engine.conflict` where files changed so that the archive broke off. */
 export async function* readFiles(
   host: Host,
-  { volume, paused, logins, say }: ReadWish,
+  { volume, paused, logins, say, onPaused }: ReadWish,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
@@ -42,7 +45,12 @@ export async function* readFiles(
     throw new AppError('engine.notFound', `There is no volume ${volume} on this node.`)
   const holder = await makeHolder(engine, { volume, readOnly: true, paused, logins }, signal)
   try {
-    for (const id of paused) await hold(engine, id, signal)
+    onPaused(paused)
+    for (const id of paused) {
+      signal.throwIfAborted()
+      // A cancelled request could still pause the container after the cleanup has tried to unpause it.
+      await hold(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
+    }
     const about = `the files of ${volume}`
     const query = { path: `/${folder}` }
     const archive = await askStream(engine, { path: `/containers/${holder}/archive`, query, about }, signal)
@@ -62,7 +70,7 @@ export async function* readFiles(
         hint: 'Pause or stop its services for the backup.',
       })
   } finally {
-    await letGo(host, holder, { paused, say })
+    await letGo(host, holder, { paused, say, onPaused })
   }
 }
 
@@ -70,13 +78,14 @@ export async function* readFiles(
 async function letGo(
   host: Host,
   holder: string,
-  { paused, say }: Pick<ReadWish, 'paused' | 'say'>,
+  { paused, say, onPaused }: Pick<ReadWish, 'paused' | 'say' | 'onPaused'>,
 ): Promise<void> {
   const late = AbortSignal.timeout(paused.length > 0 ? resumingMs : removingMs)
   while (!late.aborted) {
     try {
       const engine = await host.engine(late)
       for (const id of paused) await resume(engine, id, late)
+      onPaused([])
       return await dropContainer(engine, holder, late)
     } catch (error) {
       if (paused.length === 0) return

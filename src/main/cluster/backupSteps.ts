@@ -40,7 +40,7 @@ export function backupSteps(
     backups,
     backupKeys,
   }: Pick<ActionTools, 'connection' | 'nodeHost' | 'backups' | 'backupKeys'>,
-): { readonly steps: readonly Step[]; readonly closing: Closing } {
+): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { node } = scene
   const { hostname: name } = node
   const host = (signal: AbortSignal) => nodeHost(node.id, signal)
@@ -49,6 +49,7 @@ export function backupSteps(
   const down = new EngineDown(name, shell)
   let found: (RaftMachine & { readonly service: EngineService }) | null = null
   let wasStopped = false
+  let isBack = false
   let copiedAt = ''
   let kept: Backup | null = null
 
@@ -110,6 +111,7 @@ export function backupSteps(
         signal,
         limitMs: backMs,
       })
+      isBack = true
       if (!manager) return { state: 'done', detail: 'It was demoted meanwhile, and takes part as a worker' }
       return { state: 'done', detail: scene.autolock ? 'It is unlocked and takes part' : 'It takes part' }
     },
@@ -168,6 +170,17 @@ export function backupSteps(
       ...step,
       take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
     })),
+    leftovers: () => [
+      ...down.leftovers,
+      ...overlays.leftovers(),
+      ...(wasStopped && !isBack
+        ? [
+            scene.autolock
+              ? `${name} may still be locked; to fix it, run there: docker swarm unlock`
+              : `${name} has not rejoined the swarm yet; to check it, run: docker node ls`,
+          ]
+        : []),
+    ],
     closing: {
       done: () =>
         kept === null

@@ -31,7 +31,7 @@ export async function backUp(
   const autolock = isAutolocked(swarm)
   // It comes back locked, and then this is needed at once. It is held here and nowhere else.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
-  const { steps, closing } = backupSteps(
+  const { steps, closing, leftovers } = backupSteps(
     { node, swarmId: swarm.ID, autolock, key, consent: action.consent },
     tools,
   )
@@ -44,6 +44,7 @@ export async function backUp(
     },
     warnings: [],
     undo: null,
+    leftovers,
     action: { ...action, node: node.hostname },
   }
 }

@@ -14,12 +14,13 @@ export async function forceNew(
   signal: AbortSignal,
 ): Promise<Accepted> {
   const survivor = await readSurvivor(engine, action, tools, signal)
-  const { steps, closing } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
+  const { steps, closing, leftovers } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
   return {
     target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
     follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
     warnings: [],
     undo: null,
+    leftovers,
     action,
     ...(survivor.outside ? { commands: forceExpiredCommands(action.advertiseAddr) } : {}),
   }

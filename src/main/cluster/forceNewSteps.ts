@@ -38,7 +38,7 @@ export function addressesOf(
 export function forceNewSteps(
   { survivor, advertise: asked }: { readonly survivor: Survivor; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
-): { readonly steps: readonly Step[]; readonly closing: Closing } {
+): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { standing, machine, key, outside } = survivor
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
@@ -127,6 +127,7 @@ export function forceNewSteps(
       ...step,
       take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
     })),
+    leftovers: () => down.leftovers,
     closing: {
       done: () => `${name} leads a new cluster with all it knew`,
       standing: () => {

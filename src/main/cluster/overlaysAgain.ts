@@ -29,6 +29,7 @@ const againMs = 10 * 60_000
 export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
   readonly step: Step
   readonly unsettledInWords: () => string | null
+  readonly leftovers: () => string[]
 } {
   const down = new EngineDown(name, async (signal) => (await host(signal)).shell(signal))
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
@@ -55,7 +56,7 @@ export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
       }
     },
   }
-  return { step, unsettledInWords: () => down.unsettledInWords }
+  return { step, unsettledInWords: () => down.unsettledInWords, leftovers: () => down.leftovers }
 
   /** To its end, whatever the user wants by then: it comes back locked. */
   async function* again(machine: RaftMachine): AsyncGenerator<Glimpse> {

@@ -32,12 +32,13 @@ export async function renewAddress(
   signal: AbortSignal,
 ): Promise<Accepted> {
   const scene = await readRenewScene(engine, action, tools, signal)
-  const { steps, closing } = renewSteps(scene, tools)
+  const { steps, closing, leftovers } = renewSteps(scene, tools)
   return {
     target: { kind: 'cluster', id: null, name: tools.connection.name },
     follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
     warnings: [],
     undo: null,
+    leftovers,
     action: { ...action, node: scene.old.name },
     commands: commandsOf(scene),
   }
@@ -133,7 +134,7 @@ const roleMs = 120_000
 function renewSteps(
   { old, connected, helper, forTheTime }: RenewScene,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
-): { readonly steps: readonly Step[]; readonly closing: Closing } {
+): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { name } = old
   const manager = { id: old.nodeId, hostname: name }
   /** How far it is: whoever stops in the middle is told, and what can be put back is. */
@@ -228,6 +229,15 @@ function renewSteps(
   }
   return {
     steps: forTheTime ? [detour, raise, demote, promote, lower, close] : [demote, promote],
+    leftovers: () => {
+      if (at.demoted)
+        return [
+          `${name} may still be a worker; to fix it, run on ${helper.hostname}: docker node promote ${name}`,
+        ]
+      return forTheTime && at.raised
+        ? [`${helper.hostname} may still be a manager; to fix it, run: docker node demote ${helper.hostname}`]
+        : []
+    },
     closing: {
       done: () => `Managers that join are sent to ${name} at ${old.now}`,
       standing: () =>

@@ -54,7 +54,7 @@ export function restoreSteps(
     ActionTools,
     'connection' | 'connectedHost' | 'backups' | 'backupKeys' | 'unlockKeys' | 'elsewhere' | 'seesLeader'
   >,
-): { readonly steps: readonly Step[]; readonly closing: Closing } {
+): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { connectedHost, backups } = tools
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
@@ -185,6 +185,7 @@ export function restoreSteps(
       ...step,
       take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
     })),
+    leftovers: () => down.leftovers,
     closing: {
       done: () => `Restored the swarm of ${backup.connectionName} on ${name}, which leads it`,
       standing: () => {

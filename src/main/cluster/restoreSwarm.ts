@@ -34,12 +34,16 @@ export async function restore(
   const backup = await tools.backups.get(action.backup)
   const key = keyOf(backup, action.key, tools)
   const standing = await readStanding(engine, signal)
-  const { steps, closing } = restoreSteps({ backup, standing, key, advertise: action.advertiseAddr }, tools)
+  const { steps, closing, leftovers } = restoreSteps(
+    { backup, standing, key, advertise: action.advertiseAddr },
+    tools,
+  )
   return {
     target: { kind: 'cluster', id: backup.swarmId, name: tools.connection.name },
     follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
     warnings: [],
     undo: null,
+    leftovers,
     action,
   }
 }

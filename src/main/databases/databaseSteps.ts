@@ -54,11 +54,13 @@ export const inSteps = (
     undo,
     steps,
     closing,
-  }: Pick<Accepted, 'undo'> & { action: Action; steps: readonly Step[]; closing: Closing },
+    leftovers = () => [],
+  }: Pick<Accepted, 'undo' | 'leftovers'> & { action: Action; steps: readonly Step[]; closing: Closing },
 ): Accepted => ({
   target: { kind: 'service', id, name },
   follow: { kind: 'steps', run: (tools, signal) => takeSteps(steps, closing, tools, signal) },
   warnings: [],
   undo,
   action,
+  leftovers,
 })

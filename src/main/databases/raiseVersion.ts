@@ -225,6 +225,12 @@ export const raise = defineAction<'database.raise'>({
         goingBack,
         ...(stops.length === 0 ? [] : [startingAgain(stops, tools.secondTasks)]),
       ],
+      leftovers: () =>
+        reached === 'switch'
+          ? [
+              `${name} may run ${will} on the unverified volume ${volume}, while its data is unchanged in ${old.volume}; to check it, run: docker service ps ${name}`,
+            ]
+          : [],
       closing: {
         done: () => `${name} runs ${will} with ${holds}`,
         standing: () =>

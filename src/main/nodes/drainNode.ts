@@ -9,6 +9,7 @@ import { nodeInCommands } from './nodeInCommands.ts'
 import { listed } from '../actions/consequence.ts'
 import { changeNode, hostnameOf } from './rawNode.ts'
 import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
+import { listNodes } from '../live/nodes.ts'
 import { inPortions } from '../inPortions.ts'
 import { drainPlan, type DrainPlan } from './drainPlan.ts'
 import { drainCommands, refuseMoved, type DrainAction } from './drainPreview.ts'
@@ -67,6 +68,28 @@ export async function drainNode(
     undo: was === 'drain' ? null : { kind: 'node.availability', node: id, availability: was },
     action: { ...action, node: hostname, from: was },
     commands: drainCommands(nodeInCommands(node, scene.nodes.values()), scaleUps),
+    ...(isAtOnce ? {} : unpauseOnQuit(node)),
+  }
+}
+
+/** For an operation that pauses a node before it drains it. @param node as it was before the operation */
+export function unpauseOnQuit(node: SwarmNode): Pick<Accepted, 'leftovers' | 'revertOnQuit'> {
+  const { id, hostname, availability } = node
+  if (availability !== 'active') return {}
+  let mayBePaused = true
+  return {
+    revertOnQuit: async (engine, signal) => {
+      const isPaused = (await listNodes(engine, signal)).some(
+        (each) => each.id === id && each.availability === 'pause',
+      )
+      if (isPaused) await setAvailability(engine, node, 'active', 'pause', signal)
+      mayBePaused = false
+      return isPaused ? `${hostname} was then set to active again` : null
+    },
+    leftovers: () =>
+      mayBePaused
+        ? [`${hostname} may still be paused; to fix it, run: docker node update --availability active ${id}`]
+        : [],
   }
 }
 

@@ -7,7 +7,7 @@ import { nodeInCommands } from './nodeInCommands.ts'
 import { takeSteps, type Step } from '../actions/steps.ts'
 import { demotable } from './demotable.ts'
 import type { Standing } from './drainNode.ts'
-import { waiting } from './drainNode.ts'
+import { unpauseOnQuit, waiting } from './drainNode.ts'
 import { inPortions } from '../inPortions.ts'
 import { drainPlan } from './drainPlan.ts'
 import { readDrainScene } from './drainScene.ts'
@@ -55,6 +55,7 @@ export async function removeNode(
       reach?.kind === 'reached' ? reach.address : null,
       action.force,
     ),
+    ...(plan.drain && together.size > 0 ? unpauseOnQuit(node) : {}),
   }
 }
 

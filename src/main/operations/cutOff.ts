@@ -23,7 +23,7 @@ export type Rest =
   | 'unknown'
 
 /** What leaves a node without new tasks on its way. */
-const emptiesNode = ({ action }: Operation): boolean =>
+export const emptiesNode = ({ action }: Operation): boolean =>
   action.kind === 'node.drain' || action.kind === 'node.remove'
 
 /** Pure. @param state the live picture; null where nobody opened that cluster yet */
@@ -77,7 +77,11 @@ function standing({ hostname, availability, state }: SwarmNode): string {
 
 /** As the list shows it. Pure. @param at ISO time of this start */
 export function asCutOff({ operation, who }: Unfinished, rest: Exclude<Rest, string>, at: string): Operation {
-  const error = new AppError('cancelled', `Swarmdeck ended in the middle of this, begun by ${who}.`, {
+  const message =
+    operation.state === 'running'
+      ? `Swarmdeck ended in the middle of this, begun by ${who}.`
+      : `This operation, started by ${who}, was cancelled when Swarmdeck quit.`
+  const error = new AppError('cancelled', message, {
     hint:
       rest.undo !== null || emptiesNode(operation) || operation.action.kind === 'swarm.backup'
         ? 'Go on with it, or put back what it did.'

@@ -57,7 +57,7 @@ export function openOperations(
     close: () => {
       stopPuttingBack()
       stopTelling()
-      operations.close()
+      return operations.close()
     },
   }
 }

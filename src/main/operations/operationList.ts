@@ -105,9 +105,9 @@ export class OperationList implements Listed {
    * Ends following. What the engine was told goes on there; steps that are done from here end after the one under way,
    * and whoever does them says how it stands then. `atOnce`: nobody will, the program ends.
    */
-  detach(id: string, atOnce = false): Operation {
+  detach(id: string, { atOnce = false, reason }: { atOnce?: boolean; reason?: unknown } = {}): Operation {
     const { progress, ending, state } = this.get(id)
-    this.#entries.get(id)?.following.abort()
+    this.#entries.get(id)?.following.abort(reason)
     if (ending === 'stop') {
       const detail = atOnce ? 'Swarmdeck was closed in the middle of it' : 'Stopping after the present step'
       this.see(id, { state: atOnce ? 'stopped' : state, progress, detail, log: [detail] })

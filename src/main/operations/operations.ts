@@ -1,21 +1,35 @@
 // Runs actions: the engine accepts or refuses, then each is followed to its end in the cluster and written down.
 import { setTimeout as pause } from 'node:timers/promises'
-import { commandLine, type Action, inWords, withoutValues } from '../../shared/actions/index.ts'
+import {
+  commandLine,
+  type Action,
+  inWords,
+  withoutSecrets,
+  withoutValues,
+} from '../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { Log } from '../deps.ts'
-import type { WorkTracker } from '../runningWork.ts'
+import { shuttingDown, type WorkTracker } from '../runningWork.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import type { Accepted, ActionTools, Follow, StepSighting } from '../actions/accepted.ts'
 import type { Sighting } from '../actions/sighting.ts'
 import { engineFor, runAction } from '../actions/registry.ts'
 import { begun } from './begun.ts'
+import { emptiesNode } from './cutOff.ts'
 import { follow, type Followed } from '../actions/follow.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
 import { publishedAt } from './publishedAt.ts'
+import {
+  describeLeftovers,
+  describeOutcome,
+  finishCleanup,
+  ScaledServices,
+  type Cleanup,
+} from './quitCleanup.ts'
 import type { UnfinishedBook } from './unfinishedBook.ts'
 
 interface Parts {
@@ -37,15 +51,33 @@ interface Parts {
 const acceptMs = 100_000
 /** Between the engine's change and its answer; milliseconds. */
 const answerMs = 500
+/** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
+const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
+
+/** A multi-step operation whose steps or cleanup are still running. */
+interface ActiveOperation extends Cleanup {
+  readonly auditId: number
+  readonly clusterName: string
+  readonly user: string
+}
 
 /** Owns every operation and whoever follows it. */
 export class Operations {
   readonly #parts: Parts
   readonly #list = new OperationList()
   readonly #closing = new AbortController()
+  readonly #stopAccepting = new AbortController()
+  readonly #active = new Map<string, ActiveOperation>()
+  /** What shutdown could not revert. */
+  readonly #leftovers: string[] = []
 
   constructor(parts: Parts) {
     this.#parts = parts
+    const { signal } = parts.work
+    signal.addEventListener('abort', () => {
+      for (const { id } of this.#list.all()) this.#list.detach(id, { reason: signal.reason })
+      setTimeout(() => this.#stopAccepting.abort(), SHUTDOWN_ACCEPT_TIMEOUT_MS).unref()
+    })
   }
 
   /**
@@ -53,7 +85,15 @@ export class Operations {
    * and written to the audit log as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, the verb's own.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
-    const { clusters, tools, log } = this.#parts
+    const { clusters, work } = this.#parts
+    if (work.signal.aborted) throw shuttingDown()
+    const { title } = inWords(withoutSecrets(action))
+    const clusterName = clusters.connection(connectionId).name
+    return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller))
+  }
+
+  async #run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
+    const { clusters, tools, log, work } = this.#parts
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
       about: Action,
@@ -76,15 +116,19 @@ export class Operations {
       })
     }
     // A change that was sent is not called back because a page was closed: only time and the program's end stop it.
-    const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(acceptMs)])
+    const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(acceptMs)])
+    const scaled = new ScaledServices()
     let accepted: Accepted
     try {
       if (readOnly)
         throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
-      const engine = await engineFor(action, () => clusters.engine(connectionId, signal))
+      const connecting = AbortSignal.any([signal, work.signal])
+      const engine = await engineFor(action, () => clusters.engine(connectionId, connecting))
+      work.signal.throwIfAborted()
+      const available = tools({ id: connectionId, name }, caller)
       accepted = await runAction(action, {
         engine,
-        tools: tools({ id: connectionId, name }, caller),
+        tools: { ...available, secondTasks: scaled.recording(available.secondTasks) },
         signal,
       })
     } catch (error) {
@@ -98,8 +142,9 @@ export class Operations {
     this.#dropCutOff(operation)
     const following = this.#list.add(operation, (now) => {
       const { id, state, detail } = now
-      // What is ended by closing the program is for the next one to tell.
-      if (!this.#closing.signal.aborted) this.#write(() => this.#parts.unfinished.forget(id))
+      // At shutdown, the journal entry stays until the cleanup is verified.
+      if (!work.signal.aborted && !this.#closing.signal.aborted)
+        this.#write(() => this.#parts.unfinished.forget(id))
       if (state === 'running') return
       this.#parts.audit.settle(auditId, state, detail)
       this.#write(() => accepted.ended?.(state, detail))
@@ -110,16 +155,20 @@ export class Operations {
     if (accepted.follow.kind === 'nothing') {
       const { detail } = accepted.follow
       this.#list.see(operation.id, { state: 'converged', progress: null, detail, log: [detail] })
-    } else if (accepted.follow.kind === 'steps') {
+    }
+    if (work.signal.aborted) this.#list.detach(operation.id, { reason: work.signal.reason })
+    if (accepted.follow.kind === 'steps') {
+      const { id, title } = operation
+      const { follow: steps } = accepted
       const note = (): void =>
         void this.#write(() => this.#parts.unfinished.note(this.get(operation.id), caller.user))
       note()
-      const finish = this.#parts.work.start({ title: operation.title, clusterName: name })
-      void this.#takeSteps(operation.id, connectionId, accepted, accepted.follow, {
-        signal: following,
-        note,
-      }).finally(finish)
-    } else {
+      this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
+      void work.track({ title, clusterName: name }, async () => {
+        await this.#takeSteps(id, connectionId, accepted, steps, { signal: following, note })
+        await this.#afterSteps(id, connectionId)
+      })
+    } else if (accepted.follow.kind !== 'nothing') {
       void this.#follow(operation.id, connectionId, accepted, accepted.follow, following)
     }
     return this.get(operation.id)
@@ -174,10 +223,46 @@ export class Operations {
     return operationChanges(this.#list, signal)
   }
 
-  /** Ends following at the end of the program: what still runs is written down as detached. */
-  close(): void {
+  /**
+   * Abandons operations that are still running; the crash journal keeps them for the next start.
+   * @returns one sentence for each temporary change that shutdown did not revert
+   */
+  close(): readonly string[] {
+    const abandoned = [...this.#active].map(([id, active]) => ({ operation: this.get(id), active }))
+    this.#active.clear()
     this.#closing.abort()
-    for (const { id } of this.#list.all()) this.#list.detach(id, true)
+    this.#stopAccepting.abort()
+    for (const { id } of this.#list.all()) this.#list.detach(id, { atOnce: true })
+    for (const { operation, active } of abandoned) this.#recordQuit(operation, active, null)
+    return this.#leftovers
+  }
+
+  async #afterSteps(id: string, connectionId: string): Promise<void> {
+    const { clusters, log, work } = this.#parts
+    const active = this.#active.get(id)
+    if (active === undefined) return
+    if (!work.signal.aborted) return void this.#active.delete(id)
+    const getEngine = (signal: AbortSignal) => clusters.engine(connectionId, signal)
+    const reverted = await finishCleanup(active, getEngine, this.#closing.signal).catch((error: unknown) => {
+      if (!this.#closing.signal.aborted)
+        log('warn', 'The cleanup of an operation failed', { operationId: id, error: String(error) })
+      return null
+    })
+    if (this.#active.delete(id)) this.#recordQuit(this.get(id), active, reverted)
+  }
+
+  #recordQuit(operation: Operation, active: ActiveOperation, reverted: string | null): void {
+    const { audit, unfinished } = this.#parts
+    const { id, state } = operation
+    const leftovers = describeLeftovers(active, operation)
+    this.#leftovers.push(...leftovers.map((sentence) => `${active.clusterName}: ${sentence}`))
+    const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
+    audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
+    if (leftovers.length > 0) return
+    // Undo does not survive a restart, so the next start offers it for a node that is still drained or demoted.
+    if (state === 'stopped' && emptiesNode(operation))
+      this.#write(() => unfinished.note(operation, active.user))
+    else this.#write(() => unfinished.forget(id))
   }
 
   async #follow(
@@ -247,12 +332,16 @@ export class Operations {
     } catch (error) {
       const said =
         error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
+      const { progress } = this.#list.get(id)
+      if (signal.aborted && said.code === 'cancelled') {
+        this.#list.see(id, { state: 'stopped', progress, detail: said.message, log: [said.message] })
+        return this.#refresh(connectionId, accepted)
+      }
       log('warn', 'An operation failed in one of its steps', {
         operationId: id,
         code: said.code,
         error: String(error),
       })
-      const { progress } = this.#list.get(id)
       this.#list.see(id, { state: 'failed', progress, detail: said.message, log: [said.message] }, said)
     }
     this.#refresh(connectionId, accepted)
@@ -296,8 +385,12 @@ export class Operations {
   }
 
   #refusal(error: unknown, signal: AbortSignal): AppError {
-    if (this.#closing.signal.aborted)
-      return new AppError('cancelled', 'Swarmdeck is closing.', { cause: error })
+    if (this.#stopAccepting.signal.aborted)
+      return new AppError(
+        'cancelled',
+        'Swarmdeck quit before Docker confirmed the change; it may have been applied.',
+        { cause: error },
+      )
     if (signal.aborted) {
       return new AppError('timeout', `The engine did not accept the change within ${acceptMs / 1000} s.`, {
         hint: 'It may have been accepted all the same: look at the present state before trying again.',

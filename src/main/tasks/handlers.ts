@@ -1,12 +1,13 @@
 // One task, asked of the manager and of its own node. What is taken out of a container or put into it is written to the
 // audit log.
-import type { Handlers } from '../../shared/contract/index.ts'
+import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { tidyPath, topOf } from '../../shared/model/containerFile.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { askJson } from '../engine/ask.ts'
-import { noteBegun } from '../live/openThings.ts'
+import { noteBegun, type Noted } from '../live/openThings.ts'
 import { withoutSharePasswords } from '../live/withoutSharePasswords.ts'
+import { shuttingDown, type WorkTracker } from '../runningWork.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import { download } from './files/download.ts'
 import { listFolder } from './files/listFolder.ts'
@@ -25,6 +26,7 @@ export interface TasksParts extends TaskPlaces {
   readonly clusters: TaskPlaces['clusters'] & { connection(id: string): Connection }
   readonly uploads: Uploads
   readonly audit: Pick<AuditLog, 'add' | 'settle'>
+  readonly work: WorkTracker
 }
 
 interface OfTask {
@@ -36,7 +38,16 @@ interface OfTask {
 const mostNamed = 5
 
 export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
-  const { clusters, uploads } = parts
+  const { clusters, uploads, work } = parts
+  /** Writes the audit entry and registers the transfer as running work. @returns a function that records the outcome */
+  const startTransfer = (title: string, noted: Noted, caller: Caller) => {
+    const settle = noteBegun(parts, noted, caller)
+    const finish = work.start({ title, clusterName: clusters.connection(noted.connectionId).name })
+    return (error: AppError | null): void => {
+      settle(error)
+      finish()
+    }
+  }
   const there = async <T>(
     { connectionId, task }: OfTask,
     signal: AbortSignal,
@@ -71,11 +82,18 @@ export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
       const container = await taskContainer(parts, asked.connectionId, asked.task, signal)
       let end = (_error: AppError | null): void => {}
       let ended: AppError | null = new AppError('cancelled', 'Cancelled')
+      // A reader that has stopped reading must not hold up shutdown.
+      const endAtShutdown = (): void => {
+        end(shuttingDown())
+        end = () => {}
+      }
+      work.signal.addEventListener('abort', endAtShutdown)
       try {
         for await (const item of download(container, tidyPath(path), signal)) {
+          work.signal.throwIfAborted()
           if (item.kind === 'begin')
-            end = noteBegun(
-              parts,
+            end = startTransfer(
+              `Downloading ${tidyPath(path)} from ${container.name}`,
               {
                 connectionId: asked.connectionId,
                 what: 'task.download',
@@ -92,6 +110,7 @@ export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
         if (said instanceof AppError) ended = said
         throw said
       } finally {
+        work.signal.removeEventListener('abort', endAtShutdown)
         end(ended)
       }
     },
@@ -108,7 +127,9 @@ export function tasksHandlers(parts: TasksParts): Handlers['tasks'] {
           const more = names.length > mostNamed ? ` and ${names.length - mostNamed} more` : ''
           const text = `upload ${names.slice(0, mostNamed).join(', ')}${more} to ${wish.folder}`
           const { connectionId } = asked
-          end = noteBegun(parts, { connectionId, what: 'task.upload', target: container.name, text }, caller)
+          const noted = { connectionId, what: 'task.upload', target: container.name, text }
+          end = startTransfer(`Uploading files to ${container.name}`, noted, caller)
+          if (work.signal.aborted) await uploads.cancel(begun.id)
         }
         return begun
       })

@@ -9,10 +9,11 @@ import { Uploads } from './files/uploads.ts'
 import { tasksHandlers } from './handlers.ts'
 import { serviceOfTask } from '../../shared/stackParts.ts'
 
-export function openTasks({ store, clusters, nodeLinks }: Core) {
+export function openTasks({ store, clusters, nodeLinks, work }: Core) {
   const { audit } = store
   const terminals = new Terminals({ clusters, nodeLinks, audit })
   const uploads = new Uploads()
+  work.signal.addEventListener('abort', () => uploads.close())
   const forwards = new Forwards({ clusters, nodeLinks, audit })
   return {
     terminals,
@@ -33,14 +34,13 @@ export function openTasks({ store, clusters, nodeLinks }: Core) {
       },
     },
     handlers: {
-      tasks: tasksHandlers({ clusters, nodeLinks, uploads, audit }),
+      tasks: tasksHandlers({ clusters, nodeLinks, uploads, audit, work }),
       terminals: terminalsHandlers(terminals),
       forwards: forwardsHandlers(forwards),
     },
     /** Shells are ended while their nodes can be reached. */
     close: () => {
       forwards.end()
-      uploads.close()
       return terminals.end()
     },
   }

@@ -55,6 +55,15 @@ export class EngineDown {
       : `Whether the engine of ${this.machine} runs is not known; the machine starts it by itself`
   }
 
+  /** See `Accepted.leftovers`. */
+  get leftovers(): string[] {
+    if (!this.#unsettled) return []
+    const problem = this.#failedToStart ? 'did not start' : 'was stopped and should restart automatically'
+    return [
+      `Docker on ${this.machine} ${problem}; if it is not running, run there: sudo systemctl start docker`,
+    ]
+  }
+
   /** The folder there, made on first use. */
   async place(rootDir: string, signal: AbortSignal): Promise<Workplace> {
     this.#place ??= await makeWorkplace(this.#shell, rootDir, signal)
