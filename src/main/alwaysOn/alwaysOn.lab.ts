@@ -162,7 +162,7 @@ secrets: { key: { file: key.txt } }
 
   it('is not shown by the pages of another version', async () => {
     const other = await labApp([1, 2], false, { version: '9.9.9' })
-    onTestFinished(() => other.close())
+    onTestFinished(async () => void (await other.close()))
     const client = localClient(contract, other.app.handlers, other.context.caller)
     const { name } = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo(2)) })
     await expect(client.alwaysOn.wire({ name })[Symbol.asyncIterator]().next()).rejects.toMatchObject({
