@@ -5,29 +5,33 @@ import { SHUTDOWN_TIMEOUT_MS, type Log } from './deps.ts'
 import { stopWatchingParent } from './endWithParent.mjs'
 import type { RunningWork } from './runningWork.ts'
 
-interface Closable {
+interface Host {
   readonly app: {
     status(): { readonly runningWork: readonly RunningWork[] }
     close(): Promise<{ readonly unfinished: readonly string[] }>
   }
   readonly server: { close(): Promise<void> }
   readonly log: Log
+  /** Writes a message to stderr. */
+  readonly print: (message: string) => void
 }
 
 /** One Ctrl+C can arrive twice: from the terminal, and forwarded by a parent such as npm. */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1_000
 const SERVER_CLOSE_TIMEOUT_MS = 1_800
 
-export function exitOnSignals({ app, server, log }: Closable): void {
+export function exitOnSignals({ app, server, log, print }: Host): void {
   let firstSignalAt: number | null = null
 
   const shutDown = async (): Promise<number> => {
     const { runningWork } = app.status()
     if (runningWork.length > 0)
-      console.error(
+      print(
         [
           `swarmdeck: cancelling running work and waiting up to ${SHUTDOWN_TIMEOUT_MS / 1000} seconds for its cleanup:`,
-          ...runningWork.map(({ title, clusterName }) => `  ${title}${clusterName === null ? '' : ` (${clusterName})`}`),
+          ...runningWork.map(
+            ({ title, clusterName }) => `  ${title}${clusterName === null ? '' : ` (${clusterName})`}`,
+          ),
           'Press Ctrl+C or send the signal again to exit immediately.',
         ].join('\n'),
       )
@@ -36,7 +40,7 @@ export function exitOnSignals({ app, server, log }: Closable): void {
       app.close(),
     ])
     if (unfinished.length === 0) return 0
-    console.error(['swarmdeck: the cleanup did not finish:', ...unfinished].join('\n  '))
+    print(['swarmdeck: the cleanup did not finish:', ...unfinished].join('\n  '))
     return 1
   }
 
@@ -45,7 +49,7 @@ export function exitOnSignals({ app, server, log }: Closable): void {
       // A closed terminal can send SIGHUP more than once, and nobody is there to ask for a forced exit.
       if (signal === 'SIGHUP' || performance.now() - firstSignalAt < DUPLICATE_SIGNAL_WINDOW_MS) return
       log('warn', 'The browser host exits without waiting for the cleanup', { signal })
-      console.error('swarmdeck: exiting now. Services may stay stopped or paused until Swarmdeck starts again.')
+      print('swarmdeck: exiting now. Services may stay stopped or paused until Swarmdeck starts again.')
       process.exit(128 + constants.signals[signal])
     }
     firstSignalAt = performance.now()

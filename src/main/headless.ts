@@ -68,7 +68,7 @@ async function main(): Promise<void> {
       log,
       ...startPage,
     })
-    exitOnSignals({ app, server: host, log })
+    exitOnSignals({ app, server: host, log, print: console.error })
     warn(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../demo/engine.ts'
 import { contract } from '../shared/contract/index.ts'
@@ -13,7 +14,10 @@ test('closing during a backup restarts the stopped service, ends streams and lea
   const engine = await startDemoEngine({ nodes: 5, services: 12 })
   const start = async () => {
     // The swarm outlives the app.
-    const app = await testApp({ homeDir: home, startDemo: async () => ({ ...engine, close: async () => {} }) })
+    const app = await testApp({
+      homeDir: home,
+      startDemo: async () => ({ ...engine, close: async () => {} }),
+    })
     onTestFinished(async () => void (await app.close()))
     return { app, client: localClient(contract, app.handlers, app.context.caller) }
   }
@@ -29,7 +33,7 @@ test('closing during a backup restarts the stopped service, ends streams and lea
   const service = 'monitoring_prometheus'
   const modeOf = async ({ services }: typeof client) =>
     (await services.list({ connectionId })).find(({ name }) => name === service)?.mode
-  const news = Array.fromAsync(client.alerts.news(undefined))
+  const news = Readable.from(client.alerts.news(undefined)).toArray()
   const reported: number[] = []
   app.onStatusChange(() => reported.push(app.status().runningWork.length))
 
@@ -45,7 +49,9 @@ test('closing during a backup restarts the stopped service, ends streams and lea
   expect(await news).toEqual([])
   expect([reported.at(0), reported.at(-1)]).toEqual([1, 0])
   expect(app.logged.filter((line) => /"level":"(?:warn|error)"/.test(line))).toEqual([])
-  expect(readdirSync(path, { recursive: true }).filter((name) => /\.(?:json|zst)/.test(String(name)))).toEqual([])
+  expect(
+    readdirSync(path, { recursive: true }).filter((name) => /\.(?:json|zst)/.test(String(name))),
+  ).toEqual([])
 
   const { client: next } = await start()
   expect(await modeOf(next)).toMatchObject({ replicas: 1 })
