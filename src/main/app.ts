@@ -194,7 +194,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     receiveWebhook: apps.receiveWebhook,
     status,
     onStatusChange,
-    resume: () => void clusters.connectAll(),
+    resume: () => core.wake.resume(),
     close: () => (closed ??= end()),
   }
 
@@ -282,7 +282,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     images.close()
     void backups.close()
     const late = new AbortController()
-    const closing = Promise.all([setups.close(), tasks.close()]).then(() => Promise.all([metrics.close(), core.close()]))
+    const closing = Promise.all([setups.close(), tasks.close()]).then(() =>
+      Promise.all([metrics.close(), core.close()]),
+    )
     await Promise.race([closing, pause(closingMs, late.signal)])
     late.abort()
     store.close()

@@ -3,13 +3,15 @@ import { createServer, type Server } from 'node:http'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { channelDraft, untilOver, type AlertChannel, type AlertRule } from '../../shared/model/alert.ts'
 import type { NodeFigures, TaskFigures } from '../../shared/model/metrics.ts'
 import { clusterHealth } from '../live/health.ts'
 import { connected, sampleManager, sampleNode, sampleService, sampleState } from '../live/samples.ts'
 import { openStore, type Store } from '../store/store.ts'
+import { WakeWatch } from '../wakeWatch.ts'
 import { alertBook, withRule, type AlertBook } from './alertBook.ts'
 import { Alerts, type AlertParts } from './alerts.ts'
 import { failuresOf } from './failures.ts'
@@ -94,6 +96,60 @@ it('tells what lasts, goes on over what comes again, and ends it once it stays a
   expect(told()).toEqual([['w1 is down', false]])
   alerts.look(began + 4 * minute)
   expect(told()).toEqual([['w1 is down', true]])
+})
+
+/** Runs the real polling on fake timers. */
+function startPolling(): void {
+  vi.useFakeTimers()
+  const wake = new WakeWatch(() => true, log)
+  // Without its own timer, the alert timer is the first to fire after a sleep.
+  wake.close()
+  const stop = alerts.start(() => true, wake)
+  onTestFinished(() => {
+    stop()
+    vi.useRealTimers()
+  })
+}
+
+it('does not count time asleep toward the waiting time', () => {
+  startPolling()
+  show('w1')
+  vi.advanceTimersByTime(minute / 2)
+  vi.setSystemTime(Date.now() + 60 * minute)
+  vi.advanceTimersByTime(minute / 2)
+  expect(told()).toEqual([])
+  vi.advanceTimersByTime(minute)
+  expect(told()).toEqual([['w1 is down', false]])
+})
+
+it('gives one notice instead of alerts while offline, and restarts the waiting time afterward', async () => {
+  startPolling()
+  const error = { code: 'link.lost', message: 'No answer.', hint: '', retryable: true } as const
+  const link = {
+    state: 'reconnecting',
+    since: '',
+    lastLiveAt: '',
+    attempt: 1,
+    nextTryAt: null,
+    error,
+  } as const
+  const showUnreachable = (isOffline: boolean): void => {
+    const base = cluster('a', 'prod', { nodes: nodes([]) })
+    clusters = [{ ...base, isOffline, state: { ...base.state, link } }]
+  }
+  const stop = new AbortController()
+  const news = Readable.from(alerts.news(stop.signal)).toArray()
+  showUnreachable(false)
+  await vi.advanceTimersByTimeAsync(1.5 * minute)
+  showUnreachable(true)
+  await vi.advanceTimersByTimeAsync(5 * minute)
+  showUnreachable(false)
+  await vi.advanceTimersByTimeAsync(1.5 * minute)
+  stop.abort()
+  expect(await news).toMatchObject([{ connectionId: null, title: 'This computer is offline' }])
+  expect(told()).toEqual([])
+  await vi.advanceTimersByTimeAsync(minute)
+  expect(told()).toEqual([['prod is out of reach', false]])
 })
 
 it('does not call the outage of a node over that turns out to have left the swarm', () => {

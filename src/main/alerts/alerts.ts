@@ -13,6 +13,7 @@ import type {
 import { isLoud } from '../../shared/model/alert.ts'
 import type { Log } from '../deps.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
+import type { WakeWatch } from '../wakeWatch.ts'
 import type { AlertBook } from './alertBook.ts'
 import { failureLastsMs } from './failures.ts'
 import { noticeOf, type News } from './message.ts'
@@ -24,7 +25,14 @@ export interface AlertParts {
   readonly book: AlertBook
   readonly secrets: Pick<Secrets, 'one' | 'keep' | 'forget'>
   /** What is open. The demo's alerts are shown and told to nobody. */
-  readonly clusters: () => ReadonlyArray<Seen & { readonly id: string; readonly demo: boolean }>
+  readonly clusters: () => ReadonlyArray<
+    Seen & {
+      readonly id: string
+      readonly demo: boolean
+      /** Unreachable because this computer is offline: its alerts neither start nor end, and no channel is notified. */
+      readonly isOffline?: boolean
+    }
+  >
   readonly log: Log
   readonly fetch?: typeof fetch
 }
@@ -34,6 +42,14 @@ const lookEvery = 5_000
 /** What comes again within this time has not ended: tasks are replaced all the time. */
 const quietMs = 60_000
 const hourMs = 3_600_000
+/** Wi-Fi needs some seconds after a wake, which is not worth a notification. */
+const OFFLINE_NOTICE_DELAY_MS = 20_000
+
+const OFFLINE_NOTICE = {
+  connectionId: null,
+  title: 'This computer is offline',
+  body: 'Alerts for remote clusters are paused until the network is back.',
+}
 
 export class Alerts {
   readonly #parts: AlertParts
@@ -66,8 +82,10 @@ export class Alerts {
   }
 
   /** @returns how to stop @param isOurs whether this program is the one that watches */
-  start(isOurs: () => boolean): () => void {
+  start(isOurs: () => boolean, wake: Pick<WakeWatch, 'check' | 'onResume'>): () => void {
+    const unsubscribe = wake.onResume(() => this.#restartWaiting())
     const timer = setInterval(() => {
+      wake.check()
       if (!isOurs()) return
       try {
         this.look()
@@ -75,7 +93,10 @@ export class Alerts {
         this.#parts.log('error', 'Alerts could not be watched', { error: String(error) })
       }
     }, lookEvery).unref()
-    return () => clearInterval(timer)
+    return () => {
+      clearInterval(timer)
+      unsubscribe()
+    }
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Alert[]> {
@@ -90,15 +111,21 @@ export class Alerts {
   }
 
   /** One notice for what begins together on a cluster, and one for its end. */
-  async *news(signal: AbortSignal): AsyncGenerator<{ connectionId: string; title: string; body: string }> {
+  async *news(
+    signal: AbortSignal,
+  ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
     let last = new Date().toISOString()
+    // Counted in polls, so that time asleep does not count.
+    let offlinePolls = 0
     while (!signal.aborted) {
       await pause(lookEvery, signal)
+      if (signal.aborted) return
+      const clusters = this.#parts.clusters()
+      offlinePolls = clusters.some(({ isOffline }) => isOffline) ? offlinePolls + 1 : 0
+      if (offlinePolls === OFFLINE_NOTICE_DELAY_MS / lookEvery) yield OFFLINE_NOTICE
       const now = Date.now()
       const until = new Date(now).toISOString()
-      const real = new Map(
-        this.#parts.clusters().flatMap(({ id, name, demo }) => (demo ? [] : [[id, name] as const])),
-      )
+      const real = new Map(clusters.flatMap(({ id, name, demo }) => (demo ? [] : [[id, name] as const])))
       const { rules } = this.#parts.book.settings()
       const changed = this.#parts.book
         .since(last)
@@ -182,11 +209,22 @@ export class Alerts {
     return this.#messenger.test(id)
   }
 
+  /** Time in which nothing could be observed does not count toward a rule's waiting time. @param clusterId default: all */
+  #restartWaiting(clusterId?: string): void {
+    for (const times of [this.#found, this.#gone])
+      for (const key of times.keys())
+        if (clusterId === undefined || key.startsWith(`${clusterId} `)) times.delete(key)
+  }
+
   #judge(
     cluster: ReturnType<AlertParts['clusters']>[number],
     rules: readonly AlertRule[],
     now: number,
   ): ClusterNews | null {
+    if (cluster.isOffline === true) {
+      this.#restartWaiting(cluster.id)
+      return null
+    }
     const { book } = this.#parts
     const { holding: found, isUnknown } = observe(rules, cluster, now)
     const holding = [...found, ...(cluster.demo ? [] : this.#untold(cluster.id))]

@@ -19,7 +19,7 @@ interface Parts {
   readonly failedRules: (connectionId: string) => readonly Failure[]
 }
 
-export function openAlerts({ deps, store, clusters }: Core, { metrics, commits, failedRules }: Parts) {
+export function openAlerts({ deps, store, clusters, wake }: Core, { metrics, commits, failedRules }: Parts) {
   const book = alertBook(store.database)
   const alerts = new Alerts({
     book,
@@ -43,7 +43,18 @@ export function openAlerts({ deps, store, clusters }: Core, { metrics, commits, 
           known = [...failuresOf(entries, apps, newest), ...failedRules(id)]
           return known
         }
-        return [{ id, name, demo, state, health, figures: metrics.latest(id), failures }]
+        return [
+          {
+            id,
+            name,
+            demo,
+            isOffline: clusters.isOffline(id),
+            state,
+            health,
+            figures: metrics.latest(id),
+            failures,
+          },
+        ]
       }),
     log: deps.log,
   })
@@ -55,6 +66,6 @@ export function openAlerts({ deps, store, clusters }: Core, { metrics, commits, 
       return found && { connectionId: found.connectionId, parts: alerted(found) }
     },
     troubleSince: troubleSince(book),
-    background: (lease: Lease) => alerts.start(() => lease.held),
+    background: (lease: Lease) => alerts.start(() => lease.held, wake),
   }
 }

@@ -18,7 +18,8 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a b
   const backups = join(home, 'backups')
   const children: ChildProcess[] = []
   let lab: FreshLab
-  const docker = async (...args: string[]): Promise<string> => (await lab.exec('node1', 'docker', ...args)).trim()
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
   const state = async () => ({
     replicas: await docker('service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', 'web'),
     paused: (await docker('ps', '--quiet', '--filter', 'status=paused')).split('\n').filter(Boolean).length,
@@ -107,7 +108,9 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a b
     expect(await state()).toEqual(healthy)
     expect(await docker('ps', '--quiet', '--filter', 'name=web.1')).not.toBe('')
     expect(await docker('ps', '--all', '--quiet', '--filter', 'name=swarmdeck-backup-')).toBe('')
-    const files = readdirSync(backups, { recursive: true, withFileTypes: true }).filter((each) => each.isFile())
+    const files = readdirSync(backups, { recursive: true, withFileTypes: true }).filter((each) =>
+      each.isFile(),
+    )
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
     expect(await readHistory()).toMatchObject({
       backup: { outcome: 'stopped', detail: 'Cancelled because Swarmdeck quit. Backed up 0 of 1 item' },

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../shared/errors.ts'
 import { toSocketPath } from '../../shared/localPath.ts'
 import { endpoint, type LinkState } from '../../shared/model/connection.ts'
 import { EngineConnection } from './connection.ts'
@@ -74,6 +75,26 @@ it('is idle until it is asked, then connected with the versions agreed on', asyn
   expect(link.state).toMatchObject({ state: 'connected', via: 'socket' })
   const state = await reached(link, (each) => each.state === 'connected' && each.latencyMs !== null)
   expect(state).toMatchObject({ latencyMs: expect.any(Number) })
+})
+
+it('skips the backoff after a wake, but does not retry a failure that needs the user', async () => {
+  const listeners: Array<() => void> = []
+  const onResume = (listener: () => void) => {
+    listeners.push(listener)
+    return () => {}
+  }
+  const startDemo = () => Promise.reject(new AppError('timeout', 'No answer.'))
+  const waiting = connection({ onResume, startDemo }, { kind: 'demo' })
+  await start()
+  engine.version = { Version: '19.03', ApiVersion: '1.40' }
+  const refused = connection({ onResume })
+  await expect(refused.ready(never)).rejects.toMatchObject({ code: 'docker.tooOld' })
+  await expect(waiting.ready(never)).rejects.toMatchObject({ code: 'timeout' })
+  const states: string[] = []
+  waiting.onState(({ state }) => states.push(state))
+  for (const listener of listeners) listener()
+  await new Promise(setImmediate)
+  expect([states.at(0), refused.state.state]).toEqual(['connecting', 'failed'])
 })
 
 it('says why it failed, and tries again by itself only where that can help', async () => {

@@ -10,10 +10,14 @@ import type { EngineLink } from './engineLink.ts'
 import { startHeartbeat } from './heartbeat.ts'
 import type { LinkDeps, Question } from './linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
 export type { LinkDeps } from './linkDeps.ts'
+
+/** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
+const STALE_ATTEMPT_MS = 2_000
 
 /** Owns the link to one engine for as long as the connection is wanted. */
 export class EngineConnection {
@@ -25,6 +29,9 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
+  /** Null once the server has asked a question, which a restart would ask again. */
+  #attemptStartedAt: number | null = null
+  readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
   #retry: NodeJS.Timeout | null = null
   #lastLiveAt: string | null = null
@@ -44,6 +51,7 @@ export class EngineConnection {
     this.#secrets = options.secrets
     this.#deps = options.deps
     this.#stoodBefore = options.stoodBefore ?? false
+    this.#stopWatchingResume = options.deps.onResume?.(() => this.#resume())
   }
 
   /** The link at this moment; a new object with each change. */
@@ -101,13 +109,24 @@ export class EngineConnection {
   /** Ends the link for good. */
   async close(): Promise<void> {
     this.#closed = true
+    this.#stopWatchingResume?.()
     await this.disconnect()
     this.#listeners.clear()
+  }
+
+  /** The heartbeat checks an open connection. A failure that needs the user, such as a wrong password, is not retried. */
+  #resume(): void {
+    const startedAt = this.#attempt === null ? null : this.#attemptStartedAt
+    const isStale = startedAt !== null && Date.now() - startedAt > STALE_ATTEMPT_MS
+    if (!isStale && this.#retry === null) return
+    this.#stop()
+    this.retryNow()
   }
 
   async #try(): Promise<void> {
     const attempt = new AbortController()
     this.#attempt = attempt
+    this.#attemptStartedAt = Date.now()
     this.#attempts += 1
     try {
       const link = await openLink(this.#endpoint, this.#secrets, this.#deps, {
@@ -166,6 +185,7 @@ export class EngineConnection {
         if (shown === null || Math.abs(rounded - shown) > Math.max(1, shown / 4)) show(rounded)
       },
       lost,
+      { onResume: this.#deps.onResume },
     )
     this.#stopHeartbeat = stop
     this.#lastLiveAt = since
@@ -178,7 +198,8 @@ export class EngineConnection {
     this.#failed(error)
   }
 
-  #failed(error: AppError): void {
+  #failed(cause: AppError): void {
+    const error = this.#deps.isOnline?.() === false ? attributeToOffline(cause, this.#endpoint) : cause
     this.#attempt = null
     this.#lastError = error
     if (this.#attempts > 0)
@@ -215,6 +236,7 @@ export class EngineConnection {
   }
 
   #ask(question: Question, signal: AbortSignal): Promise<readonly string[] | null> {
+    this.#attemptStartedAt = null
     return new Promise((resolve) => {
       const finish = (answers: readonly string[] | null): void => {
         signal.removeEventListener('abort', giveUp)

@@ -21,12 +21,37 @@ function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): 
       over = true
       dead.resolve(error)
     },
-    timing,
+    { timing },
   )
   return { beats, dead: dead.promise, isOver: () => over }
 }
 
 describe('a link', () => {
+  it('is checked at once after a wake, and dropped only if it is silent', async () => {
+    let resume = (): void => {}
+    let isAlive = true
+    const errors: AppError[] = []
+    const ping = (signal: AbortSignal) => (isAlive ? Promise.resolve(5) : untilAborted(signal))
+    stop = startHeartbeat(
+      { ping, bytesRead: () => 0 },
+      () => {},
+      (error) => errors.push(error),
+      {
+        timing: { ...timing, everyMs: 3_600_000 },
+        onResume: (listener) => {
+          resume = listener
+          return () => (resume = () => {})
+        },
+      },
+    )
+    resume()
+    await pause(2 * timing.silenceMs)
+    expect(errors).toEqual([])
+    isAlive = false
+    resume()
+    resume()
+    await expect.poll(() => errors, { timeout: 10_000 }).toMatchObject([{ code: 'link.lost' }])
+  })
   it('that answers lives, and tells its round trips', async () => {
     const { beats, isOver } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
     await pause(100)

@@ -1,6 +1,7 @@
 // Notices a dead link: pings an engine steadily, and calls it dead when neither an answer nor anything else arrives.
 import { AppError } from '../../shared/errors.ts'
 import type { EngineLink } from './engineLink.ts'
+import type { LinkDeps } from './linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { pause } from '../../shared/pause.ts'
 
@@ -16,23 +17,41 @@ export interface HeartbeatTiming {
 /** A cut cable is noticed within everyMs + silenceMs. */
 export const usualTiming: HeartbeatTiming = { everyMs: 2500, silenceMs: 4500, patienceMs: 30_000 }
 
+/** After a wake, a connection is probably dead, so it gets less time to answer. */
+const RESUME_SILENCE_MS = 2_000
+
 /**
  * Starts to ping.
  * @param onBeat each round trip in milliseconds
  * @param onDead once: the reason; nothing is called after it
+ * @param options.onResume each resume triggers an extra ping
  * @returns stops it
  */
 export function startHeartbeat(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   onBeat: (latencyMs: number) => void,
   onDead: (error: AppError) => void,
-  timing: HeartbeatTiming = usualTiming,
+  {
+    timing = usualTiming,
+    onResume,
+  }: { readonly timing?: HeartbeatTiming; readonly onResume?: LinkDeps['onResume'] } = {},
 ): () => void {
   const stopped = new AbortController()
-  void beat(link, onBeat, stopped.signal, timing).catch((error: unknown) => {
-    if (!stopped.signal.aborted) onDead(toAppError(error, 'Asking whether the engine is there'))
+  const stop = (): void => {
+    stopped.abort()
+    unsubscribe?.()
+  }
+  const fail = (error: unknown): void => {
+    if (stopped.signal.aborted) return
+    stop()
+    onDead(toAppError(error, 'Asking whether the engine is there'))
+  }
+  const unsubscribe = onResume?.(() => {
+    const silenceMs = Math.min(timing.silenceMs, RESUME_SILENCE_MS)
+    pingWatched(link, stopped.signal, { ...timing, silenceMs }).catch(fail)
   })
-  return () => stopped.abort()
+  beat(link, onBeat, stopped.signal, timing).catch(fail)
+  return stop
 }
 
 async function beat(

@@ -11,6 +11,10 @@ export interface LinkDeps {
   readonly log: Log
   /** Fingerprints that saved connections are pinned to for this host and port; left out: none. */
   readonly pinnedElsewhere?: (host: string, port: number) => readonly string[]
+  /** Default: always online. */
+  readonly isOnline?: () => boolean
+  /** Subscribes to the computer waking up or coming back online. Returns a function that unsubscribes. */
+  readonly onResume?: (listener: () => void) => () => void
   /** Starts the simulated swarm on a private socket. */
   readonly startDemo: NonNullable<AppDeps['startDemo']>
 }

@@ -152,6 +152,11 @@ export class Clusters {
     return null
   }
 
+  /** Whether the cluster is unreachable because this computer is offline. Opens nothing. */
+  isOffline(id: string): boolean {
+    return this.#open.get(id)?.isOffline ?? false
+  }
+
   /** What its measured figures say of its health. */
   setStrains(id: string, strains: readonly Strain[]): void {
     this.#open.get(id)?.feed.setStrains(strains)

@@ -9,6 +9,7 @@ import { connectNodes } from '../engine/nodeLinks/connectNodes.ts'
 import { pinnedKeys } from '../engine/pinnedKeys.ts'
 import { WorkTracker } from '../runningWork.ts'
 import { openStore, type Store } from '../store/store.ts'
+import { WakeWatch } from '../wakeWatch.ts'
 import { Clusters, type ClusterObservers } from './clusters.ts'
 
 export interface Core {
@@ -21,6 +22,7 @@ export interface Core {
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
   readonly work: WorkTracker
+  readonly wake: WakeWatch
 }
 
 /** Errors: `store.failed`. */
@@ -29,12 +31,16 @@ export async function openCore(
   observers: ClusterObservers,
 ): Promise<Core & { close(): Promise<unknown> }> {
   const store = await openStore(deps)
+  const isOnline = deps.isOnline ?? (() => true)
+  const wake = new WakeWatch(isOnline, deps.log)
   const linkDeps: LinkDeps = {
     homeDir: deps.homeDir,
     env: deps.env,
     platform: deps.platform,
     dataDir: deps.dataDir,
     log: deps.log,
+    isOnline,
+    onResume: (listener) => wake.onResume(listener),
     pinnedElsewhere: (host, port) =>
       pinnedKeys(
         store.connections.list().map(({ endpoint }) => endpoint),
@@ -66,7 +72,9 @@ export async function openCore(
     clusters,
     nodeLinks,
     work: new WorkTracker(),
+    wake,
     close: () => {
+      wake.close()
       stopConnecting()
       return Promise.all([nodeLinks.close(), clusters.close()])
     },

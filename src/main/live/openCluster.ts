@@ -1,6 +1,7 @@
 // One connection in use: the link to its swarm, and the live picture above it, which stays while the link changes, so that
 // whoever watches goes on watching.
 import type { Endpoint, LinkState } from '../../shared/model/connection.ts'
+import { isOffline } from '../../shared/model/connectionStatus.ts'
 import type { GoneAddress } from '../../shared/model/swarm.ts'
 import { EngineConnection } from '../engine/connection.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -85,6 +86,11 @@ export class OpenCluster {
   /** The link's state, whichever manager it leads to at the moment. */
   get state(): LinkState {
     return this.link.state
+  }
+
+  /** Stays true during the attempts to reconnect. */
+  get isOffline(): boolean {
+    return isOffline(this.#steadyLink ?? this.link.state)
   }
 
   /** Takes another way to the saved manager; resolves when the old link is closed. The new one is not connected yet. */

@@ -19,11 +19,14 @@ export const alertsContract = {
   watch: stream('latest', onConnection, z.array(alert), {
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alerted(each))) },
   }),
-  /** What began or ended on any cluster but the demo from now on, in words for a notification. */
+  /**
+   * What began or ended on any cluster but the demo from now on, in words for a notification.
+   * `connectionId` is null for the notice that this computer is offline.
+   */
   news: stream(
     'lossless',
     z.void(),
-    z.object({ connectionId: z.string(), title: z.string(), body: z.string() }),
+    z.object({ connectionId: z.string().nullable(), title: z.string(), body: z.string() }),
   ),
   rules: query(z.void(), z.object({ rules: z.array(alertRule), channels: z.array(alertChannel) }), {
     clusters: 'none',

@@ -19,8 +19,13 @@ const waiting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** Whether a failed link goes on once the user answers (a key to compare, a secret to enter). */
 export const waitsForReader = (error: AppErrorData): boolean => waiting.has(error.code)
 
+/** Whether the cluster is unreachable because the computer that runs Swarmdeck has no network connection. */
+export const isOffline = (link: LinkState): boolean =>
+  (link.state === 'reconnecting' || link.state === 'failed') && link.error.details?.['offline'] === true
+
 /** How a link stands, by itself. */
 export function linkStatus(link: LinkState): ConnectionStatus {
+  if (isOffline(link)) return { status: 'idle', word: 'Offline' }
   switch (link.state) {
     case 'idle':
       return { status: 'idle', word: 'Not connected' }
@@ -47,7 +52,7 @@ const brieflyLost = 2
 
 /** How a connection stands on a badge or card: its cluster where that is known, else its link. */
 export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
-  if (glance.link.state === 'reconnecting' && glance.link.attempt > brieflyLost)
+  if (glance.link.state === 'reconnecting' && glance.link.attempt > brieflyLost && !isOffline(glance.link))
     return { status: 'bad', word: 'Out of reach' }
   if (glance.link.state !== 'connected') return linkStatus(glance.link)
   if (glance.problem !== null) return problemStatus(glance.problem.code)
@@ -91,10 +96,8 @@ export function glanceSummary(glances: readonly ConnectionGlance[]): string {
     [count((each) => isLive(each) && each.problem !== null), 'without a cluster'],
     [count((each) => each.link.state === 'asking' || isWaiting(each)), 'waiting for you'],
     [count(({ link }) => linkStatus(link).word === 'Failed'), 'failed'],
-    [
-      count(({ link }) => link.state === 'reconnecting' || linkStatus(link).word === 'Out of reach'),
-      'out of reach',
-    ],
+    [count(({ link }) => ['Reconnecting', 'Out of reach'].includes(linkStatus(link).word)), 'out of reach'],
+    [count(({ link }) => isOffline(link)), 'offline'],
     [count((each) => each.link.state === 'idle'), 'not connected'],
   ]
   return parts

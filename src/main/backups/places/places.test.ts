@@ -132,3 +132,14 @@ test.each(Object.entries(places))('%s keeps files whole or not at all', async (_
     code: 'backup.notFound',
   })
 })
+
+test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason for %s', async (code) => {
+  const place = await bucket()
+  const send = () =>
+    Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
+  await expect(s3Place(place, 'secret', { send, tries: 1 }).list('', signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+    field: 'place.url',
+    message: `${place.url} does not answer (${code}).`,
+  })
+})

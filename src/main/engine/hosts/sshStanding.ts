@@ -49,6 +49,7 @@ export class SshStanding {
   readonly #onLeft: () => void
   readonly #idleMs: number
   readonly #log: LinkDeps['log']
+  readonly #onResume: LinkDeps['onResume']
   readonly #idleness: NodeJS.Timeout
   #stopHeartbeat = (): void => {}
   /** Aborts when the machine falls silent. */
@@ -78,6 +79,7 @@ export class SshStanding {
     // Whoever had to fetch a code for it is not to be asked for another after a break.
     this.#idleMs = ssh.costsAnswer ? Number.POSITIVE_INFINITY : idleMs
     this.#log = deps.log
+    this.#onResume = deps.onResume
     this.#patienceMs = this.#idleMs
     const places = ssh.isCrowded ? crowded : { scripts, dialStdio }
     this.#slots = new Slots(places.scripts)
@@ -221,6 +223,7 @@ export class SshStanding {
       { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.bytesRead },
       () => {},
       () => this.#fallSilent(),
+      { onResume: this.#onResume },
     )
   }
 

@@ -15,6 +15,7 @@ import { TerminalDock } from '../terminals/TerminalDock.tsx'
 import { ClusterHeader } from './ClusterHeader.tsx'
 import { DeletedPasswords } from './DeletedPasswords.tsx'
 import { rememberPosition } from './HistoryButtons.tsx'
+import { OfflineBanner } from './OfflineBanner.tsx'
 import { PlainHeader } from './PlainHeader.tsx'
 import { Rail } from './Rail.tsx'
 import { Sidebar } from './Sidebar.tsx'
@@ -101,6 +102,7 @@ function Content() {
     // The address names the page that is asked for; this one the page that is drawn.
     <main id="content" className={classes.content} data-page={pathname}>
       <WireBanner />
+      <OfflineBanner />
       <DeletedPasswords />
       <div ref={ref} className={classes.scroll} tabIndex={-1}>
         <Outlet />

@@ -2,6 +2,7 @@
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
+import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useWireState, type ClusterPicture } from '../../api/cluster.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
@@ -25,7 +26,8 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
   if (live && failover?.answers && failover.error !== null && needsReader(failover.error)) {
     return <SavedManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
   }
-  if (live) return null
+  // OfflineBanner covers all clusters at once.
+  if (live || isOffline(link)) return null
   const asOf = <AsOf at={picture.asOf} />
   switch (link.state) {
     case 'connected':

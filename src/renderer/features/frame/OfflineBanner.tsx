@@ -1,0 +1,16 @@
+// One notice for all clusters that are unreachable because the computer has no network connection.
+import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import { useConnections, useWireState } from '../../api/cluster.ts'
+import { Banner } from './Banner.tsx'
+
+export function OfflineBanner() {
+  const { list } = useConnections()
+  const wire = useWireState()
+  if (wire.state !== 'open' || list?.some(({ glance }) => isOffline(glance.link)) !== true) return null
+  return (
+    <Banner status="warn">
+      <b>This computer is offline.</b> Remote clusters show their last known state, and their alerts are
+      paused. Swarmdeck reconnects when the network is back.
+    </Banner>
+  )
+}
