@@ -60,6 +60,7 @@ deb:
     - libsecret-1-0
     - libudev1
     - libuuid1
+    - libx11-xcb1 # Loaded at run time, so ldd does not list it. Without it, the app crashes at startup.
     - libxss1
     - libxtst6
     - xdg-utils
