@@ -12,9 +12,10 @@ import { testParts } from './testParts.ts'
 import { TestRun } from './testRun.ts'
 import { type Outcome, playwright, vitest } from './testRunners.ts'
 
-/** Parts that are programs of their own, because they need other engines than the lab's (20.10), or another kernel. */
+/** Parts that run as separate scripts, because they need other engines than the lab's (20.10), a package or another kernel. */
 const programs = {
   engines: ['testEngines', '26.1', '28.5'],
+  package: ['testPackage'],
   vm: ['testVm'],
 } as const
 const parts = testParts()

@@ -1,0 +1,146 @@
+// The checks of `npm run test:package`. They cover what packaging can break; the specs cover the app's behavior.
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { extractFile } from '@electron/asar'
+import { FuseV1Options, getCurrentFuseWire } from '@electron/fuses'
+import { type Browser, expect } from '@playwright/test'
+import type { Folders } from '../e2e/fixtures/host.ts'
+import type { ActionInput } from '../src/shared/actions/index.ts'
+import type { Client } from '../src/shared/contract/index.ts'
+
+export interface RunningApp {
+  readonly browser: Browser
+  /** Calls the main process through the window's preload, as the page does. */
+  readonly client: Client
+  readonly folders: Folders
+  /** The demo swarm. */
+  readonly connectionId: string
+}
+
+export const WAIT_TIMEOUT_MS = 60_000
+
+export const fileChecks = {
+  'the fuses are set': checkFuses,
+  'the licenses and the manual are included': checkDocuments,
+}
+
+export const appChecks = {
+  ...(process.platform === 'linux' && { 'the renderer is sandboxed': checkSandbox }),
+  'the history worker records metrics': checkHistoryWorker,
+  'the stack worker loads a large file': checkStackWorker,
+  'the encryption worker writes and reads a backup': checkEncryptionWorker,
+}
+
+async function checkFuses(executable: string): Promise<void> {
+  const expected = [
+    ['RunAsNode', false],
+    ['EnableNodeOptionsEnvironmentVariable', false],
+    ['EnableNodeCliInspectArguments', false],
+    ['EnableCookieEncryption', true],
+    ['EnableEmbeddedAsarIntegrityValidation', true],
+    ['OnlyLoadAppFromAsar', true],
+    ['GrantFileProtocolExtraPrivileges', false],
+  ] as const
+  const fuses = await getCurrentFuseWire(realpathSync(executable))
+  // A fuse is stored as the character code of 0 or 1.
+  const actual = expected.map(([name]) => [
+    name,
+    String.fromCharCode(fuses[FuseV1Options[name]] ?? 0) === '1',
+  ])
+  assert.deepEqual(actual, expected)
+}
+
+function checkDocuments(executable: string): void {
+  const folder = dirname(realpathSync(executable))
+  const isMac = process.platform === 'darwin'
+  const resources = isMac ? join(folder, '..', 'Resources') : join(folder, 'resources')
+  for (const [file, text] of [
+    ['LICENSE', 'MIT License'],
+    ['out/main/licenses.md', 'ssh2'],
+    ['out/renderer/licenses.md', '@mantine/core'],
+    ['out/renderer/manual/licenses.html', 'ssh2'],
+    ['out/renderer/manual/index.html', 'Docker Swarm'],
+  ] as const) {
+    const content = extractFile(join(resources, 'app.asar'), join(file)).toString()
+    assert.ok(content.includes(text), `${file} does not mention ${text}.`)
+  }
+  for (const file of ['LICENSE.electron.txt', 'LICENSES.chromium.html'])
+    assert.ok(existsSync(join(isMac ? resources : folder, file)), `${file} is missing.`)
+}
+
+/** Checks both layers of the Linux sandbox. The main process is the baseline, because a container has these layers too. */
+async function checkSandbox({ browser }: RunningApp): Promise<void> {
+  const devTools = await browser.newBrowserCDPSession()
+  const { processInfo } = await devTools.send('SystemInfo.getProcessInfo')
+  const readIsolation = (type: string): { namespaces: number; filters: number } => {
+    const pid = processInfo.find((each) => each.type === type)?.id
+    assert.ok(pid, `The app has no ${type} process.`)
+    const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+    return {
+      namespaces: Number(/^NSpid:\t(.*)/m.exec(status)?.[1]?.split('\t').length),
+      filters: Number(/^Seccomp_filters:\t(\d+)/m.exec(status)?.[1]),
+    }
+  }
+  const main = readIsolation('browser')
+  const renderer = readIsolation('renderer')
+  assert.ok(renderer.namespaces > main.namespaces, 'The renderer has no PID namespace of its own.')
+  assert.ok(renderer.filters > main.filters, 'The renderer has no seccomp filter.')
+}
+
+async function checkHistoryWorker({ client, connectionId, folders }: RunningApp): Promise<void> {
+  await expect(async () => {
+    const { nodes } = await client.metrics.now({ connectionId })
+    const subject = { kind: 'node', id: nodes[0]?.nodeId ?? '' } as const
+    const { memory } = await client.metrics.history({ connectionId, subject, range: '15m' })
+    assert.ok(
+      memory.some(({ values }) => values.some((value) => value !== null)),
+      'The history has no samples.',
+    )
+  }).toPass({ timeout: WAIT_TIMEOUT_MS })
+  // If the worker does not load, the main process keeps the history in memory. Only the worker creates the database.
+  assert.ok(
+    existsSync(join(folders.data, 'swarmdeck.metrics.db')),
+    'The history worker did not create its database.',
+  )
+}
+
+async function checkStackWorker({ client }: RunningApp): Promise<void> {
+  // About 70,000 characters. Files of up to 20,000 are loaded without the worker.
+  const names = Array.from({ length: 2000 }, (_, index) => `web${index}`)
+  const text = `services:\n${names.map((name) => `  ${name}:\n    image: nginx:1.27\n`).join('')}`
+  const { services } = await client.stacks.check({
+    source: { files: [{ path: 'compose.yaml', text }], compose: ['compose.yaml'] },
+  })
+  assert.deepEqual(services.map(({ name }) => name).sort(), names.sort())
+}
+
+async function checkEncryptionWorker(app: RunningApp): Promise<void> {
+  const { client, folders } = app
+  const destination = 'disk'
+  const place = { kind: 'folder', path: folders.home } as const
+  await client.backups.saveDestination({ name: destination, place, passphrase: 'package test', isNew: true })
+  await runAction(app, {
+    kind: 'backup.create',
+    sources: [{ kind: 'database', service: 'auth_db' }],
+    destination,
+  })
+  const files = readdirSync(folders.home, { recursive: true, encoding: 'utf8' })
+  const encrypted = files.find((file) => file.endsWith('.age'))
+  assert.ok(encrypted, 'The destination contains no encrypted backup.')
+  assert.match(
+    readFileSync(join(folders.home, encrypted), 'latin1').slice(0, 50),
+    /^age-encryption\.org\/v1\n/,
+  )
+  // Testing a backup decrypts it and loads it into a scratch database.
+  await runAction(app, { kind: 'backup.test', destination, copy: 'newest', name: 'auth_db' })
+}
+
+async function runAction({ client, connectionId }: RunningApp, action: ActionInput): Promise<void> {
+  const { id: operationId } = await client.actions.run({ connectionId, action })
+  await expect
+    .poll(async () => (await client.actions.get({ operationId })).state, { timeout: WAIT_TIMEOUT_MS })
+    .not.toBe('running')
+  const { state, title, detail, error } = await client.actions.get({ operationId })
+  assert.ok(state === 'converged', `${title} failed: ${error?.message ?? detail}`)
+}
