@@ -1,4 +1,4 @@
-# A tag v1.2.3 builds the installers on the three systems and puts them into a draft release, for a person to publish.
+# A tag v1.2.3 builds the installers on the three systems, tests each packaged app, and creates a draft release for a person to publish.
 name: release
 on:
   push: { tags: ['v*'] }
@@ -9,7 +9,11 @@ permissions:
 jobs:
   installers:
     strategy:
-      matrix: { os: [ubuntu-24.04, macos-15, windows-2025] }
+      matrix:
+        include:
+          - { os: ubuntu-24.04, executable: /usr/bin/swarmdeck-desktop }
+          - { os: macos-15, executable: dist/mac-arm64/Swarmdeck.app/Contents/MacOS/Swarmdeck }
+          - { os: windows-2025, executable: dist/win-unpacked/Swarmdeck.exe }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 40
     steps:
@@ -17,6 +21,15 @@ jobs:
         with: { persist-credentials: false }
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with: { node-version: 24 }
+      - name: Check that the tag matches package.json
+        if: github.ref_type == 'tag'
+        shell: bash
+        run: |
+          version=$(node -p "require('./package.json').version")
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version. Change one of them."
+            exit 1
+          fi
       - run: npm ci
       # Without the secrets, the macOS app is signed ad hoc and the Windows installer not at all. GitHub passes a secret that
       # is not set as an empty text, which electron-builder takes for the path of a certificate.
@@ -34,9 +47,21 @@ jobs:
           for name in {,WIN_}CSC_{LINK,KEY_PASSWORD} APPLE_{ID,APP_SPECIFIC_PASSWORD,TEAM_ID}; do
             if [ -z "${!name}" ]; then unset "$name"; fi
           done
-          options=(--publish never "-c.extraMetadata.homepage=https://github.com/$GITHUB_REPOSITORY")
+          options=(
+            --publish never
+            "-c.extraMetadata.homepage=https://github.com/$GITHUB_REPOSITORY"
+            "-c.extraMetadata.releasePage=https://github.com/$GITHUB_REPOSITORY/releases"
+          )
           if [ -n "$CSC_LINK" ]; then options+=(-c.mac.identity=); fi
           npm run dist -- "${options[@]}"
+      - name: Install the deb
+        if: runner.os == 'Linux'
+        run: |
+          sudo apt-get update -q
+          sudo apt-get install -q -y --no-install-recommends ./dist/*.deb xvfb openbox x11-utils
+      - name: Test the packaged app
+        shell: bash
+        run: npm run test:package -- --executable ${{ matrix.executable }}
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: installers-${{ matrix.os }}
@@ -63,4 +88,21 @@ jobs:
           TAG: ${{ github.ref_name }}
         run: |
           (cd dist && sha256sum -- * > SHA256SUMS)
-          gh release create "$TAG" dist/* --draft --verify-tag --generate-notes
+          cat > notes.md <<EOF
+          ## Install
+
+          | System | File |
+          | --- | --- |
+          | macOS 13 or newer | \`-arm64.dmg\` for Apple silicon, \`-x64.dmg\` for Intel |
+          | Windows 10 or newer (x64) | \`.exe\` |
+          | Debian 12, Ubuntu 22.04 or newer (x64) | \`.deb\` |
+          | Other Linux (x64) | \`.AppImage\` |
+
+          If this build is not signed, the system blocks its first start:
+
+          - **macOS:** open Swarmdeck once, then choose **Open Anyway** in System Settings > Privacy & Security. After each update, macOS asks for access to the Keychain again. Choose **Always Allow**.
+          - **Windows:** choose **More info**, then **Run anyway**.
+
+          See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/install.md) for details and for the systems that have been tested.
+          EOF
+          gh release create "$TAG" dist/* --draft --verify-tag --notes-file notes.md --generate-notes
