@@ -11,7 +11,7 @@ jobs:
     strategy:
       matrix:
         include:
-          - { os: ubuntu-24.04, executable: /usr/bin/swarmdeck-desktop }
+          - { os: ubuntu-24.04, executable: /usr/bin/swarmdeck-desktop, launcher: xvfb-run --auto-servernum }
           - { os: macos-15, executable: dist/mac-arm64/Swarmdeck.app/Contents/MacOS/Swarmdeck }
           - { os: windows-2025, executable: dist/win-unpacked/Swarmdeck.exe }
     runs-on: ${{ matrix.os }}
@@ -58,10 +58,10 @@ jobs:
         if: runner.os == 'Linux'
         run: |
           sudo apt-get update -q
-          sudo apt-get install -q -y --no-install-recommends ./dist/*.deb xvfb openbox x11-utils
+          sudo apt-get install -q -y --no-install-recommends ./dist/*.deb xvfb xauth
       - name: Test the packaged app
         shell: bash
-        run: npm run test:package -- --executable ${{ matrix.executable }}
+        run: ${{ matrix.launcher }} npm run test:package -- --executable ${{ matrix.executable }}
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
           name: installers-${{ matrix.os }}
