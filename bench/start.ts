@@ -1,0 +1,166 @@
+// How long the desktop app takes from launch to the demo's overview, compared with an empty Electron window. Linux only.
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
+import { type Folders, freshFolders, stop } from '../e2e/fixtures/host.ts'
+import { ensureBuilt } from '../scripts/ensureBuilt.ts'
+import { figuresOf, table } from './parts/figures.ts'
+import { machine } from './parts/largeSwarm.ts'
+
+/** Memory is measured this long after the paint, when the work that the start has triggered is done. */
+const SETTLE_MS = 5000
+const START_TIMEOUT_MS = 60_000
+/** The unit of the times in /proc/PID/stat. */
+const CLOCK_TICK_MS = 10
+
+interface Sample {
+  readonly wallMs: number
+  readonly cpuMs: number
+  /** NaN if this user may not read the memory of sandboxed processes. */
+  readonly memoryMiB: number
+}
+
+interface Program {
+  readonly args: readonly string[]
+  readonly first: Sample[]
+  readonly later: Sample[]
+}
+
+/** @param rounds how many fresh profiles each program gets (default 7) */
+export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> {
+  await ensureBuilt()
+  const session = await startDesktopSession()
+  try {
+    const scripts = session.makeReadable(join(import.meta.dirname, 'parts', 'start'))
+    const program = (...args: string[]): Program => ({
+      args: ['-r', join(scripts, 'reportPaint.cjs'), ...args, ...electronFlags],
+      first: [],
+      later: [],
+    })
+    const empty = program(join(scripts, 'emptyWindow.cjs'))
+    const swarmdeck = program(session.appDir, '--demo')
+    // Unmeasured, so that neither program pays for reading Electron from the disk.
+    await withProfile(session, (folders) => measureStart(session, swarmdeck, folders))
+    for (let round = 0; round < rounds; round += 1) {
+      for (const each of [empty, swarmdeck]) {
+        await withProfile(session, async (folders) => {
+          each.first.push(await measureStart(session, each, folders))
+          each.later.push(await measureStart(session, each, folders))
+        })
+      }
+    }
+    const text = report(empty, swarmdeck, session.runtime.version)
+    console.log(text)
+    const folder = join(import.meta.dirname, 'results')
+    mkdirSync(folder, { recursive: true })
+    writeFileSync(join(folder, 'start.md'), text)
+  } finally {
+    await session.close()
+  }
+}
+
+async function withProfile(
+  session: DesktopSession,
+  use: (folders: Folders) => Promise<unknown>,
+): Promise<void> {
+  const folders = freshFolders()
+  try {
+    session.giveToUser(dirname(folders.home))
+    await use(folders)
+  } finally {
+    folders.remove()
+  }
+}
+
+async function measureStart(session: DesktopSession, { args }: Program, folders: Folders): Promise<Sample> {
+  const launchedAt = Date.now()
+  const child = session.spawn(session.runtime.executable, [...args, '--data', folders.data], folders)
+  try {
+    const wallMs = (await paintTime(child)) - launchedAt
+    const total = (read: (pid: string) => number): number =>
+      processTree(String(child.pid)).reduce((sum, pid) => sum + read(pid), 0)
+    const cpuMs = total(cpuMsOf)
+    await sleep(SETTLE_MS)
+    return { wallMs, cpuMs, memoryMiB: total(memoryMiBOf) }
+  } finally {
+    await stop(child, 30_000)
+  }
+}
+
+async function paintTime(child: ChildProcessWithoutNullStreams): Promise<number> {
+  let errors = ''
+  child.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()))
+  for await (const line of createInterface({
+    input: child.stdout,
+    signal: AbortSignal.timeout(START_TIMEOUT_MS),
+  })) {
+    if (line.startsWith('painted ')) return Number(line.slice('painted '.length))
+  }
+  throw new Error(`The window did not show the content that reportPaint.cjs waits for.\n${errors}`)
+}
+
+/** Empty if the process has exited or the file is not readable. */
+function readProc(pid: string, name: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+/** The fields of /proc/PID/stat that follow the program's name, starting with the state. */
+const statOf = (pid: string): string[] => readProc(pid, 'stat').split(') ').at(-1)?.split(' ') ?? []
+
+function processTree(root: string): string[] {
+  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+  const children = Map.groupBy(pids, (pid) => statOf(pid)[1])
+  const withDescendants = (pid: string): string[] => [
+    pid,
+    ...(children.get(pid) ?? []).flatMap(withDescendants),
+  ]
+  return withDescendants(root)
+}
+
+/** User and system time, including that of children that have exited. */
+const cpuMsOf = (pid: string): number =>
+  statOf(pid)
+    .slice(11, 15)
+    .reduce((sum, ticks) => sum + Number(ticks) * CLOCK_TICK_MS, 0)
+
+const memoryMiBOf = (pid: string): number =>
+  Number(/^Pss:\s+(\d+) kB/m.exec(readProc(pid, 'smaps_rollup'))?.[1]) / 1024
+
+function report(empty: Program, swarmdeck: Program, electronVersion: string): string {
+  const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`
+  const mebibytes = (size: number): string => `${Math.round(size)} MiB`
+  const row = (name: string, start: 'first' | 'later', metric: keyof Sample, format = seconds): string[] => {
+    const samplesOf = (program: Program): number[] => program[start].map((sample) => sample[metric])
+    const [baseline, measured] = [samplesOf(empty), samplesOf(swarmdeck)]
+    if ([...baseline, ...measured].some(Number.isNaN)) return [name, 'needs root', 'needs root', '']
+    const cell = (samples: number[]): string =>
+      `${format(figuresOf(samples).median)} (${format(Math.min(...samples))} to ${format(Math.max(...samples))})`
+    const ratio = figuresOf(measured).median / figuresOf(baseline).median
+    return [name, cell(baseline), cell(measured), ratio.toFixed(2)]
+  }
+  return `# Starting the desktop app
+
+${table(
+  ['', 'empty Electron window', 'Swarmdeck', 'ratio'],
+  [
+    row('first start', 'first', 'wallMs'),
+    row('later start', 'later', 'wallMs'),
+    row('CPU time, first start', 'first', 'cpuMs'),
+    row('CPU time, later start', 'later', 'cpuMs'),
+    row('memory, first start', 'first', 'memoryMiB', mebibytes),
+    row('memory, later start', 'later', 'memoryMiB', mebibytes),
+  ],
+)}
+
+\`npm run bench -- start\`: median and range of ${empty.first.length} rounds that alternate between both programs, with the sandbox on and without a GPU. Times run from launch to the first paint of the empty window, and to the paint of the demo's overview with its health, nodes, tasks and events. CPU and memory gauges fill in afterward. A first start has a new data folder without caches; a later start is the second one on that folder. CPU time and memory cover all processes. Memory is the proportional set size (PSS) ${SETTLE_MS / 1000} s after the paint.
+
+${machine(`, Electron ${electronVersion}`)}
+`
+}
