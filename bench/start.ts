@@ -64,12 +64,12 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
 
 async function withProfile(
   session: DesktopSession,
-  use: (folders: Folders) => Promise<unknown>,
+  run: (folders: Folders) => Promise<unknown>,
 ): Promise<void> {
   const folders = freshFolders()
   try {
     session.giveToUser(dirname(folders.home))
-    await use(folders)
+    await run(folders)
   } finally {
     folders.remove()
   }

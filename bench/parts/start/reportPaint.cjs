@@ -4,6 +4,7 @@ const { app } = require('electron')
 
 /** Runs in the page. */
 async function waitForPaint() {
+  /** @returns {Promise<number>} */
   const timeOf = (type, name) =>
     new Promise((resolve) => {
       new PerformanceObserver((list) => {
@@ -36,7 +37,7 @@ async function waitForPaint() {
 app.once('browser-window-created', (_event, { webContents }) => {
   webContents.once('dom-ready', () => {
     webContents.mainFrame.executeJavaScript(`(${waitForPaint.toString()})()`).then(
-      (time) => console.log(`painted ${time}`),
+      (time) => console.log(`painted ${String(time)}`),
       (error) => console.error(error),
     )
   })
