@@ -10,8 +10,7 @@ it('strips and refuses the same once a schema is compiled', () => {
   const schema = z.array(service)
   const plain = sampleService()
   const more = { ...plain, password: 'hunter2', update: { ...plain.update, token: 'hunter2' } }
-  expect(parseOften(schema, [more]).data).toEqual([plain])
-  expect(parseOften(schema, [more]).data).toEqual([plain])
+  for (let call = 0; call < 20; call += 1) expect(parseOften(schema, [more]).data).toEqual([plain])
 
   clock.mockClear()
   expect(parseOften(schema, [more]).data).toEqual([plain])
@@ -19,11 +18,11 @@ it('strips and refuses the same once a schema is compiled', () => {
   expect(clock).not.toHaveBeenCalled()
 })
 
-it('does not compile a schema because its first call was slow', () => {
+it('does not compile a schema because its first calls were slow', () => {
   let now = 0
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 100))
   const schema = z.object({ name: z.string() })
-  parseOften(schema, { name: 'web' })
+  for (let call = 0; call < 5; call += 1) parseOften(schema, { name: 'web' })
 
   clock.mockClear()
   parseOften(schema, { name: 'web' })

@@ -3,9 +3,11 @@ import { z } from 'zod'
 
 /** Milliseconds that a schema has taken in all. */
 const worthIt = 30
-/** With so many items, the first time would take longer than that. */
-const longList = 2_000
-const spent = new WeakMap<z.ZodType, number>()
+/** A value with a list of this length comes from a large swarm, so its schema is compiled at once. */
+const longList = 500
+/** The first calls are slow for other reasons: zod initializes the schema, and the machine is busy starting Swarmdeck. */
+const WARM_UP_CALLS = 10
+const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()
 
 /** As `schema.safeParse`. Not for the page, which may not compile. */
@@ -17,11 +19,11 @@ export function parseOften(schema: z.ZodType, value: unknown): z.ZodSafeParseRes
   const began = performance.now()
   // Otherwise zod generates code for every nested object on first use, which takes longer than parsing a small value.
   const parsed = schema.safeParse(value, { jitless: true })
-  const before = spent.get(schema)
-  // The first call initializes the schema, so its duration says nothing about later calls.
-  const all = before === undefined ? 0 : before + performance.now() - began
-  spent.set(schema, all)
-  if (all > worthIt) compiled.set(schema, z.compile(schema))
+  const used = usage.get(schema) ?? { calls: 0, ms: 0 }
+  usage.set(schema, used)
+  used.calls += 1
+  if (used.calls > WARM_UP_CALLS) used.ms += performance.now() - began
+  if (used.ms > worthIt) compiled.set(schema, z.compile(schema))
   return parsed
 }
 
