@@ -191,7 +191,7 @@ export class Metrics {
 
   async #past(
     connectionId: string,
-    { nodes }: ClusterState,
+    { nodes }: Pick<ClusterState, 'nodes'>,
     { subject, cores }: Pick<Found, 'subject' | 'cores'>,
     range: PastRange,
     signal: AbortSignal,
@@ -240,8 +240,13 @@ export class Metrics {
       read: async (nodeId, signal) =>
         readDisk(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
       lastHour: async (nodeId) => {
-        const subject = { kind: 'node', nodeId } as const
-        const { times, disk } = chartOf(await history.read(connectionId, subject, '1h'), subject, 1)
+        const { times, disk } = await this.#past(
+          connectionId,
+          present(connectionId) ?? { nodes: new Map() },
+          { subject: { kind: 'node', nodeId }, cores: 1 },
+          '1h',
+          AbortSignal.timeout(patienceMs),
+        )
         return { times, used: disk[0]?.values ?? [] }
       },
     })
@@ -261,12 +266,8 @@ export class Metrics {
     const meter = new ClusterMeter({
       connect: (signal) => picture(connectionId, signal),
       picture: () => present(connectionId),
-      open: async (nodeId, signal) => {
-        const host = await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal)
-        // The figures of now do not wait for it.
-        if (host.simulated !== undefined) this.#loadPast(connectionId, host).catch(() => {})
-        return openReader(host, signal)
-      },
+      open: async (nodeId, signal) =>
+        openReader(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
       onRound: (figures, state) => {
         const to = Date.parse(figures.at)
         const from = to - last > Math.max(longestSpanMs, 1.5 * figures.paceMs) ? to - firstSpanMs : last

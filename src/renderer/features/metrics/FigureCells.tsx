@@ -107,6 +107,8 @@ function NodeTrend({ nodeId, of }: NodeTrendProps) {
   const figures = useFigures()
   const recorded = useQuery({
     ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
+    // The trend cannot be drawn before the first reading, and the page's other requests are more urgent.
+    enabled: figures.at !== null,
     refetchInterval: false,
     staleTime: 60_000,
   }).data
