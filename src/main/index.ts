@@ -1,5 +1,4 @@
 // The entry point of the desktop app: everything that must be set up before Electron is ready.
-import './smallHeap.ts'
 import { mkdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'

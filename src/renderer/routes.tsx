@@ -1,11 +1,14 @@
 // The address of every page. A hash router: one file serves every address in both hosts, the token's place behind the # is
-// the page's too, and back, forward, reload and a copied link work the same. Pages load when they are first opened, the busiest ones ahead.
+// the page's too, and back, forward, reload and a copied link work the same. The two start pages are
+// part of the entry bundle. Other pages load when they are first opened, the busiest ones ahead.
 import { createHashRouter, Navigate, type RouteObject } from 'react-router'
 import { ClusterPages } from './features/frame/ClusterPages.tsx'
+import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
 import { Frame } from './features/frame/Frame.tsx'
 import { NotFoundPage } from './features/frame/NotFoundPage.tsx'
 import { PageFault } from './features/frame/PageFault.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
+import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 
 const clusterPages: RouteObject[] = [
   { index: true, element: <Navigate to="overview" replace /> },
@@ -175,12 +178,8 @@ const routes: RouteObject[] = [
       {
         errorElement: <PageFault />,
         children: [
-          {
-            index: true,
-            lazy: async () => ({
-              Component: (await import('./features/welcome/WelcomePage.tsx')).WelcomePage,
-            }),
-          },
+          { index: true, element: <WelcomePage /> },
+          { path: 'demo', element: <DemoRedirect /> },
           {
             path: 'settings',
             lazy: async () => ({
@@ -203,10 +202,13 @@ const routes: RouteObject[] = [
   },
 ]
 
+/** The browser is also idle while the first page waits for its data. */
+const LOAD_AHEAD_DELAY_MS = 1500
 const loadedAhead = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 
 /** Loads the pages that nearly everybody opens, one by one while nothing else is to do. */
 export async function loadAhead(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, LOAD_AHEAD_DELAY_MS))
   for (const path of loadedAhead) {
     await new Promise((resolve) =>
       'requestIdleCallback' in window ? requestIdleCallback(resolve) : setTimeout(resolve, 200),

@@ -27,22 +27,26 @@ const types: Readonly<Record<string, string>> = {
   '.webmanifest': 'application/manifest+json',
 }
 
-/** Reads the folder of the built pages once. Throws where it holds no index.html. */
-export function loadAssets(folder: string): Assets {
-  const files = new Map<string, Asset>()
+/**
+ * Lists the folder of the built pages once. Throws if it has no index.html. By default the files are read at once, so that a server
+ * keeps working while an upgrade replaces them. With `lazy`, each request reads its file.
+ */
+export function loadAssets(folder: string, { lazy = false } = {}): Assets {
+  const files = new Map<string, () => Asset>()
   for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue
     const file = join(entry.parentPath, entry.name)
     const path = `/${relativePosixPath(folder, file)}`
-    files.set(path, assetOf(path, readFileSync(file)))
+    const body = lazy ? null : readFileSync(file)
+    files.set(path, () => assetOf(path, body ?? readFileSync(file)))
   }
   const page = files.get('/index.html')
   if (page === undefined) throw new Error(`${folder} holds no index.html.`)
   return (path) => {
     const file = files.get(path)
-    if (file !== undefined) return file
+    if (file !== undefined) return file()
     // Names in the build's own folder are files or nothing; every other address belongs to the page's router.
-    return path.startsWith('/assets/') ? null : page
+    return path.startsWith('/assets/') ? null : page()
   }
 }
 

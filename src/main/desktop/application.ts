@@ -46,6 +46,8 @@ export async function openApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   })
+  // Not earlier: these V8 flags cause more garbage collections, and invalidate the code cache of Node's built-in modules.
+  await import('../smallHeap.ts')
   const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }
   return {

@@ -47,6 +47,15 @@ export function configureSession(assets: Assets): void {
   })
 }
 
+/** Resolves when a page has received its script, or after `timeoutMs`. */
+export function waitForPageScript(timeoutMs: number): Promise<void> {
+  const { webRequest } = session.defaultSession
+  return new Promise<void>((resolve) => {
+    webRequest.onCompleted({ urls: ['<all_urls>'], types: ['script'] }, () => resolve())
+    setTimeout(resolve, timeoutMs)
+  }).then(() => webRequest.onCompleted(null))
+}
+
 /** Keeps a page from leaving the app or opening windows. Such links go to `openLink`, which decides what to open. */
 export function restrictNavigation(contents: WebContents, openLink: (url: string) => void): void {
   contents.setWindowOpenHandler(({ url }) => {

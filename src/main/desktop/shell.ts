@@ -12,12 +12,14 @@ import { acceptIpcWires } from './ipcWires.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { applicationMenuTemplate } from './menu.ts'
 import { desktopOptions, type DesktopOptions } from './options.ts'
-import { configureSession } from './session.ts'
+import { configureSession, waitForPageScript } from './session.ts'
 import { StatusTray } from './tray.ts'
 import { Windows } from './windows.ts'
 
 /** At login, the panel with the tray can start after Swarmdeck. */
 const TRAY_WAIT_SECONDS = 10
+/** The application must start even if the page fails to load. */
+const PAGE_HEAD_START_MS = 1000
 
 interface ShellOptions {
   readonly options: DesktopOptions
@@ -33,15 +35,23 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
   log('info', 'The desktop app started', { version, electron: process.versions.electron })
-  configureSession(loadAssets(join(outDir, 'renderer')))
+  configureSession(loadAssets(join(outDir, 'renderer'), { lazy: true }))
 
   const confirm = async (message: string, detail: string, yes: string): Promise<boolean> => {
     const buttons = { cancel: 'Cancel', yes }
     return (await showMessage(windows.show().native, { type: 'warning', message, detail, buttons })) === 'yes'
   }
-  const application = import('./application.ts').then(({ openApplication }) =>
-    openApplication({ dataDir, log, confirm }),
-  )
+  // macOS passes no arguments to a login item.
+  const isHidden =
+    options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
+  const application = (async () => {
+    // Loading the application blocks this process, which also serves the page. With its script, the page can start meanwhile.
+    if (!isHidden) await waitForPageScript(PAGE_HEAD_START_MS)
+    const { openApplication } = await import('./application.ts')
+    const opened = await openApplication({ dataDir, log, confirm })
+    if (options.demo) await opened.client.connections.openDemo(undefined)
+    return opened
+  })()
   application.catch((error: unknown) => log('error', 'The application could not start', { error }))
   const openDemo = async (): Promise<string> =>
     (await (await application).client.connections.openDemo(undefined)).id
@@ -86,11 +96,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     else if (second?.hidden !== true) showWindow()
   })
 
-  // macOS passes no arguments to a login item.
-  const isHidden =
-    options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
-  if (!isHidden)
-    windows.open(options.demo ? openDemo().then((id) => `/c/${encodeURIComponent(id)}/overview`) : '/')
+  if (!isHidden) windows.open(options.demo ? '/demo' : '/')
   startBackground({
     application: await application,
     windows,

@@ -39,8 +39,8 @@ export class Windows {
     return this.#open
   }
 
-  /** @param route the part of the URL after `#`. If it is a promise, the window appears at once and loads the page later. */
-  open(route: string | Promise<string> = this.#lastRoute): AppWindow {
+  /** @param route the part of the URL after `#` */
+  open(route = this.#lastRoute): AppWindow {
     const { dataDir, outDir, log, onOpened, onCloseRequest } = this.#deps
     const saved = readWindowState(dataDir)
     const current = this.#open.at(-1)?.native.getNormalBounds()
@@ -62,8 +62,8 @@ export class Windows {
     native.on('close', () => this.#saveState(native))
     for (const event of this.#pending.splice(0)) window.send(event)
     onOpened(window)
-    Promise.resolve(route)
-      .then((hash) => native.loadURL(`${APP_ORIGIN}/#${hash}`))
+    native
+      .loadURL(`${APP_ORIGIN}/#${route}`)
       // Loading is also aborted by closing or reloading the window, which is not an error.
       .catch((error: unknown) => log('debug', 'The page did not finish loading', { error }))
     return window

@@ -65,13 +65,14 @@ const noFigure = (): PlaceFigure => ({ count: 0, worst: null, word: null })
 export function Sidebar() {
   const isLive = useClusterSelect((picture) => picture.live)
   const connection = useClusterSelect((picture) => picture.connection)
+  const isNarrow = useMediaQuery('(max-width: 1119px)', false, { getInitialValueInEffect: false })
   const open = places.filter(({ to }) => mayOpen(connection, to(connection.id)))
   return (
     <nav className={classes.sidebar} aria-label="Places" data-stale={!isLive || undefined}>
       <ul className={classes.places}>
         {open.map((place) => (
           <li key={place.name} data-apart={place.apart || undefined}>
-            <PlaceLink place={place} />
+            <PlaceLink place={place} isNarrow={isNarrow} />
           </li>
         ))}
       </ul>
@@ -79,24 +80,28 @@ export function Sidebar() {
   )
 }
 
-function PlaceLink({ place }: { readonly place: Place }) {
+function PlaceLink({ place, isNarrow }: { readonly place: Place; readonly isNarrow: boolean }) {
   const connectionId = useConnectionId()
-  const isNarrow = useMediaQuery('(max-width: 1119px)') ?? false
   const { count, worst, word } = useClusterSelect(place.figure ?? noFigure, shallowEqual)
   const isKnown = useClusterSelect((picture) => picture.synced && picture.problem === null)
   const Icon = place.icon
+  const link = (
+    <NavLink to={place.to(connectionId)} className={classes.place ?? ''}>
+      <Icon size={16} stroke={1.6} aria-hidden />
+      <span className={classes.name}>{place.name}</span>
+      {isKnown && worst !== null && (
+        <span className={classes.glyph}>
+          <StatusGlyph status={worst} size={13} label={word ?? worst} />
+        </span>
+      )}
+      {isKnown && place.figure !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
+    </NavLink>
+  )
+  // Even disabled tooltips take a noticeable time to render.
+  if (!isNarrow) return link
   return (
-    <Tooltip label={place.name} position="right" disabled={!isNarrow}>
-      <NavLink to={place.to(connectionId)} className={classes.place ?? ''}>
-        <Icon size={16} stroke={1.6} aria-hidden />
-        <span className={classes.name}>{place.name}</span>
-        {isKnown && worst !== null && (
-          <span className={classes.glyph}>
-            <StatusGlyph status={worst} size={13} label={word ?? worst} />
-          </span>
-        )}
-        {isKnown && place.figure !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
-      </NavLink>
+    <Tooltip label={place.name} position="right">
+      {link}
     </Tooltip>
   )
 }

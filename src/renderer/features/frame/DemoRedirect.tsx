@@ -1,0 +1,19 @@
+// The first page of a window started with --demo. It loads before the demo swarm has an ID.
+import { Navigate } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { useConnections } from '../../api/cluster.ts'
+import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import classes from './Frame.module.css'
+
+export function DemoRedirect() {
+  const { list, error } = useConnections()
+  if (list === null && error === null) {
+    return (
+      <div className={classes.gutter}>
+        <LoadingRows label="Starting the demo swarm" />
+      </div>
+    )
+  }
+  const demo = list?.find(({ connection }) => connection.demo)
+  return <Navigate to={demo === undefined ? address.welcome : address.overview(demo.connection.id)} replace />
+}
