@@ -81,7 +81,8 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a b
     await docker('service', 'create', '--name', 'web', '--stop-grace-period', '100ms', ...mount, IMAGE)
     await docker('run', '--detach', '--name', 'standalone', ...mount, IMAGE)
     // A sparse file that takes far longer to read than the test runs.
-    await docker('exec', 'standalone', 'truncate', '-s', '500G', '/data/large')
+    const folder = await docker('volume', 'inspect', '--format', '{{.Mountpoint}}', 'data')
+    await lab.exec('node1', 'truncate', '-s', '500G', `${folder}/large`)
     mkdirSync(backups)
     const host = await startHost()
     await host.post('api/connections', { name: 'lab', endpoint: lab.ssh('node1') })
