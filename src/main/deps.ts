@@ -20,7 +20,7 @@ export type Log = (
   facts?: Readonly<Record<string, unknown>>,
 ) => void
 
-/** How long a host must let `App.close` wait for cancelled work to clean up. */
+/** How long a host must let `App.close` wait for canceled work to clean up. */
 export const SHUTDOWN_TIMEOUT_MS = 60_000
 
 export interface AppDeps {

@@ -28,7 +28,7 @@ export function exitOnSignals({ app, server, log, print }: Host): void {
     if (runningWork.length > 0)
       print(
         [
-          `swarmdeck: cancelling running work and waiting up to ${SHUTDOWN_TIMEOUT_MS / 1000} seconds for its cleanup:`,
+          `swarmdeck: canceling running work and waiting up to ${SHUTDOWN_TIMEOUT_MS / 1000} seconds for its cleanup:`,
           ...runningWork.map(
             ({ title, clusterName }) => `  ${title}${clusterName === null ? '' : ` (${clusterName})`}`,
           ),

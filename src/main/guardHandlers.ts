@@ -1,4 +1,5 @@
 // Applies shutdown to every method in one place: commands are refused, and streams end before the database closes.
+import { setMaxListeners } from 'node:events'
 import type { Contract } from '../shared/contract/define.ts'
 import type { CoalescedSource, HandlerContext, Handlers } from '../shared/contract/index.ts'
 import { findMethod } from '../shared/rpc/dispatch.ts'
@@ -6,7 +7,7 @@ import { abortable } from '../shared/rpc/flowControl.ts'
 import { shuttingDown } from './runningWork.ts'
 
 export interface ShutdownSignals {
-  /** Running work is being cancelled. Queries and streams still work, so that a window can show the progress. */
+  /** Running work is being canceled. Queries and streams still work, so that a window can show the progress. */
   readonly started: AbortSignal
   /** The connections and the database are about to close. */
   readonly finished: AbortSignal
@@ -20,6 +21,8 @@ export function guardHandlers<C extends Contract>(
   handlers: Handlers<C>,
   { started, finished }: ShutdownSignals,
 ): Handlers<C> {
+  // Every open stream listens.
+  setMaxListeners(0, finished)
   const guard = (name: string) => {
     const { method, handler } = findMethod(contract, handlers, name)
     const refused = method.kind === 'command' && !ALLOWED_COMMANDS.has(name) ? started : finished

@@ -59,7 +59,7 @@ test('closing during a backup restarts the stopped service, ends streams and lea
     {
       what: 'backup.create',
       outcome: 'stopped',
-      detail: 'Cancelled because Swarmdeck quit. Backed up 0 of 1 item',
+      detail: 'Canceled because Swarmdeck quit. Backed up 0 of 1 item',
     },
   ])
   for await (const { operations } of next.actions.watch(undefined)) return expect(operations).toEqual([])

@@ -90,6 +90,7 @@ export async function deployApp(
       return { state: 'done', detail: `Commit ${commit} runs and gets no requests yet${inBrief(finding)}` }
     },
   }
+  let wasSent = false
   const run: Step = {
     title: existing === undefined ? `Create ${app}` : `Update ${app}`,
     async *take(around, ending) {
@@ -109,6 +110,7 @@ export async function deployApp(
           after(port === known?.port ? service.Spec : withPublished(service))
         await changeService(now, existing.id, { apply, registryAuth }, ending)
       }
+      wasSent = true
       const started = yield* followVersion(
         { service: { id: serviceId, name: app }, image: built().image, check, isNew: existing === undefined },
         around,
@@ -164,13 +166,15 @@ export async function deployApp(
                   ? `Commit ${commit} runs beside the present version of ${app}${inBrief(finding)}`
                   : `${app} runs commit ${commit}${inBrief(finding)}`,
               standing: () =>
-                isBeside
-                  ? `The present version of ${app} stays as it is`
-                  : existing !== undefined
-                    ? `${app} goes on with its earlier version`
-                    : serviceId === ''
-                      ? `${app} is not there yet`
-                      : `${app} is there, but does not run as it should`,
+                wasSent && ending.aborted
+                  ? `Docker already has commit ${commit} of ${app} and continues the rollout`
+                  : isBeside
+                    ? `The present version of ${app} stays as it is`
+                    : existing !== undefined
+                      ? `${app} goes on with its earlier version`
+                      : serviceId === ''
+                        ? `${app} is not there yet`
+                        : `${app} is there, but does not run as it should`,
             },
             around,
             ending,

@@ -7,7 +7,7 @@ import type { AppBook } from '../store/appBook.ts'
 interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Asked at the end. */
   readonly listensOn: () => AppBuild['listensOn']
-  /** True if shutdown cancelled the deploy. An automatic deploy then starts again after the restart. */
+  /** True if shutdown canceled the deploy. An automatic deploy then starts again after the restart. */
   readonly wasInterrupted: () => boolean
 }
 

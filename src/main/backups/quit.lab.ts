@@ -1,7 +1,7 @@
 // Signals to the real browser host while a backup has stopped a service and paused a container.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -106,6 +106,7 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a b
     child.kill(signal)
     expect(await exited, output.stderr).toBe(0)
 
+    expect(readFileSync(join(home, 'data', 'swarmdeck.log'), 'utf8')).not.toMatch(/\b(?:warn|error)\b/i)
     expect(await state()).toEqual(healthy)
     expect(await docker('ps', '--quiet', '--filter', 'name=web.1')).not.toBe('')
     expect(await docker('ps', '--all', '--quiet', '--filter', 'name=swarmdeck-backup-')).toBe('')
@@ -114,9 +115,20 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a b
     )
     expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
     expect(await readHistory()).toMatchObject({
-      backup: { outcome: 'stopped', detail: 'Cancelled because Swarmdeck quit. Backed up 0 of 1 item' },
+      backup: { outcome: 'stopped', detail: 'Canceled because Swarmdeck quit. Backed up 0 of 1 item' },
       operations: [],
     })
+  })
+
+  it('starts Docker again on a manager that a Raft backup has stopped', async () => {
+    const { child, output, exited, post } = await startHost()
+    await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
+    await eventually(() => expect(docker('version')).rejects.toThrow())
+    child.kill('SIGTERM')
+    expect(await exited, output.stderr).toBe(0)
+    expect(output.stderr).toContain('canceling running work')
+    expect(await docker('node', 'ls', '--format', '{{.ManagerStatus}}')).toBe('Leader')
+    await docker('start', 'standalone')
   })
 
   it('names what it could not revert, exits with 1 and recovers at the next start', async () => {

@@ -48,7 +48,7 @@ export async function* readFiles(
     onPaused(paused)
     for (const id of paused) {
       signal.throwIfAborted()
-      // A cancelled request could still pause the container after the cleanup has tried to unpause it.
+      // A canceled request could still pause the container after the cleanup has tried to unpause it.
       await hold(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
     }
     const about = `the files of ${volume}`

@@ -80,7 +80,7 @@ export function asCutOff({ operation, who }: Unfinished, rest: Exclude<Rest, str
   const message =
     operation.state === 'running'
       ? `Swarmdeck ended in the middle of this, begun by ${who}.`
-      : `This operation, started by ${who}, was cancelled when Swarmdeck quit.`
+      : `This operation, started by ${who}, was canceled when Swarmdeck quit.`
   const error = new AppError('cancelled', message, {
     hint:
       rest.undo !== null || emptiesNode(operation) || operation.action.kind === 'swarm.backup'

@@ -57,48 +57,61 @@ async function first<T>(stream: AsyncIterable<T>): Promise<T> {
   for await (const item of stream) return item
   throw new Error('The stream was empty.')
 }
-const modes = async () => (await client.services.list({ connectionId })).map(({ name, mode }) => ({ name, mode }))
+const modes = async () =>
+  (await client.services.list({ connectionId })).map(({ name, mode }) => ({ name, mode }))
 const lastAudit = async () => (await client.actions.audit({ limit: 1 }))[0]
 const listed = async () => (await first(client.actions.watch(undefined))).operations
-const availability = async () =>
-  (await client.nodes.list({ connectionId })).find(({ hostname }) => hostname === 'demo-node3')?.availability
+const availability = async (node: string) =>
+  (await client.nodes.list({ connectionId })).find(({ id, hostname }) => id === node || hostname === node)
+    ?.availability
 
 async function runUntil(action: ActionInput, isReached: (operation: Operation) => boolean): Promise<void> {
   const { id: operationId } = await client.actions.run({ connectionId, action })
-  await eventually(async () => expect(isReached(await client.actions.get({ operationId }))).toBe(true), 30_000)
+  await eventually(
+    async () => expect(isReached(await client.actions.get({ operationId }))).toBe(true),
+    30_000,
+  )
 }
 const atStep = (title: RegExp) => (operation: Operation) =>
   operation.steps.some((step) => step.state === 'running' && title.test(step.title))
 
 test('a drain that only paused its node removes the extra tasks and activates the node', async () => {
+  const draft = { name: 'single', image: 'nginx', mode: { kind: 'replicated', replicas: 1 } } as const
+  await runUntil({ kind: 'service.create', draft }, ({ state }) => state === 'converged')
+  const [task] = await client.services.tasks({ connectionId, service: 'single' })
+  const node = task?.nodeId ?? ''
   const before = await modes()
-  await runUntil({ kind: 'node.drain', node: 'demo-node3', scaleUpFirst: true }, atStep(/elsewhere too/))
+  await runUntil({ kind: 'node.drain', node, scaleUpFirst: true }, atStep(/elsewhere too/))
   expect(await modes()).not.toEqual(before)
   await restart()
   expect(await modes()).toEqual(before)
-  expect(await availability()).toBe('active')
-  expect((await lastAudit())?.detail).toMatch(/^Cancelled because Swarmdeck quit.*set to active again$/)
+  expect(await availability(node)).toBe('active')
+  expect((await lastAudit())?.detail).toMatch(/^Canceled because Swarmdeck quit.*set to active again$/)
   expect(await listed()).toEqual([])
 })
 
 test('a node that is already draining stays drained, and the next start offers to undo that', async () => {
   await runUntil({ kind: 'node.drain', node: 'demo-node3' }, atStep(/is empty/))
   await restart()
-  expect(await availability()).toBe('drain')
-  await eventually(async () =>
-    expect(await listed()).toMatchObject([
-      {
-        error: { message: 'This operation, started by tester, was cancelled when Swarmdeck quit.' },
-        undo: { kind: 'node.availability', availability: 'active' },
-      },
-    ]),
-  30_000)
+  expect(await availability('demo-node3')).toBe('drain')
+  await eventually(
+    async () =>
+      expect(await listed()).toMatchObject([
+        {
+          error: { message: 'This operation, started by tester, was canceled when Swarmdeck quit.' },
+          undo: { kind: 'node.availability', availability: 'active' },
+        },
+      ]),
+    30_000,
+  )
 })
 
 test('an in-place restore restarts the service that it stopped', async () => {
   const before = await modes()
   await runUntil(backup, ({ state }) => state === 'converged')
-  const manifest = readdirSync(join(home, 'backups', 'Demo swarm', SERVICE)).find((name) => name.endsWith('.json'))
+  const manifest = readdirSync(join(home, 'backups', 'Demo swarm', SERVICE)).find((name) =>
+    name.endsWith('.json'),
+  )
   const copy = { destination: 'disk', copy: `Demo swarm/${SERVICE}/${manifest ?? ''}`, name: SERVICE }
   await runUntil({ kind: 'backup.restore', ...copy, into: { kind: 'inPlace' } }, atStep(/^Stop /))
   await eventually(async () => expect(await modes()).not.toEqual(before), 30_000)
@@ -120,7 +133,10 @@ test('a rule run is recorded as interrupted and does not start its next action',
     ],
   })
   await client.automation.run({ id })
-  expect(app.status().runningWork).toContainEqual({ title: 'Running the rule “Nightly”', clusterName: 'Demo swarm' })
+  expect(app.status().runningWork).toContainEqual({
+    title: 'Running the rule “Nightly”',
+    clusterName: 'Demo swarm',
+  })
   await eventually(async () => expect(await modes()).not.toEqual(before), 30_000)
   await restart()
   expect(await modes()).toEqual(before)
@@ -129,7 +145,7 @@ test('a rule run is recorded as interrupted and does not start its next action',
   ])
 })
 
-test('a cancelled build is recorded so that automatic deploys retry its commit', async () => {
+test('a canceled build is recorded so that automatic deploys retry its commit', async () => {
   const commit = 'abcdef123456'
   const dockerfile = 'FROM nginx'
   const files = [{ path: 'Dockerfile', text: dockerfile }]

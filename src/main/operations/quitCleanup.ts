@@ -113,10 +113,10 @@ export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Ope
 export function describeOutcome({ state, detail }: Operation, notes: readonly string[]): string {
   const summary =
     state === 'running'
-      ? ['Cancelled because Swarmdeck quit', 'The cleanup did not finish in time']
+      ? ['Canceled because Swarmdeck quit', 'The cleanup did not finish in time']
       : state === 'stopped'
         ? [
-            'Cancelled because Swarmdeck quit',
+            'Canceled because Swarmdeck quit',
             detail.replace(/^(?:Stopped|Swarmdeck is shutting down)\. ?/, ''),
           ]
         : [detail]
