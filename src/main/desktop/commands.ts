@@ -53,9 +53,8 @@ export function createCommands({ application, windows, tray, options, dataDir }:
     canCheckForUpdates: releasePage !== null,
   })
   const openLog = async (): Promise<void> => {
-    const failure = await shell.openPath(logFile)
-    // No program is associated with .log files.
-    if (failure !== '') shell.showItemInFolder(logFile)
+    // Not awaited, because it never settles on Linux. It fails if no program is associated with .log files.
+    void shell.openPath(logFile).then((failure) => failure !== '' && shell.showItemInFolder(logFile))
   }
   const copyDiagnostics = async (): Promise<void> => {
     const running = await application
