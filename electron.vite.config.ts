@@ -2,9 +2,11 @@
 // renderer. They hold every package that they use, so that an installed Swarmdeck has no dependencies.
 // Minified explicitly, because electron-vite leaves main and preload readable by default; the preload is CommonJS
 // (`.cjs`), because a sandboxed preload cannot be an ES module.
+import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'electron-vite'
+import type { Plugin } from 'vite'
 import { manualPlugin } from './scripts/manual.ts'
 
 const at = (path: string) => resolve(import.meta.dirname, path)
@@ -37,10 +39,22 @@ const withoutUnusedDockerodeModules = {
   },
 }
 
+/** The shell uses it as the window icon on Linux. */
+const windowIcon: Plugin = {
+  name: 'window-icon',
+  generateBundle() {
+    this.emitFile({
+      type: 'asset',
+      fileName: 'icon.png',
+      source: readFileSync(at('build/icons/256x256.png')),
+    })
+  },
+}
+
 /** Also served by `npm run dev`. */
 export const renderer = {
   root: 'src/renderer',
-  plugins: [react(), baseAtRoot, pseudoElementsOfMantine, manualPlugin(at('.'))],
+  plugins: [react(), baseAtRoot, pseudoElementsOfMantine, windowIcon, manualPlugin(at('.'))],
   resolve: { alias: [{ find: /^zod$/, replacement: at('src/renderer/api/withoutEval.ts') }] },
   build: {
     minify: true,

@@ -84,6 +84,7 @@ export function fingerprint(folder: string): string {
     'electron.vite.config.ts',
     'tsconfig.json',
     ...filesIn(folder, 'src'),
+    'build/icons/256x256.png',
     // The manual is part of the build.
     'README.md',
     'LICENSE',

@@ -46,7 +46,13 @@ export const manualPlugin = (root: string): Plugin => ({
 
 export function renderManual(root: string): Manual {
   const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
-  const sources = ['README.md', ...docs.sort().map((name) => `docs/${name}`)]
+  // The navigation follows the README's table of pages.
+  const readme = readFileSync(join(root, 'README.md'), 'utf8')
+  const position = (name: string): number => readme.lastIndexOf(`(docs/${name})`)
+  const sources = [
+    'README.md',
+    ...docs.sort((a, b) => position(a) - position(b)).map((name) => `docs/${name}`),
+  ]
   const files = new Map<string, string | Buffer>()
   const addImage = (source: string): string => {
     const file = source.replace(/^docs\//, '')
