@@ -42,7 +42,7 @@ export function AlwaysOnPanel() {
             Rules, alerts and backups run only while Swarmdeck is running. To keep them running when this
             computer is off, use a Linux server. First install the npm command <code>swarmdeck</code> there,
             which is separate from the desktop app (see the{' '}
-            <a href="/manual/index.html" target="_blank" rel="noreferrer">
+            <a href="/manual/install.html#the-npm-command" target="_blank" rel="noreferrer">
               manual
             </a>
             ). Then set it up as a service:

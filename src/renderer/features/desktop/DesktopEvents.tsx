@@ -1,6 +1,7 @@
 // Handles events from the Electron shell: menu commands, clicks on notifications, and finished downloads.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
+import { spotlight } from '@mantine/spotlight'
 import { useContext, useEffect, useEffectEvent } from 'react'
 import { useNavigate } from 'react-router'
 import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
@@ -49,7 +50,25 @@ export function DesktopEvents() {
       onItem: (event) => handle(event, client),
     })
   }, [desktop])
+  useEffect(() => (desktop === null ? undefined : keepFocusAfterAltShortcuts()), [desktop])
   return null
+}
+
+/**
+ * Electron focuses the menu bar when Alt is pressed and released on its own. It does not see the keys that the page handles, so
+ * Alt+Left or Alt+B in a terminal would count as that if Alt is released first, and the next keys would be lost.
+ */
+function keepFocusAfterAltShortcuts(): () => void {
+  const stop = new AbortController()
+  const options = { capture: true, signal: stop.signal }
+  let isShortcut = false
+  window.addEventListener('keydown', (event) => (isShortcut = event.altKey && event.key !== 'Alt'), options)
+  window.addEventListener(
+    'keyup',
+    (event) => isShortcut && event.key === 'Alt' && event.preventDefault(),
+    options,
+  )
+  return () => stop.abort()
 }
 
 /** Commands navigate through the router, so a form with unsaved changes can block them. */
@@ -76,6 +95,7 @@ function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
       back: () => navigate(-1),
       forward: () => navigate(1),
     }
+    if (command !== 'palette') spotlight.close()
     commands[command]()
   }
 }

@@ -1,5 +1,5 @@
 import { onlineManager } from '@tanstack/react-query'
-import { screen, waitFor } from '@testing-library/react'
+import { fireEvent, screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { describe, expect, it, vi } from 'vitest'
@@ -34,6 +34,15 @@ describe('events from the shell', () => {
       })
     drawCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': events } })
     expect(await screen.findByRole('dialog')).toHaveTextContent('Local socket')
+  })
+
+  it('leaves the release of Alt to the menu bar only if no other key was pressed', () => {
+    receive()
+    const reachesMenuBar = (...keys: string[]) => {
+      for (const key of keys) fireEvent.keyDown(document.body, { key, altKey: true })
+      return fireEvent.keyUp(document.body, { key: 'Alt' })
+    }
+    expect([reachesMenuBar('Alt', 'ArrowLeft'), reachesMenuBar('Alt')]).toEqual([false, true])
   })
 
   it('offers the folder of a saved download, but not of a failed download', async () => {
