@@ -1,7 +1,7 @@
 // The built app in real Electron, driven by Playwright.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { _electron, type ElectronApplication, type Page } from '@playwright/test'
@@ -36,6 +36,7 @@ export class DesktopApp {
     this.session = session
     this.#options = options
     this.#rootDir = dirname(options.folders.home)
+    this.#shareCodeCache()
     for (const name of ['bin', 'downloads']) mkdirSync(this.#path(name), { recursive: true })
     writeFileSync(
       this.#path('bin/xdg-open'),
@@ -135,6 +136,15 @@ export class DesktopApp {
     return logFile(this.#options.folders) + this.#output
   }
 
+  /** The apps of a session share their compiled code and font cache. That saves a quarter of the CPU time of a start. */
+  #shareCodeCache(): void {
+    const shared = join(this.session.cacheDir, 'chromium')
+    const profile = join(this.#options.folders.data, 'chromium')
+    for (const folder of [shared, profile]) mkdirSync(folder, { recursive: true, mode: 0o700 })
+    this.session.giveToUser(shared)
+    if (!existsSync(join(profile, 'Code Cache'))) symlinkSync(shared, join(profile, 'Code Cache'), 'junction')
+  }
+
   #args({ args = [] }: LaunchOptions): string[] {
     return [
       this.session.appDir,
@@ -150,7 +160,14 @@ export class DesktopApp {
 
   #env({ env }: LaunchOptions): Record<string, string> {
     const base = this.session.environment(this.#options.folders.home)
-    return { ...base, PATH: this.#path('bin') + delimiter + base.PATH, ...this.#options.env, ...env }
+    return {
+      ...base,
+      NODE_COMPILE_CACHE: join(this.session.cacheDir, 'node'),
+      XDG_CACHE_HOME: this.session.cacheDir,
+      PATH: this.#path('bin') + delimiter + base.PATH,
+      ...this.#options.env,
+      ...env,
+    }
   }
 
   #recordOutput(child: ChildProcess): void {

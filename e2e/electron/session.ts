@@ -23,6 +23,8 @@ export interface DesktopSession {
   readonly appDir: string
   /** The `executablePath` for Playwright's `_electron.launch`. Undefined on Windows, where the default works. */
   readonly playwrightExecutable: string | undefined
+  /** An empty folder that the session's user can write to. It lasts until `close`. */
+  readonly cacheDir: string
   /** The environment of a user with this home folder on the session's display. */
   environment(home: string): Record<string, string>
   /** Makes the session's user the owner of these files and folders. */
@@ -57,6 +59,9 @@ export async function startDesktopSession(): Promise<DesktopSession> {
     user === null || spawnSync('test', ['-r', path], user).status === 0
       ? path
       : join(copyForUser(dirname(path), [basename(path)]), basename(path))
+  const giveToUser = (...paths: string[]): void => {
+    if (user !== null) execFileSync('chown', ['-R', `${user.uid}:${user.gid}`, ...paths])
+  }
   const environment = (home: string): Record<string, string> => {
     const env = { ...plainEnvironment(home), ...endingWithParent, ...display.env }
     if (user === null) return env
@@ -66,6 +71,8 @@ export async function startDesktopSession(): Promise<DesktopSession> {
     )
   }
 
+  const cacheDir = mkdtempSync(join(scratch, 'cache-'))
+  giveToUser(cacheDir)
   const distDir = makeReadable(original.distDir)
   const executable = join(distDir, relative(original.distDir, original.executable))
   // Playwright injects its loader only if it finds Electron itself. Without the loader, a launch sometimes hangs.
@@ -83,10 +90,9 @@ export async function startDesktopSession(): Promise<DesktopSession> {
     // The repository may be closed to the ordinary user. Always copying keeps both cases the same.
     appDir: user === null ? projectDir : copyForUser(projectDir, ['package.json', 'out', 'build']),
     playwrightExecutable: process.platform === 'win32' ? undefined : launcher,
+    cacheDir,
     environment,
-    giveToUser: (...paths) => {
-      if (user !== null) execFileSync('chown', ['-R', `${user.uid}:${user.gid}`, ...paths])
-    },
+    giveToUser,
     makeReadable,
     spawn: (program, args, { home, env }) =>
       spawn(program, args, { ...user, cwd: home, env: { ...environment(home), ...env } }),
