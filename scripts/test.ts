@@ -28,7 +28,8 @@ const core = part('lab', async () => {
   return await vitest('lab', ['lab', 'machines'], { env, files: labFilesTagged('core'), tag: 'core', grep })
 })
 await Promise.all([
-  part('types', () => check('typescript/bin/tsc', '--noEmit')),
+  // Each additional checker repeats much of the work: the default of four takes twice the CPU time.
+  part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
 ])

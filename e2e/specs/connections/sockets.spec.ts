@@ -24,6 +24,8 @@ test('a socket of this machine shows its swarm', async ({ show, managerSocket })
 })
 
 test('a socket that is not there, or is no engine, is told apart', async ({ show, swarmdeck }) => {
+  const file = join(swarmdeck.data, 'a file')
+  writeFileSync(file, '')
   const { welcome, link } = await show()
   const dialog = await welcome.addByAddress()
   const missing = join(swarmdeck.data, 'nowhere.sock')
@@ -31,8 +33,6 @@ test('a socket that is not there, or is no engine, is told apart', async ({ show
   await dialog.test()
   await expect(dialog.trouble).toHaveAttribute('data-code', /^docker\.not(Found|Running)$/)
   await expect(dialog.trouble).toContainText(missing)
-  const file = join(swarmdeck.data, 'a file')
-  writeFileSync(file, '')
   await dialog.local(file)
   await dialog.add()
   await link.fails('docker.notAnEngine', 'is not a socket', 'not a Docker engine')
