@@ -1,6 +1,9 @@
 // `fetch` over Chromium's network stack, which knows the system's proxy and certificates. The rest of the application is written
 // against Node's `fetch`, so this adapter hides the differences.
+import type { Readable } from 'node:stream'
 import { net } from 'electron'
+
+const MAX_REDIRECTS = 20
 
 /** Chromium sets these headers itself, and fails a request that has them. */
 const RESERVED_HEADERS = ['host', 'content-length', 'connection', 'transfer-encoding']
@@ -15,36 +18,103 @@ const NODE_ERROR_CODES: Readonly<Record<string, string>> = {
   ERR_INTERNET_DISCONNECTED: 'ENETUNREACH',
 }
 
+/**
+ * Built on `net.request`, because `net.fetch` sends the Authorization header along when a redirect leads to another host, and
+ * cannot return a redirect to the caller.
+ */
 export const systemFetch: typeof fetch = async (input, init) => {
-  // Node's fetch neither caches responses nor keeps cookies.
-  const request = new Request(input, { ...init, cache: 'no-store', credentials: 'omit' })
-  // Chromium would also read file: and app: URLs.
-  if (!/^https?:/.test(request.url)) throw asNodeError(new Error('Only HTTP and HTTPS are supported'))
-  for (const name of RESERVED_HEADERS) request.headers.delete(name)
-  const rethrow = (error: unknown): never => {
-    request.signal.throwIfAborted()
-    throw asNodeError(error)
+  let request = new Request(input, init)
+  const { redirect, signal } = request
+  let body = request.body === null ? null : Buffer.from(await request.arrayBuffer())
+  for (let redirects = 0; ; redirects += 1) {
+    const { response, next } = await send(request, body, signal).catch((error: unknown) =>
+      fail(error, signal),
+    )
+    if (next === null || redirect === 'manual') return response
+    if (redirect === 'error') fail(new Error('unexpected redirect'), signal)
+    if (redirects === MAX_REDIRECTS) fail(new Error('too many redirects'), signal)
+    const headers = new Headers(request.headers)
+    if (new URL(next.url).origin !== new URL(request.url).origin) headers.delete('authorization')
+    if (next.method !== request.method) body = null
+    request = new Request(next.url, { method: next.method, headers })
   }
-  const response = await net.fetch(request).catch(rethrow)
-  const reader = response.body?.getReader()
-  if (reader === undefined) return response
-  const body = new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      const { done, value } = await reader.read().catch(rethrow)
-      // An aborted response can end without an error, which would look like a complete one.
-      request.signal.throwIfAborted()
-      if (done) controller.close()
-      else controller.enqueue(value)
-    },
-    cancel: (reason) => reader.cancel(reason),
-  })
-  return new Response(body, response)
 }
 
-/** Node reports a network failure as a TypeError whose cause has a code. */
-function asNodeError(error: unknown): TypeError {
+interface Exchange {
+  readonly response: Response
+  /** Where a redirect leads. */
+  readonly next: { readonly url: string; readonly method: string } | null
+}
+
+async function send(
+  { url, method, headers }: Request,
+  body: Buffer | null,
+  signal: AbortSignal,
+): Promise<Exchange> {
+  signal.throwIfAborted()
+  // Like Node's fetch, this neither caches responses nor keeps cookies. It refuses schemes other than HTTP and HTTPS.
+  const request = net.request({ url, method, redirect: 'manual', cache: 'no-store', credentials: 'omit' })
+  for (const [name, value] of headers) if (!RESERVED_HEADERS.includes(name)) request.setHeader(name, value)
+  const abort = (): void => request.abort()
+  const release = (): void => signal.removeEventListener('abort', abort)
+  signal.addEventListener('abort', abort)
+  return new Promise<Exchange>((resolve, reject) => {
+    request.on('error', reject)
+    request.on('abort', () => reject(new Error('aborted')))
+    request.on('redirect', (status, nextMethod, nextUrl) => {
+      const response = new Response(null, { status, headers: { location: nextUrl } })
+      resolve({ response, next: { url: nextUrl, method: nextMethod } })
+      release()
+      abort()
+    })
+    request.on('response', (message) => {
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- it is a Readable, which Electron's types do not say
+      const content = message as unknown as Readable
+      content.on('error', () => {}).on('close', release)
+      const hasBody = method !== 'HEAD' && ![204, 205, 304].includes(message.statusCode)
+      if (!hasBody) content.resume()
+      const responseHeaders = Object.entries(message.headers).map(([name, value]): [string, string] => [
+        name,
+        [value].flat().join(', '),
+      ])
+      // An exception, such as for a status above 599, rejects the request instead of escaping from this listener.
+      try {
+        const stream = hasBody ? toWebStream(content, abort, signal) : null
+        resolve({
+          response: new Response(stream, { status: message.statusCode, headers: responseHeaders }),
+          next: null,
+        })
+      } catch (error) {
+        reject(error)
+        abort()
+      }
+    })
+    if (body === null) request.end()
+    else request.end(body)
+  }).catch((error: unknown) => {
+    release()
+    throw error
+  })
+}
+
+function toWebStream(content: Readable, cancel: () => void, signal: AbortSignal): ReadableStream<Uint8Array> {
+  const chunks: AsyncIterator<Uint8Array> = content[Symbol.asyncIterator]()
+  return new ReadableStream({
+    async pull(controller) {
+      const chunk = await chunks.next().catch((error: unknown) => fail(error, signal))
+      if (chunk.done === true) controller.close()
+      else controller.enqueue(chunk.value)
+    },
+    cancel,
+  })
+}
+
+/** Node's fetch throws the reason of an abort, and otherwise a TypeError whose cause has a code. */
+function fail(error: unknown, signal: AbortSignal): never {
+  signal.throwIfAborted()
   const name = /net::(\w+)/.exec(String(error))?.[1]
-  if (name === undefined) return new TypeError('fetch failed', { cause: error })
-  const code = NODE_ERROR_CODES[name] ?? name
-  return new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
+  const code = name === undefined ? undefined : (NODE_ERROR_CODES[name] ?? name)
+  throw new TypeError('fetch failed', {
+    cause: code === undefined ? error : Object.assign(new Error(code), { code }),
+  })
 }

@@ -1,11 +1,13 @@
 // "Check for updates": compares this version with the latest one on the release page. It runs only when the user asks.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { app, net, type BrowserWindow } from 'electron'
+import { app, type BrowserWindow } from 'electron'
 import { version } from '../version.ts'
 import { openInBrowser, showMessage } from './dialogs.ts'
+import { systemFetch } from './systemFetch.ts'
 
 const TIMEOUT_MS = 15_000
+const MAX_REDIRECTS = 3
 
 /** The release workflow writes `releasePage` into the packaged package.json. Null in other builds. */
 export function readReleasePage(): string | null {
@@ -32,34 +34,28 @@ export async function checkForUpdates(releasePage: string, parent: () => Browser
       : {
           type: 'warning',
           message: 'Could not check for updates',
-          detail: `${releasePage}: ${latest.message}. Try again later, or check the release page in your browser.`,
+          detail: `${releasePage}: ${(latest.cause instanceof Error ? latest.cause : latest).message}. Try again later, or check the release page in your browser.`,
         }),
     buttons: { close: 'Close', open: 'Open Release Page' },
   })
   if (choice === 'open') await openInBrowser(releasePage, parent)
 }
 
-/**
- * GitHub, Gitea and Forgejo redirect `/releases/latest` to `/releases/tag/v1.2.3`. This uses `net.request` because `net.fetch`
- * does not reveal the target of a redirect.
- */
-function findLatestVersion(releasePage: string): Promise<string> {
-  const request = net.request({ url: `${releasePage}/latest`, redirect: 'manual', cache: 'no-store' })
-  let timer: NodeJS.Timeout | undefined
-  return new Promise<string>((resolve, reject) => {
-    timer = setTimeout(() => reject(new Error(`no response within ${TIMEOUT_MS / 1000} seconds`)), TIMEOUT_MS)
-    request.on('redirect', (_status, _method, url) => {
-      const found = /\/tag\/v?(\d+\.\d+\.\d+(?:-[\w.]+)?)$/.exec(url)?.[1]
-      if (found === undefined) request.followRedirect()
-      else resolve(found)
-    })
-    request.on('response', ({ statusCode }) => reject(new Error(`no release was found (HTTP ${statusCode})`)))
-    request.on('error', reject)
-    request.end()
-  }).finally(() => {
-    clearTimeout(timer)
-    request.abort()
-  })
+/** GitHub, Gitea and Forgejo redirect `/releases/latest` to `/releases/tag/v1.2.3`. */
+async function findLatestVersion(releasePage: string): Promise<string> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  let url = `${releasePage}/latest`
+  // A repository that has moved adds a redirect of its own.
+  for (let redirects = 0; ; redirects += 1) {
+    const response = await systemFetch(url, { method: 'HEAD', redirect: 'manual', signal })
+    const location = response.headers.get('location')
+    if (response.status >= 400 || location === null || redirects === MAX_REDIRECTS) {
+      throw new Error(`no release was found (HTTP ${response.status})`)
+    }
+    const found = /\/tag\/v?(\d+\.\d+\.\d+(?:-[\w.]+)?)$/.exec(location)?.[1]
+    if (found !== undefined) return found
+    url = location
+  }
 }
 
 /** A prerelease such as 1.0.0-rc.1 is older than 1.0.0. */
