@@ -17,6 +17,8 @@ interface SyncSafeStorage {
 }
 export type SafeStorage = AsyncSafeStorage | SyncSafeStorage
 
+const NO_KEYRING = 'No unlocked keyring was found (GNOME Keyring, KWallet or another Secret Service).'
+
 /**
  * The keychain's secrets for `createApp`. Where it does not answer within `patienceMs`, the app starts without: the user may
  * be typing the password of the keyring, and what it holds is adopted when it comes.
@@ -66,13 +68,12 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
         const seal = (secret: string): Promise<Uint8Array> => safeStorage.encryptStringAsync(secret)
         return { persistent: true, reason: null, seal, open, ...weak }
       }
-      const reason = 'No unlocked keyring was found (GNOME Keyring, KWallet or another Secret Service).'
-      return { ...sessionSecrets(reason), open, ...weak }
+      return { ...sessionSecrets(NO_KEYRING), open, ...weak }
     }
   } catch {
     // Reported in the same way as a plain no.
   }
-  return sessionSecrets('The keychain of this account cannot be used.')
+  return sessionSecrets(platform === 'linux' ? NO_KEYRING : 'The keychain of this account cannot be used.')
 }
 
 /**
