@@ -69,6 +69,7 @@ export class DesktopApp {
     app.context().setDefaultTimeout(this.#options.actionTimeoutMs ?? 30_000)
     // The app handles `beforeunload` itself. Without a listener, Playwright would try to close a dialog that does not exist.
     app.context().on('dialog', () => {})
+    deferEvaluations(app)
     this.#running = { app, process: app.process() }
     this.#recordOutput(app.process())
     app.process().once('exit', () => (this.#running = undefined))
@@ -179,4 +180,22 @@ export class DesktopApp {
   #path(name: string): string {
     return join(this.#rootDir, name)
   }
+}
+
+/**
+ * The inspector interrupts whatever the main process is running, and the result can be garbage collected before it is read
+ * ("Resulting promise was garbage collected"). Running each function in a task of its own prevents that.
+ */
+function deferEvaluations(app: ElectronApplication): void {
+  const evaluate = app.evaluate.bind(app)
+  const deferred = (run: () => unknown, arg: unknown) =>
+    evaluate(
+      (electron, [source, value]) =>
+        new Promise((resolve) => setTimeout(resolve)).then(() =>
+          // oxlint-disable-next-line no-eval, typescript/no-unsafe-call -- Playwright sends functions as source, too
+          globalThis.eval(`(${source})`)(electron, value),
+        ),
+      [run.toString(), arg] as const,
+    )
+  Object.assign(app, { evaluate: deferred })
 }

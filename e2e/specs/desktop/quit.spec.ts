@@ -1,0 +1,145 @@
+// Closing the window and quitting.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, mkdirSync, readdirSync } from 'node:fs'
+import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
+import { installMissing } from '../../../scripts/debianPackages.ts'
+import { hasSystemTray } from '../../../src/main/desktop/systemTray.ts'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { startDemoSwarm } from '../../fixtures/demoSwarm.ts'
+import { dockerOn, runs } from '../../fixtures/docker.ts'
+import { stop } from '../../fixtures/host.ts'
+import { Cluster } from '../../pages/cluster.ts'
+import { NativeUi } from '../../pages/nativeUi.ts'
+
+/** A proxy for a Docker socket that never responds to a request for a volume's files, so that a backup stays in progress. */
+async function stallDownloads(engineSocket: string, path: string) {
+  const stalled = Promise.withResolvers<void>()
+  const server = createServer({ allowHalfOpen: true }, (client) => {
+    const engine = connect(engineSocket)
+    engine.pipe(client)
+    client.on('data', (chunk) => {
+      if (/^GET \S+\/archive/.test(chunk.toString('latin1'))) stalled.resolve()
+      else engine.write(chunk)
+    })
+    client.on('end', () => engine.end())
+    client.on('error', () => engine.destroy())
+    engine.on('error', () => client.destroy())
+  })
+  await once(server.listen(path).unref(), 'listening')
+  chmodSync(path, 0o666)
+  return { stalled: stalled.promise }
+}
+
+test(
+  'quitting during a backup asks, and restarts the stopped service',
+  { tag: '@demo' },
+  async ({ desktop, swarmdeck }) => {
+    test.skip(process.platform === 'win32', 'needs a Unix socket')
+    const swarm = await startDemoSwarm()
+    try {
+      const docker = dockerOn(swarm)
+      const mount = 'type=volume,source=uploads,target=/data'
+      await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
+      await runs(docker, 'files')
+      const replicas = async () => (await docker.list('service', 'ls'))[0]?.['Replicas']
+      const [socket, folder] = [join(swarmdeck.home, 'proxy.sock'), join(swarmdeck.home, 'backups')]
+      mkdirSync(folder)
+      const { stalled } = await stallDownloads(
+        swarm.endpoint.kind === 'local' ? swarm.endpoint.socket : '',
+        socket,
+      )
+      const id = await swarmdeck.save({ name: 'prod', endpoint: { kind: 'local', socket } })
+      const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
+      const app = await desktop.launch()
+      const native = await NativeUi.attach(app)
+      // Electron numbers its sleep blockers from 0.
+      const preventsSleep = () => app.evaluate(({ powerSaveBlocker }) => powerSaveBlocker.isStarted(0))
+      expect(await preventsSleep()).toBe(false)
+
+      await screen.main.getByRole('button', { name: /^Back up (files|uploads)/ }).click()
+      await screen.dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
+      await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
+      await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
+      await screen.dialog.getByRole('combobox', { name: /while/i }).click()
+      await screen.page.getByRole('option', { name: 'Stop the services that write' }).click()
+      await screen.dialog.getByRole('button', { name: /back up/i }).click()
+      await stalled
+      expect(await replicas()).toBe('0/0')
+      expect(await preventsSleep()).toBe(true)
+
+      await native.clickMenuItem('Quit Swarmdeck')
+      expect(await native.answer('Keep Running')).toMatch(/an operation is running[^]*Back.*\(prod\)/)
+      expect(await replicas()).toBe('0/0')
+
+      const exited = once(app.process(), 'exit')
+      await native.clickMenuItem('Quit Swarmdeck')
+      await native.answer('Quit Anyway')
+      expect(await exited).toEqual([0, null])
+      expect(await replicas()).toBe('1/1')
+      const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
+        each.isFile(),
+      )
+      // Only the destination's marker: no partial backup
+      expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
+    } finally {
+      await desktop.stop()
+      await swarm.stop()
+    }
+  },
+)
+
+test(
+  'closing the window keeps alerts running',
+  { tag: '@demo' },
+  async ({ desktop, cluster, docker, swarmdeck }) => {
+    test.skip(process.platform !== 'linux' || process.getuid?.() !== 0, 'needs a display without a tray')
+    expect(await installMissing({ trayer: ['trayer'] })).toBeNull()
+    await docker.run('web', 'nginx:1.27')
+    const screen = await cluster.open('services/web/edit')
+    const { page } = screen
+    const app = await desktop.launch()
+    const native = await NativeUi.attach(app)
+
+    await test.step('a quit that is canceled for unsaved changes leaves the app working', async () => {
+      await page.getByRole('textbox', { name: 'Image', exact: true }).fill('nginx:1.28')
+      await native.clickMenuItem('Quit Swarmdeck')
+      expect(await native.answer('Keep Editing')).toContain('Discard the changes')
+      await page.getByRole('textbox', { name: 'Image', exact: true }).press('Control+Enter')
+      await expect.poll(async () => (await docker.list('service', 'ls'))[0]?.['Image']).toBe('nginx:1.28')
+      await screen.goTo('nodes')
+    })
+
+    await test.step('without a tray, it asks', async () => {
+      await native.clickMenuItem('Close Window')
+      expect(await native.answer('Cancel')).toContain('no system tray')
+      expect(await native.windowCount()).toBe(1)
+    })
+
+    const env = desktop.session.environment(swarmdeck.home)
+    const tray = spawn('trayer', ['--edge', 'top', '--widthtype', 'request'], { env, stdio: 'ignore' })
+    try {
+      await test.step('with a tray, it says so the first time', async () => {
+        await expect.poll(() => hasSystemTray('linux', env)).toBe(true)
+        await native.clickMenuItem('Close Window')
+        expect(await native.answer('OK')).toContain('keeps running in the tray')
+        await expect.poll(() => native.windowCount()).toBe(0)
+      })
+
+      await test.step('a second start reopens the same page, which then closes without a question', async () => {
+        await desktop.launchSecondInstance()
+        await expect((await desktop.open()).getByRole('main')).toContainText('node3')
+        await native.clickMenuItem('Close Window')
+        await expect.poll(() => native.windowCount()).toBe(0)
+      })
+
+      const exited = once(app.process(), 'exit')
+      await native.clickMenuItem('Quit Swarmdeck')
+      expect(await exited).toEqual([0, null])
+      expect(desktop.log()).not.toMatch(/"level":"(warn|error)"/)
+    } finally {
+      await stop(tray)
+    }
+  },
+)

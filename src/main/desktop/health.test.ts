@@ -1,0 +1,71 @@
+import { expect, it } from 'vitest'
+import { AppError } from '../../shared/errors.ts'
+import type { ConnectionGlance } from '../../shared/model/cluster.ts'
+import type { LinkState } from '../../shared/model/connection.ts'
+import { summarizeHealth } from './health.ts'
+
+const since = '2026-01-01T10:00:00.000Z'
+const links = {
+  connected: {
+    state: 'connected',
+    since,
+    via: 'socket',
+    latencyMs: 1,
+    engineVersion: '28',
+    apiVersion: '1.51',
+  },
+  connecting: { state: 'connecting', since, step: '' },
+  idle: { state: 'idle' },
+  failed: {
+    state: 'failed',
+    since,
+    lastLiveAt: null,
+    nextTryAt: since,
+    error: new AppError('ssh.unreachable', '').toData(),
+  },
+} satisfies Record<string, LinkState>
+
+const cluster = (name: string, overall: ConnectionGlance['overall'], link: LinkState = links.connected) => ({
+  connection: { id: name, name, demo: name === 'demo' },
+  glance: {
+    connectionId: name,
+    link,
+    overall,
+    problem: null,
+    summary: null,
+    worst: null,
+    since: null,
+    fullestDisk: null,
+    figures: null,
+    asOf: null,
+  },
+})
+
+it('shows the worst cluster, and lists it first', () => {
+  const summary = summarizeHealth(
+    [cluster('a', 'healthy'), cluster('b', 'critical'), cluster('c', 'degraded')],
+    true,
+  )
+  expect(summary).toMatchObject({ worst: 'critical', headline: 'b: Critical' })
+  expect(summary.clusters.map(({ id }) => id)).toEqual(['b', 'c', 'a'])
+})
+
+it('does not report health for a cluster that it cannot see', () => {
+  const healthy = cluster('a', 'healthy')
+  expect(summarizeHealth([healthy, cluster('b', 'healthy', links.failed)], true).worst).toBe('critical')
+  expect(summarizeHealth([healthy, cluster('b', null, links.connecting)], true).worst).toBe('unknown')
+  expect(summarizeHealth([], true)).toMatchObject({ worst: 'unknown', headline: 'No clusters' })
+})
+
+it('does not blame a cluster while this computer is offline', () => {
+  expect(summarizeHealth([cluster('a', 'healthy', links.failed)], false).worst).toBe('unknown')
+})
+
+it('ignores the demo and disconnected clusters, unless there is no other', () => {
+  const others = [cluster('demo', 'degraded'), cluster('old', null, links.idle)]
+  expect(summarizeHealth([...others, cluster('a', 'healthy'), cluster('b', 'healthy')], true)).toMatchObject({
+    worst: 'healthy',
+    headline: '2 clusters are healthy',
+  })
+  expect(summarizeHealth(others, true).worst).toBe('degraded')
+})
