@@ -29,8 +29,8 @@ interface Program {
   readonly later: Sample[]
 }
 
-/** @param rounds how many fresh profiles each program gets (default 7) */
-export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> {
+/** @param rounds how many fresh profiles each program gets (default 5) */
+export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const session = await startDesktopSession()
   try {
@@ -48,6 +48,8 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
       for (const each of [empty, swarmdeck]) {
         await withProfile(session, async (folders) => {
           each.first.push(await measureStart(session, each, folders))
+          // Chromium caches a page's compiled code when it loads the page for the second time.
+          await measureStart(session, each, folders)
           each.later.push(await measureStart(session, each, folders))
         })
       }
@@ -159,7 +161,7 @@ ${table(
   ],
 )}
 
-\`npm run bench -- start\`: median and range of ${empty.first.length} rounds that alternate between both programs, with the sandbox on and without a GPU. Times run from launch to the first paint of the empty window, and to the paint of the demo's overview with its health, nodes, tasks and events. CPU and memory gauges fill in afterward. A first start has a new data folder without caches; a later start is the second one on that folder. CPU time and memory cover all processes. Memory is the proportional set size (PSS) ${SETTLE_MS / 1000} s after the paint.
+\`npm run bench -- start\`: median and range of ${empty.first.length} rounds that alternate between both programs, with the sandbox on and without a GPU. Times run from launch to the first paint of the empty window, and to the paint of the demo's overview with its health, nodes, tasks and events. CPU and memory gauges fill in afterward. A first start has a new data folder without caches; a later start is the third one on that folder, when all code caches are in use. CPU time and memory cover all processes. Memory is the proportional set size (PSS) ${SETTLE_MS / 1000} s after the paint.
 
 ${machine(`, Electron ${electronVersion}`)}
 `
