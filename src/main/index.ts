@@ -4,6 +4,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { app, dialog } from 'electron'
 import { usualDataDir } from './dataDir.ts'
+import { startCompileCache } from './desktop/compileCache.ts'
 import { readDesktopOptions, terminalReply } from './desktop/options.ts'
 import { registerAppScheme } from './desktop/session.ts'
 import { startShell } from './desktop/shell.ts'
@@ -37,6 +38,12 @@ async function launch(): Promise<void> {
   app.setPath('userData', profile)
   // The lock is per profile, and so per data folder. The running instance receives these options.
   if (!app.requestSingleInstanceLock(options)) return app.quit()
+  startCompileCache({
+    folder: join(profile, 'Node Code Cache'),
+    entryFile: import.meta.filename,
+    platform,
+    env,
+  })
   await app.whenReady()
   await startShell({ options, dataDir, outDir: join(import.meta.dirname, '..') })
 }

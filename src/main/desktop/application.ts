@@ -15,6 +15,9 @@ import { keychainSecrets } from '../store/keychain.ts'
 import { version } from '../version.ts'
 import { systemFetch } from './systemFetch.ts'
 
+/** The V8 flags would slow the start: they cause more garbage collections, and V8 rejects code that was cached without them. */
+const SMALL_HEAP_DELAY_MS = 2000
+
 export interface DesktopApplication extends App {
   /** For the shell's own calls. */
   readonly client: Client
@@ -46,8 +49,7 @@ export async function openApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   })
-  // Not earlier: these V8 flags cause more garbage collections, and invalidate the code cache of Node's built-in modules.
-  await import('../smallHeap.ts')
+  setTimeout(() => void import('../smallHeap.ts'), SMALL_HEAP_DELAY_MS)
   const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }
   return {

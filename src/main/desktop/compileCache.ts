@@ -1,0 +1,30 @@
+// Saves V8's bytecode for the application's bundles, so that later starts do not parse them again.
+import { hash } from 'node:crypto'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { enableCompileCache } from 'node:module'
+import { join } from 'node:path'
+
+interface CompileCacheOptions {
+  /** Used only for this cache. */
+  readonly folder: string
+  /** The entry bundle. It imports the other bundles by their content hashes, so it identifies the build. */
+  readonly entryFile: string
+  readonly platform: NodeJS.Platform
+  readonly env: NodeJS.ProcessEnv
+}
+
+/** Affects modules that load afterward. Node writes the cache when the process exits. */
+export function startCompileCache({ folder, entryFile, platform, env }: CompileCacheOptions): void {
+  // The macOS keychain trusts the app's signature, which does not cover bytecode in the data folder.
+  if (platform === 'darwin') return
+  // Node finds cached modules by their path, and an AppImage is mounted at a new path on every start.
+  if (env.APPIMAGE !== undefined) return
+  try {
+    const buildFolder = join(folder, hash('sha256', entryFile + readFileSync(entryFile, 'utf8')).slice(0, 16))
+    // Node never deletes the entries of earlier builds.
+    if (!existsSync(buildFolder)) rmSync(folder, { recursive: true, force: true })
+    enableCompileCache(buildFolder)
+  } catch {
+    // Without the cache, Swarmdeck only starts more slowly.
+  }
+}
