@@ -119,6 +119,10 @@ async function takeAll(page: Page, camera: Camera, only: string | undefined): Pr
   await page.waitForURL(/\/c\/[^/]+\/overview/)
   const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
   await changeSomething(new Screen(page, id))
+  // Keeps a changed form from blocking the reload. It must be the page's first listener.
+  await page.addInitScript(() =>
+    addEventListener('beforeunload', (event) => event.stopImmediatePropagation()),
+  )
   const stranger = await startStranger()
   try {
     const all = [...pictures, { name: 'first-contact', path: '/', act: meet(stranger) }]
@@ -141,11 +145,8 @@ async function takeAll(page: Page, camera: Camera, only: string | undefined): Pr
 
 /** Loads a page from scratch, and discards what was typed for the previous picture. */
 async function reset(page: Page, place: string): Promise<void> {
-  await page.evaluate((hash) => {
-    addEventListener('beforeunload', (event) => event.stopImmediatePropagation(), { capture: true })
-    // Unlike a navigation, this does not make a changed form ask for confirmation.
-    history.replaceState(null, '', `#${hash}`)
-  }, place)
+  // Unlike a navigation, this does not make a changed form ask for confirmation.
+  await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), place)
   await page.reload()
   await settled(page)
 }
