@@ -3,6 +3,19 @@ import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
 
 const slow = ['src/**/*.slow.test.ts']
+/** These run the shell scripts that Swarmdeck sends to Linux nodes, or need other POSIX tools. */
+const posixOnly = [
+  'src/main/apps/previews/tendPreviews.test.ts',
+  'src/main/cluster/{detour,newCluster,backups/adoptedBackups}.test.ts',
+  'src/main/cluster/raftState/{job*,look,transfer}.test.ts',
+  'src/main/engine/hosts/{shellOver,sudoPassword}.test.ts',
+  'src/main/live/logs/searchPast.test.ts',
+  'src/main/metrics/readerProgram.test.ts',
+  'src/main/nodes/network/overlay/overlayScript.test.ts',
+  'src/main/operations/cutOffForcing.test.ts',
+  'src/main/standalone/{composeScript,lentLogins,lookThere}.test.ts',
+  'src/main/storage/{copyScript,shareTest/testScript}.test.ts',
+]
 const setUp = ['src/main/setup/**/*.lab.ts']
 const badDays = [
   'src/main/setup/{badDays,everyStep}.lab.ts',
@@ -34,7 +47,7 @@ export default defineConfig({
           isolate: false,
           environment: 'node',
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/fixtures/**/*.test.ts'],
-          exclude: slow,
+          exclude: process.platform === 'win32' ? [...slow, ...posixOnly] : slow,
           setupFiles: ['src/testSetup.ts'],
         },
       },

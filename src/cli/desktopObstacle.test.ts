@@ -2,6 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { isWindows } from '../main/platform/platformFixture.ts'
 import { reasonOfFailure, sandboxIsBlocked } from './desktopObstacle.ts'
 
 let root = ''
@@ -39,7 +40,7 @@ it.runIf(process.getuid?.() === 0)('is content with a helper that is setuid root
   expect(isBlocked()).toBe(false)
 })
 
-it('tells from Electron’s last words why it did not start', () => {
+it.skipIf(isWindows)('tells from Electron’s last words why it did not start', () => {
   const said =
     'FATAL:setuid_sandbox_host.cc(158)] The SUID sandbox helper binary was found, but is not configured correctly.'
   expect(reasonOfFailure('/opt/my app/electron', said)).toContain(

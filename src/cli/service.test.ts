@@ -1,5 +1,6 @@
 // What `swarmdeck service install` does, by what is there; that systemd takes the unit was tried on a booted machine.
 import { expect, it } from 'vitest'
+import { isWindows } from '../main/platform/platformFixture.ts'
 import { asScript, installSteps, type Machine } from './service.ts'
 
 const machine: Machine = {
@@ -44,17 +45,20 @@ it('runs the program where it was installed, with an account that may use Docker
   `)
 })
 
-it('copies a program that the account cannot read, or whose path systemd would not, and leaves an account that is there alone', () => {
-  const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
-  const said = script({
-    ...home,
-    hasAccount: () => true,
-    isPublic: (path) => !path.startsWith('/home/ana/sw'),
-  })
-  expect(said).not.toContain('useradd')
-  expect(said).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
-  expect(said).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
-  expect(said).toContain(
-    'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
-  )
-})
+it.skipIf(isWindows)(
+  'copies a program that the account cannot read, or whose path systemd would not, and leaves an account that is there alone',
+  () => {
+    const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
+    const said = script({
+      ...home,
+      hasAccount: () => true,
+      isPublic: (path) => !path.startsWith('/home/ana/sw'),
+    })
+    expect(said).not.toContain('useradd')
+    expect(said).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
+    expect(said).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
+    expect(said).toContain(
+      'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
+    )
+  },
+)

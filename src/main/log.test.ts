@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { openLog } from './log.ts'
+import { expectMode } from './platform/platformFixture.ts'
 
 const folder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-log-'))
 const linesOf = (file: string): string[] => readFileSync(file, 'utf8').trimEnd().split('\n')
@@ -42,7 +43,7 @@ it('keeps one older file when it grows too large, readable by its owner only', (
   const file = join(dir, 'swarmdeck.log')
   expect(statSync(file).size).toBeLessThanOrEqual(500)
   expect(statSync(`${file}.1`).size).toBeLessThanOrEqual(500)
-  expect(statSync(file).mode & 0o777).toBe(0o600)
+  expectMode(file, 0o600)
   expect(linesOf(file).at(-1)).toContain('line 19')
 })
 

@@ -1,8 +1,9 @@
 // The files of the token and of the key.
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { expectMode, isWindows } from './platform/platformFixture.ts'
 import { privateText } from './privateFile.ts'
 
 let folder: string
@@ -18,11 +19,11 @@ it('makes a file that only this account can read, and reads it from then on', ()
   const path = join(folder, 'new', 'token')
   const first = privateText(token, path, {})
   expect(first).toMatchObject({ path, isNew: true })
-  expect(statSync(path).mode & 0o777).toBe(0o600)
+  expectMode(path, 0o600)
   expect(privateText(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
 })
 
-it('refuses a file that others can read, and says what to do', () => {
+it.skipIf(isWindows)('refuses a file that others can read, and says what to do', () => {
   const path = join(folder, 'token')
   writeFileSync(path, 'T')
   for (const mode of [0o640, 0o604]) {

@@ -10,6 +10,7 @@ import { channelDraft, untilOver, type AlertChannel, type AlertRule } from '../.
 import type { NodeFigures, TaskFigures } from '../../shared/model/metrics.ts'
 import { clusterHealth } from '../live/health.ts'
 import { connected, sampleManager, sampleNode, sampleService, sampleState } from '../live/samples.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { openStore, type Store } from '../store/store.ts'
 import { WakeWatch } from '../wakeWatch.ts'
 import { alertBook, withRule, type AlertBook } from './alertBook.ts'
@@ -402,7 +403,7 @@ it('offers rules that came with a later release once', () => {
   expect(book.settings().rules).toHaveLength(13)
 })
 
-it('gives a command the message as text, not as a part of it', async () => {
+it.skipIf(isWindows)('gives a command the message as text, not as a part of it', async () => {
   const out = join(folder, 'said')
   const target = `printf %s "$ALERT_TEXT" > ${out}`
   const { id } = await add({ kind: 'command', name: 'On call', target })
@@ -423,30 +424,33 @@ async function notes(): Promise<{ readonly id: string; readonly lines: () => str
 const hour = 60 * minute
 const isDown = expect.stringMatching(/^\[prod\] w1 is down \(since .*\d\d:\d\d .+\)$/)
 
-it('reminds of what lasts as often as its rule says, and not while it is muted', async () => {
-  const { id, lines } = await notes()
-  tells([id])
-  book.change((before) => ({ ...before, rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })) }))
-  show('w1')
-  for (const after of [0, minute, 2 * minute, 3 * hour, 4.1 * hour, 5 * hour]) {
-    alerts.look(began + after)
-    if (after === 2 * minute) await soon(lines).toEqual([isDown])
-  }
-  const reminded = soon(() => {
-    alerts.look(began + 5 * hour)
-    return lines()
-  })
-  await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] Still: w1 is down/)])
-  book.mute([book.latest('a')[0]!.id], untilOver)
-  alerts.look(began + 9 * hour)
-  show()
-  alerts.look(began + 10 * hour)
-  alerts.look(began + 11 * hour)
-  expect(told()).toEqual([['w1 is down', true]])
-  expect(lines()).toHaveLength(2)
-})
+it.skipIf(isWindows)(
+  'reminds of what lasts as often as its rule says, and not while it is muted',
+  async () => {
+    const { id, lines } = await notes()
+    tells([id])
+    book.change((before) => ({ ...before, rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })) }))
+    show('w1')
+    for (const after of [0, minute, 2 * minute, 3 * hour, 4.1 * hour, 5 * hour]) {
+      alerts.look(began + after)
+      if (after === 2 * minute) await soon(lines).toEqual([isDown])
+    }
+    const reminded = soon(() => {
+      alerts.look(began + 5 * hour)
+      return lines()
+    })
+    await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] Still: w1 is down/)])
+    book.mute([book.latest('a')[0]!.id], untilOver)
+    alerts.look(began + 9 * hour)
+    show()
+    alerts.look(began + 10 * hour)
+    alerts.look(began + 11 * hour)
+    expect(told()).toEqual([['w1 is down', true]])
+    expect(lines()).toHaveLength(2)
+  },
+)
 
-it('waits for the end of quiet hours, but not with what is critical', async () => {
+it.skipIf(isWindows)('waits for the end of quiet hours, but not with what is critical', async () => {
   const { id, lines } = await notes()
   tells([id])
   const time = (at: number): string => new Date(at).toTimeString().slice(0, 5)
@@ -465,32 +469,35 @@ it('waits for the end of quiet hours, but not with what is critical', async () =
   expect(isQuiet(quiet, { severity: 'critical' }, at('03:00'))).toBe(false)
 })
 
-it('makes an alert of a channel that cannot be told, and tells it once that works', async () => {
-  const file = join(folder, 'phone')
-  const target = `test -e ${file} && printf %s "$ALERT_TEXT" > ${file}`
-  const { id } = await add({ kind: 'command', name: 'On call', target })
-  tells([id])
-  show('w1')
-  alerts.look(began)
-  alerts.look(began + minute)
-  await soon(() => {
-    alerts.look(began + minute + calm)
-    return told()
-  }).toEqual([
-    ['Alerts to On call are not delivered', false],
-    ['w1 is down', false],
-  ])
-  writeFileSync(file, '')
-  alerts.look(began + 3 * minute)
-  await soon(() => readFileSync(file, 'utf8')).toEqual(isDown)
-  await soon(() => {
-    alerts.look(began + 4 * minute)
-    return told()
-  }).toEqual([
-    ['w1 is down', false],
-    ['Alerts to On call are not delivered', true],
-  ])
-})
+it.skipIf(isWindows)(
+  'makes an alert of a channel that cannot be told, and tells it once that works',
+  async () => {
+    const file = join(folder, 'phone')
+    const target = `test -e ${file} && printf %s "$ALERT_TEXT" > ${file}`
+    const { id } = await add({ kind: 'command', name: 'On call', target })
+    tells([id])
+    show('w1')
+    alerts.look(began)
+    alerts.look(began + minute)
+    await soon(() => {
+      alerts.look(began + minute + calm)
+      return told()
+    }).toEqual([
+      ['Alerts to On call are not delivered', false],
+      ['w1 is down', false],
+    ])
+    writeFileSync(file, '')
+    alerts.look(began + 3 * minute)
+    await soon(() => readFileSync(file, 'utf8')).toEqual(isDown)
+    await soon(() => {
+      alerts.look(began + 4 * minute)
+      return told()
+    }).toEqual([
+      ['w1 is down', false],
+      ['Alerts to On call are not delivered', true],
+    ])
+  },
+)
 
 it('tells what a task uses of its limit, and nothing of a node that is down', () => {
   const seen = (state: 'ready' | 'down') => {

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import { toSocketPath } from '../../shared/localPath.ts'
 import { endpoint, type LinkState } from '../../shared/model/connection.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
 import type { LinkDeps } from './linkDeps.ts'
 import { fakeEngine, type FakeEngine } from './sshServerFixture.ts'
@@ -112,16 +113,19 @@ it('says why it failed, and tries again by itself only where that can help', asy
   })
 })
 
-it('waits for an engine that is not there yet, as after a boot, where it led to one before', async () => {
-  writeFileSync(socket, '')
-  const link = connection({}, { kind: 'local', socket }, true)
-  link.connect()
-  const state = await reached(link, (each) => each.state === 'failed')
-  expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
-  rmSync(socket)
-  await start()
-  await reached(link, (each) => each.state === 'connected')
-})
+it.skipIf(isWindows)(
+  'waits for an engine that is not there yet, as after a boot, where it led to one before',
+  async () => {
+    writeFileSync(socket, '')
+    const link = connection({}, { kind: 'local', socket }, true)
+    link.connect()
+    const state = await reached(link, (each) => each.state === 'failed')
+    expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
+    rmSync(socket)
+    await start()
+    await reached(link, (each) => each.state === 'connected')
+  },
+)
 
 it('loses an engine that stops, refuses what is asked of it meanwhile, and comes back by itself', async () => {
   await start()

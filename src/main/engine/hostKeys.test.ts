@@ -1,9 +1,10 @@
 // Which host keys are trusted, by known_hosts files as ssh writes them.
 import { createHmac } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { expectMode } from '../platform/platformFixture.ts'
 import {
   hostKeyOf,
   readHostKeyRecord,
@@ -148,7 +149,7 @@ describe('trusting a key', () => {
     await trust('Node1', first.line, 'app', 2222)
     const file = join(home, 'app', 'data', 'known_hosts')
     expect(readFileSync(file, 'utf8')).toBe(`[node1]:2222 ${first.line}\n`)
-    expect(statSync(file).mode & 0o777).toBe(0o600)
+    expectMode(file, 0o600)
     expect((await readHostKeyRecord({ host: 'node1', port: 2222 }, deps())).verdict(first.key).kind).toBe(
       'known',
     )
@@ -177,8 +178,8 @@ describe('trusting a key', () => {
   })
   it('makes ~/.ssh with the modes that ssh wants', async () => {
     await trust('node1', first.line, 'user')
-    expect(statSync(join(home, '.ssh')).mode & 0o777).toBe(0o700)
-    expect(statSync(join(home, '.ssh', 'known_hosts')).mode & 0o777).toBe(0o600)
+    expectMode(join(home, '.ssh'), 0o700)
+    expectMode(join(home, '.ssh', 'known_hosts'), 0o600)
   })
   it('is refused where another key is on record, where it is revoked, and for what is not a key', async () => {
     await trust('node1', first.line, 'app')

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../shared/localPath.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { openLocal } from './localLink.ts'
 
 let folder = ''
@@ -18,10 +19,10 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 it('nothing: the engine is not running where it is installed', async () => {
-  writeFileSync(join(folder, 'dockerd'), '')
+  writeFileSync(join(folder, isWindows ? 'dockerd.exe' : 'dockerd'), '')
   await expect(open({ PATH: folder })).rejects.toMatchObject({ code: 'docker.notRunning' })
 })
-it('a file: not an engine', async () => {
+it.skipIf(isWindows)('a file: not an engine', async () => {
   writeFileSync(path, '')
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
 })
@@ -31,7 +32,7 @@ it('something that hangs up: not an engine', async () => {
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
   await new Promise((resolve) => server.close(resolve))
 })
-it.skipIf(process.getuid?.() === 0)('a socket of somebody else: no permission', async () => {
+it.skipIf(isWindows || process.getuid?.() === 0)('a socket of somebody else: no permission', async () => {
   const server = net.createServer().listen(path)
   await new Promise((resolve) => server.once('listening', resolve))
   chmodSync(path, 0)

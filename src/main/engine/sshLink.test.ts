@@ -8,6 +8,7 @@ import type { AuthContext } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { Endpoint, LinkState } from '../../shared/model/connection.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { keyPair } from './keyPairFixture.ts'
 import { EngineConnection } from './connection.ts'
 import { trustHostKey } from './hostKeys.ts'
@@ -126,8 +127,9 @@ describe('a server that asks', () => {
     })
     cleanUp.push(() => link.close())
     await asked(link)
+    const outcome = link.ready(new AbortController().signal).catch((error: unknown) => error)
     await server.close()
-    await expect(link.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'ssh.authFailed' })
+    expect(await outcome).toMatchObject({ code: 'ssh.authFailed' })
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
   it('cannot be answered by a mere test', async () => {
@@ -260,7 +262,7 @@ it('finds a rootless engine by the docker context of the login', async () => {
   await expect(found({ socket: '/run/other.sock' })).rejects.toBeInstanceOf(AppError)
 })
 
-it('runs docker also where only a login shell finds it', async () => {
+it.skipIf(isWindows)('runs docker also where only a login shell finds it', async () => {
   const lines: string[] = []
   const server = await serve({
     login: (context) => context.accept(),
@@ -290,12 +292,12 @@ describe('a ProxyCommand of the ssh configuration', () => {
     return to({ port: 22, hostKeys: server.hostKeys }, { host: 'far', ...interactive })
   }
   it('leads to the server', async () => {
-    const program = `s=require("net").connect(%p,"127.0.0.1");process.stdin.pipe(s).pipe(process.stdout)`
-    const link = connect(await led(`${process.execPath} -e '${program}'`))
+    const program = `s=require('net').connect(%p,'127.0.0.1');process.stdin.pipe(s).pipe(process.stdout)`
+    const link = connect(await led(`${process.execPath} -e "${program}"`))
     const { docker } = await link.ready(new AbortController().signal)
     await Promise.all(Array.from({ length: 20 }, () => docker.info()))
   })
-  it('tells what it said when it ends', async () => {
+  it.skipIf(isWindows)('tells what it said when it ends', async () => {
     const target = await led(`sh -c 'echo "no token for %h." >&2; exit 1'`)
     expect(await failure(target)).toMatchObject({
       code: 'ssh.jumpFailed',

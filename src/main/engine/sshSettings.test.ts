@@ -1,6 +1,7 @@
 // What the output of `ssh -G` means.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { isWindows } from '../platform/platformFixture.ts'
 import { accountHome } from './sshConfig.ts'
 import { namedIdentities, parseOptions, settingsFrom, usualAgent } from './sshSettings.ts'
 
@@ -12,7 +13,7 @@ const settings = (text: string, hop: { port?: number; user?: string | null } = {
     { homeDir: '/home/me', env },
   )
 
-it('is the host itself where nothing is configured', () => {
+it.skipIf(isWindows)('is the host itself where nothing is configured', () => {
   const found = settings('')
   expect(found).toMatchObject({ hostName: 'prod', port: 22, user: 'ops', identityAgent: usualAgent })
   expect(found).toMatchObject({
@@ -31,7 +32,7 @@ it('takes the port and the login of the configuration where none was given', () 
   expect(settings(text, { port: 2022 })).toMatchObject({ port: 2022, user: 'ops' })
 })
 
-it('finds key files in their order, with tokens, variables and ~ replaced', () => {
+it.skipIf(isWindows)('finds key files in their order, with tokens, variables and ~ replaced', () => {
   const text =
     'hostname real\nidentityfile ~/.ssh/id_rsa\nidentityfile %d/my keys/%r@%h\ncertificatefile ${XDG}/c.pub\nidentitiesonly yes\n'
   const found = settings(text)
@@ -50,7 +51,7 @@ it('knows the agent by its path, by a variable, and that there shall be none', (
   expect(agent('none')).toBeNull()
 })
 
-it('splits the known_hosts files of one line, and looks for those of ~ in HOME', () => {
+it.skipIf(isWindows)('splits the known_hosts files of one line, and looks for those of ~ in HOME', () => {
   const text = `userknownhostsfile ${join(accountHome(), '.ssh/known_hosts')} /a b/c\nglobalknownhostsfile /etc/x\n`
   expect(settings(text).knownHostsFiles).toEqual(['/home/me/.ssh/known_hosts', '/a b/c', '/etc/x'])
 })

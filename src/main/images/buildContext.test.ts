@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
+import { isWindows } from '../platform/platformFixture.ts'
 import { contextFor, contextOfFiles, contextOfFolder, readDockerignore, withFile } from './buildContext.ts'
 import { Held } from './held.ts'
 import { memoryFile, tarOf, type TarEntry } from './tar.ts'
@@ -35,7 +36,7 @@ describe('the archive', () => {
     { path: 'link', mode: 0o777, content: { kind: 'link', target: `${'x'.repeat(120)}/ö` } },
   ]
 
-  it('is unpacked by tar as it was meant', async () => {
+  it.skipIf(isWindows)('is unpacked by tar as it was meant', async () => {
     const into = folder()
     execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
     const read = (words: string): string => execFileSync('sh', ['-c', words], { cwd: into, encoding: 'utf8' })
@@ -110,7 +111,7 @@ describe('what the builder is sent', () => {
 })
 
 describe('a folder of this machine', () => {
-  it('is looked through, without what is ignored, with its links as links', async () => {
+  it.skipIf(isWindows)('is looked through, without what is ignored, with its links as links', async () => {
     const at = folder()
     mkdirSync(join(at, 'node_modules/a'), { recursive: true })
     mkdirSync(join(at, 'src'))

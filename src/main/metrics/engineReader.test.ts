@@ -9,6 +9,7 @@ import { askJson } from '../engine/ask.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { localDeps } from '../engine/hosts/hostFixture.ts'
 import { openHost } from '../engine/hosts/openHost.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { nodeFiguresOf } from './figures.ts'
 import { NodeTasks } from './taskFigures.ts'
 import { openReader, type ContainerOfTask } from './reader.ts'
@@ -31,42 +32,45 @@ afterEach(async () => {
 
 const listed = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }))
 
-it('tells of containers what the engine counts, and of the machine why it cannot', async () => {
-  const answer = await askJson(
-    await host.engine(signal),
-    { path: '/containers/json', about: 'containers' },
-    signal,
-  )
-  const containers = listed.parse(answer).map(({ Id, Labels }): ContainerOfTask => ({
-    containerId: Id,
-    id: Labels['com.docker.swarm.task.id'] ?? '',
-    serviceId: Labels['com.docker.swarm.service.id'] ?? '',
-  }))
-  const gone = { containerId: 'f'.repeat(64), id: 'gone', serviceId: 'gone' }
-  const reader = await openReader(host, signal)
-  const before = await reader.read([...containers, gone], signal)
-  let now = before
-  while (now === before) now = await reader.read(containers, signal)
-  reader.close()
+it.skipIf(isWindows)(
+  'tells of containers what the engine counts, and of the machine why it cannot',
+  async () => {
+    const answer = await askJson(
+      await host.engine(signal),
+      { path: '/containers/json', about: 'containers' },
+      signal,
+    )
+    const containers = listed.parse(answer).map(({ Id, Labels }): ContainerOfTask => ({
+      containerId: Id,
+      id: Labels['com.docker.swarm.task.id'] ?? '',
+      serviceId: Labels['com.docker.swarm.service.id'] ?? '',
+    }))
+    const gone = { containerId: 'f'.repeat(64), id: 'gone', serviceId: 'gone' }
+    const reader = await openReader(host, signal)
+    const before = await reader.read([...containers, gone], signal)
+    let now = before
+    while (now === before) now = await reader.read(containers, signal)
+    reader.close()
 
-  expect(now.lacking).toMatchObject({
-    code: 'host.noShell',
-    message: expect.stringContaining('runs in a virtual machine or on another host'),
-  })
-  expect(nodeFiguresOf('n1', { before, now })).toMatchObject({
-    cpuPercent: null,
-    memoryUsed: null,
-    diskUsed: null,
-    memoryTotal: 17179869184,
-    cores: 8,
-  })
-  const tasks = [...new NodeTasks('n1').take(before.tasks).take(now.tasks)]
-  expect(tasks).toHaveLength(containers.length)
-  for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
-    expect(cpuPercent).toBeGreaterThan(0)
-    expect(memoryUsed).toBeGreaterThan(1e6)
-    expect(networkIn).toBeGreaterThan(0)
-    expect(diskWrite).toBeGreaterThan(0)
-  }
-  expect(tasks.some(({ memoryLimit }) => memoryLimit === null)).toBe(true)
-})
+    expect(now.lacking).toMatchObject({
+      code: 'host.noShell',
+      message: expect.stringContaining('runs in a virtual machine or on another host'),
+    })
+    expect(nodeFiguresOf('n1', { before, now })).toMatchObject({
+      cpuPercent: null,
+      memoryUsed: null,
+      diskUsed: null,
+      memoryTotal: 17179869184,
+      cores: 8,
+    })
+    const tasks = [...new NodeTasks('n1').take(before.tasks).take(now.tasks)]
+    expect(tasks).toHaveLength(containers.length)
+    for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
+      expect(cpuPercent).toBeGreaterThan(0)
+      expect(memoryUsed).toBeGreaterThan(1e6)
+      expect(networkIn).toBeGreaterThan(0)
+      expect(diskWrite).toBeGreaterThan(0)
+    }
+    expect(tasks.some(({ memoryLimit }) => memoryLimit === null)).toBe(true)
+  },
+)

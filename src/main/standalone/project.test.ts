@@ -3,6 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
+import { isWindows } from '../platform/platformFixture.ts'
 import { mountsFile, projectOf, staysFile } from './project.ts'
 
 const { signal } = new AbortController()
@@ -109,19 +110,22 @@ it('mounts begin at the first Compose file’s folder, those of an included one 
 })
 
 // Nothing is closed to root.
-it.skipIf(process.getuid?.() === 0)('what is closed in an ignored folder stays behind', async () => {
-  const at = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
-  chmodSync(join(at, 'data/db'), 0)
-  chmodSync(join(at, 'certs/key'), 0)
-  const given = source({ 'c.yml': mounting('./data:/data', './data/db/a:/a:ro', './certs:/certs:ro') }, [
-    'c.yml',
-  ])
-  const found = await sent(given, at)
-  chmodSync(join(at, 'data/db'), 0o700)
-  expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
-})
+it.skipIf(isWindows || process.getuid?.() === 0)(
+  'what is closed in an ignored folder stays behind',
+  async () => {
+    const at = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
+    chmodSync(join(at, 'data/db'), 0)
+    chmodSync(join(at, 'certs/key'), 0)
+    const given = source({ 'c.yml': mounting('./data:/data', './data/db/a:/a:ro', './certs:/certs:ro') }, [
+      'c.yml',
+    ])
+    const found = await sent(given, at)
+    chmodSync(join(at, 'data/db'), 0o700)
+    expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
+  },
+)
 
-it('a name that no list of files can hold is refused', async () => {
+it.skipIf(isWindows)('a name that no list of files can hold is refused', async () => {
   const at = folderWith(['a\nb'], '')
   await expect(sent(source({ 'c.yml': '' }, ['c.yml']), at)).rejects.toMatchObject({ code: 'input.invalid' })
 })

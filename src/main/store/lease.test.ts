@@ -43,7 +43,7 @@ it('goes to the first, and to the other once that one ends', async () => {
 })
 
 it('is free where its program was killed, has not renewed it, or gave it back', () => {
-  const { pid } = spawnSync('true')
+  const { pid } = spawnSync(process.execPath, ['--version'])
   write(pid)
   const afterKilled = lease(database, 'background', 'browser', () => {})
   expect(afterKilled.held).toBe(true)

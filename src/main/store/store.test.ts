@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import { sudoHop } from '../../shared/model/connection.ts'
 import type { SecretStore } from '../deps.ts'
+import { isWindows } from '../platform/platformFixture.ts'
 import { openDatabase } from './database.ts'
 import { splitEndpoint, strangersOn } from './endpointSecrets.ts'
 import { openStore } from './store.ts'
@@ -158,7 +159,7 @@ test('copies a sealed secret to another owner that has none, also where it canno
   again.close()
 })
 
-test('is readable by this account only', async () => {
+test.skipIf(isWindows)('is readable by this account only', async () => {
   const store = await open()
   store.connections.insert(saved)
   expect(statSync(folder).mode & 0o777).toBe(0o700)

@@ -10,6 +10,7 @@ import { buffer } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
 import { localDeps } from '../../engine/hosts/hostFixture.ts'
 import { openHost } from '../../engine/hosts/openHost.ts'
+import { isWindows } from '../../platform/platformFixture.ts'
 import { folderPlace } from './folderPlace.ts'
 import type { Place } from './place.ts'
 import { s3Place } from './s3Place.ts'
@@ -108,7 +109,10 @@ async function bucket(): Promise<Parameters<typeof s3Place>[0]> {
   return { kind: 's3', url, region: 'us-east-1', bucket: 'backups', folder: 'deep/down', accessKey: 'key' }
 }
 
-test.each(Object.entries(places))('%s keeps files whole or not at all', async (_, open) => {
+// The SSH destination runs its scripts in the local shell here.
+const runnable = Object.entries(places).filter(([kind]) => kind !== 'ssh' || !isWindows)
+
+test.each(runnable)('%s keeps files whole or not at all', async (_, open) => {
   const place = await open()
   const data = randomBytes(20_000_000)
   async function* pieces(breaks: boolean): AsyncIterable<Uint8Array> {

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto'
-import { appendFile, mkdir, mkdtemp, readdir, rm, stat, utimes, writeFile } from 'node:fs/promises'
+import { appendFile, mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Backup } from '../../../shared/model/swarm.ts'
+import { expectMode } from '../../platform/platformFixture.ts'
 import type { Backups } from './backups.ts'
 import { fileBackups } from './fileBackups.ts'
 
@@ -57,9 +58,9 @@ describe('backups in a folder', () => {
 
   it('keeps the files from everybody else', async () => {
     const { id, path } = await kept()
-    expect((await stat(folder)).mode & 0o777).toBe(0o700)
-    expect((await stat(path)).mode & 0o777).toBe(0o600)
-    expect((await stat(join(folder, `${id}.json`))).mode & 0o777).toBe(0o600)
+    expectMode(folder, 0o700)
+    expectMode(path, 0o600)
+    expectMode(join(folder, `${id}.json`), 0o600)
   })
 
   it('lists the newest first, and nothing where none was ever made', async () => {

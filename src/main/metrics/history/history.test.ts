@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { expectMode } from '../../platform/platformFixture.ts'
 import { openBlockFile } from './blockFile.ts'
 import { openHistory, type History } from './history.ts'
 import type { KeptBlock } from './historyBook.ts'
@@ -51,7 +52,7 @@ it('is there again in the next run, and gone with its connection', async () => {
   // Closing does not wait for a thread that a busy machine has not started yet.
   await cpuIn(first)
   await first.close()
-  expect(statSync(join(folder, 'swarmdeck.metrics.db')).mode & 0o077).toBe(0)
+  expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
   const second = open()
   const kept = await cpuIn(second)
   expect(kept.length).toBeGreaterThan(6)

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
+import { isWindows } from '../../platform/platformFixture.ts'
 import { withClone } from './cloneGit.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'whole-'))
@@ -70,7 +71,7 @@ it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
   expect(await read(shop, 'photo.jpg')).toBe('a photo')
 })
 
-it('where Git LFS is missing, the file and what helps are named', async () => {
+it.skipIf(isWindows)('where Git LFS is missing, the file and what helps are named', async () => {
   const shop = repository('photos', { ...attributes, 'web/photo.jpg': pointer })
   const bare = join(home, 'bin')
   mkdirSync(bare)

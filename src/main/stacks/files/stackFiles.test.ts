@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../compose/loadStack.ts'
+import { isWindows } from '../../platform/platformFixture.ts'
 import { commitIn, commitsSince, newestCommit, newestCommits, refsOf, withClone } from './cloneGit.ts'
 import { filesInRepository, readStackFolder } from './readStackFolder.ts'
 
@@ -272,7 +273,7 @@ describe('a Git repository', () => {
     }
   })
 
-  describe('over SSH', () => {
+  describe.skipIf(isWindows)('over SSH', () => {
     /** git's configuration names an ssh that does what `script` says. */
     const home = (script: string): string => {
       const folder = folderWith({ ssh: `#!/bin/sh\n${script}\n` })

@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
+import { isWindows } from '../../platform/platformFixture.ts'
 import { Intake, moveAll } from './uploads.ts'
 
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
@@ -45,24 +46,27 @@ test('a page that is faster than the engine is held back, and told when it ends'
   await expect(intake.give(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
 })
 
-test('a folder that is there already keeps its other files, and the rights of those that are replaced', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'uploads-'))
-  const files = (path: string, content: Readonly<Record<string, string>>): void => {
-    for (const [name, text] of Object.entries(content)) {
-      mkdirSync(join(folder, path, name, '..'), { recursive: true })
-      writeFileSync(join(folder, path, name), text)
+test.skipIf(isWindows)(
+  'a folder that is there already keeps its other files, and the rights of those that are replaced',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'uploads-'))
+    const files = (path: string, content: Readonly<Record<string, string>>): void => {
+      for (const [name, text] of Object.entries(content)) {
+        mkdirSync(join(folder, path, name, '..'), { recursive: true })
+        writeFileSync(join(folder, path, name), text)
+      }
     }
-  }
-  files('-site', { 'index.html': 'old', 'kept.txt': 'kept' })
-  chmodSync(join(folder, '-site/index.html'), 0o600)
-  files('.new-0', { 'index.html': 'new', 'css/a b.css': 'style' })
-  files('', { '.new-1': 'note' })
-  const owner = `${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`
-  const pairs = ['./.new-0', './-site', './.new-1', './note.txt']
-  execFileSync('sh', ['-c', moveAll, 'sh', folder, owner, ...pairs])
-  expect(readdirSync(folder).sort()).toEqual(['-site', 'note.txt'])
-  const text = (path: string): string => readFileSync(join(folder, '-site', path), 'utf8')
-  expect([text('index.html'), text('kept.txt'), text('css/a b.css')]).toEqual(['new', 'kept', 'style'])
-  expect(statSync(join(folder, '-site/index.html')).mode & 0o777).toBe(0o600)
-  rmSync(folder, { recursive: true })
-})
+    files('-site', { 'index.html': 'old', 'kept.txt': 'kept' })
+    chmodSync(join(folder, '-site/index.html'), 0o600)
+    files('.new-0', { 'index.html': 'new', 'css/a b.css': 'style' })
+    files('', { '.new-1': 'note' })
+    const owner = `${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`
+    const pairs = ['./.new-0', './-site', './.new-1', './note.txt']
+    execFileSync('sh', ['-c', moveAll, 'sh', folder, owner, ...pairs])
+    expect(readdirSync(folder).sort()).toEqual(['-site', 'note.txt'])
+    const text = (path: string): string => readFileSync(join(folder, '-site', path), 'utf8')
+    expect([text('index.html'), text('kept.txt'), text('css/a b.css')]).toEqual(['new', 'kept', 'style'])
+    expect(statSync(join(folder, '-site/index.html')).mode & 0o777).toBe(0o600)
+    rmSync(folder, { recursive: true })
+  },
+)
