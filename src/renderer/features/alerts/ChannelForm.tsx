@@ -85,7 +85,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         description={
           isWebhook
             ? 'Gets a JSON message with POST, as Slack, Mattermost and Discord read it.'
-            : 'Runs on the machine with Swarmdeck; the message is in $ALERT_TEXT, the cluster in $ALERT_CLUSTER.'
+            : 'Runs on the machine with Swarmdeck; the message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), the cluster in $ALERT_CLUSTER.'
         }
         placeholder={isWebhook && channel?.usable ? `As it is, at ${channel.target}` : undefined}
         value={target}
