@@ -17,12 +17,12 @@ export class AppWindow {
   constructor(native: BrowserWindow, onCloseRequest: () => void, log: Log) {
     this.native = native
     native.on('close', (event) => {
-      if (this.#onCloseRefused !== null) return
+      if (this.isClosing) return
       event.preventDefault()
       onCloseRequest()
     })
     native.on('unresponsive', () => {
-      if (this.#onCloseRefused !== null) native.destroy()
+      if (this.isClosing) native.destroy()
     })
     // The back and forward buttons of a mouse
     native.on('app-command', (_event, command) => {
@@ -40,6 +40,10 @@ export class AppWindow {
       log('error', 'The page crashed', { reason, exitCode })
       void this.#offerReload(reason)
     })
+  }
+
+  get isClosing(): boolean {
+    return this.#onCloseRefused !== null
   }
 
   focus(): void {
@@ -88,7 +92,7 @@ export class AppWindow {
     })
     if (this.native.isDestroyed()) return
     if (choice !== 'discard') return this.#onCloseRefused?.()
-    if (this.#onCloseRefused !== null) return this.native.destroy()
+    if (this.isClosing) return this.native.destroy()
     this.#discardsChanges = true
     this.native.webContents.reload()
   }

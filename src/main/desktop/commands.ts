@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { app, clipboard, dialog, shell } from 'electron'
 import type { DesktopContract, DesktopSettings } from '../../shared/contract/desktop.ts'
 import type { Handlers } from '../../shared/contract/index.ts'
+import { expandPath } from '../platform/paths.ts'
 import { version } from '../version.ts'
 import type { DesktopApplication } from './application.ts'
 import type { AppWindow } from './appWindow.ts'
@@ -103,7 +104,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
             title,
             // macOS shows no title.
             message: title,
-            defaultPath: defaultPath === '' ? homedir() : defaultPath.replace(/^~(?=$|[\\/])/, homedir),
+            defaultPath: expandPath(defaultPath || '~'),
             // SSH keys and Docker's certificates are in hidden folders.
             properties:
               kind === 'file' ? ['openFile', 'showHiddenFiles'] : ['openDirectory', 'createDirectory'],

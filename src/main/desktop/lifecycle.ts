@@ -63,8 +63,10 @@ export class Lifecycle {
   }
 
   requestClose(window: AppWindow): void {
+    // A taskbar's "Close all windows" sends its requests before any window has closed.
+    const isLast = this.#deps.windows.all.every((other) => other === window || other.isClosing)
     // On macOS, an app stays in the Dock without a window.
-    if (this.#deps.windows.all.length > 1 || process.platform === 'darwin') void window.close()
+    if (!isLast || process.platform === 'darwin') void window.close()
     else this.#ask(() => this.#closeLastWindow(window))
   }
 
@@ -145,7 +147,7 @@ export class Lifecycle {
       if (unfinished.length === 0) exitCode = 0
       else if (!isUserPresent) process.stderr.write(`${unfinished.join('\n')}\n`)
       else {
-        await showMessage(notice ?? showNotice(), {
+        await showMessage(notice?.isDestroyed() === false ? notice : showNotice(), {
           type: 'error',
           message: 'Swarmdeck could not restore everything before quitting',
           detail: unfinished.join('\n\n'),

@@ -93,7 +93,7 @@ export class Windows {
 
   /** A small window with a static text. It has no access to the application. */
   showNotice(text: string): BrowserWindow {
-    const notice = this.#create({ width: 480, height: 160, resizable: false, closable: false })
+    const notice = this.#create({ width: 480, height: 160, resizable: false })
     notice.removeMenu()
     const html = `<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><title>Swarmdeck</title>
       <body style="font: 14px/1.5 system-ui; margin: 24px"><p role="status">${text}</p><progress style="width: 100%">`
