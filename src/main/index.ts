@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { app, dialog } from 'electron'
+import { app, BrowserWindow, dialog } from 'electron'
 import { usualDataDir } from './dataDir.ts'
 import { startCompileCache } from './desktop/compileCache.ts'
 import { readDesktopOptions, terminalReply } from './desktop/options.ts'
@@ -49,8 +49,10 @@ async function launch(): Promise<void> {
 }
 
 async function exitWithError(error: unknown): Promise<void> {
-  // Before the app is ready, Linux prints the message to stderr instead of showing a dialog.
+  // Before the app is ready, Electron on Linux prints the message instead of showing a dialog.
   await app.whenReady()
+  // The error box has no parent, so it could fall behind the empty window.
+  for (const window of BrowserWindow.getAllWindows()) window.destroy()
   const message = error instanceof Error ? error.message : String(error)
   const hint = error instanceof Error && 'hint' in error ? `\n\n${String(error.hint)}` : ''
   dialog.showErrorBox('Swarmdeck cannot start', `${message}${hint}\n\nLog: ${join(dataDir, 'swarmdeck.log')}`)

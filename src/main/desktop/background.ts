@@ -1,5 +1,5 @@
 // Reflects the application's state in the operating system: tray, badge, notifications and sleep.
-import { app, net, powerMonitor, powerSaveBlocker } from 'electron'
+import { app, powerMonitor, powerSaveBlocker } from 'electron'
 import type { Log } from '../deps.ts'
 import type { DesktopApplication } from './application.ts'
 import { summarizeHealth } from './health.ts'
@@ -39,7 +39,7 @@ export function startBackground({
   }
   const { connections, alerts } = application.client
   void follow(connections.watch(undefined, { signal }), 'Tray updates', (saved) =>
-    tray.update(summarizeHealth(saved, net.isOnline())),
+    tray.update(summarizeHealth(saved)),
   )
   const notify = createNotifier(windows, log)
   void follow(alerts.news(undefined, { signal }), 'Alert notifications', ({ connectionId, ...notice }) =>

@@ -42,30 +42,34 @@ const cluster = (name: string, overall: ConnectionGlance['overall'], link: LinkS
 })
 
 it('shows the worst cluster, and lists it first', () => {
-  const summary = summarizeHealth(
-    [cluster('a', 'healthy'), cluster('b', 'critical'), cluster('c', 'degraded')],
-    true,
-  )
+  const summary = summarizeHealth([
+    cluster('a', 'healthy'),
+    cluster('b', 'critical'),
+    cluster('c', 'degraded'),
+  ])
   expect(summary).toMatchObject({ worst: 'critical', headline: 'b: Critical' })
   expect(summary.clusters.map(({ id }) => id)).toEqual(['b', 'c', 'a'])
 })
 
 it('does not report health for a cluster that it cannot see', () => {
   const healthy = cluster('a', 'healthy')
-  expect(summarizeHealth([healthy, cluster('b', 'healthy', links.failed)], true).worst).toBe('critical')
-  expect(summarizeHealth([healthy, cluster('b', null, links.connecting)], true).worst).toBe('unknown')
-  expect(summarizeHealth([], true)).toMatchObject({ worst: 'unknown', headline: 'No clusters' })
+  expect(summarizeHealth([healthy, cluster('b', 'healthy', links.failed)]).worst).toBe('critical')
+  expect(summarizeHealth([healthy, cluster('b', null, links.connecting)]).worst).toBe('unknown')
+  expect(summarizeHealth([])).toMatchObject({ worst: 'unknown', headline: 'No clusters' })
 })
 
 it('does not blame a cluster while this computer is offline', () => {
-  expect(summarizeHealth([cluster('a', 'healthy', links.failed)], false).worst).toBe('unknown')
+  const link = { ...links.failed, error: { ...links.failed.error, details: { offline: true } } }
+  expect(summarizeHealth([cluster('local', 'healthy'), cluster('remote', 'healthy', link)]).worst).toBe(
+    'unknown',
+  )
 })
 
 it('ignores the demo and disconnected clusters, unless there is no other', () => {
   const others = [cluster('demo', 'degraded'), cluster('old', null, links.idle)]
-  expect(summarizeHealth([...others, cluster('a', 'healthy'), cluster('b', 'healthy')], true)).toMatchObject({
+  expect(summarizeHealth([...others, cluster('a', 'healthy'), cluster('b', 'healthy')])).toMatchObject({
     worst: 'healthy',
     headline: '2 clusters are healthy',
   })
-  expect(summarizeHealth(others, true).worst).toBe('degraded')
+  expect(summarizeHealth(others).worst).toBe('degraded')
 })

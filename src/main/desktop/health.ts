@@ -1,7 +1,7 @@
 // Summarizes the health of all clusters for the tray.
 import type { ConnectionGlance } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
-import { glanceStatus, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
+import { glanceStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
 
 /** Worst first. A cluster whose state is unknown keeps the icon from claiming that all are healthy. */
 const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
@@ -28,16 +28,12 @@ export function summarizeHealth(
     readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
     readonly glance: ConnectionGlance
   }>,
-  isOnline: boolean,
 ): HealthSummary {
   const clusters = saved
     .map(({ connection: { id, name, demo }, glance }) => {
-      const isCutOff = !isOnline && ['reconnecting', 'failed'].includes(glance.link.state)
-      const { status, word } = isCutOff
-        ? ({ status: 'busy', word: 'This computer is offline' } as const)
-        : glanceStatus(glance)
+      const { status, word } = glanceStatus(glance)
       // The demo has problems on purpose, and a cluster that the user disconnected has no health.
-      const counts = !demo && status !== 'idle'
+      const counts = !demo && (status !== 'idle' || isOffline(glance.link))
       return { id, label: `${name}: ${word}`, health: HEALTH_BY_STATUS[status], counts }
     })
     .sort(
