@@ -27,15 +27,15 @@ const core = part('lab', async () => {
   if ('SWARMDECK_NO_LAB' in env) return run.skipped('lab', 'there is none')
   return await vitest('lab', ['lab', 'machines'], { env, files: labFilesTagged('core'), tag: 'core', grep })
 })
+// The longest part starts first. It often waits for programs that it started, and the other parts use that time.
+const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
   // Each additional checker repeats much of the work: the default of four takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
 ])
-// Half of their time unit tests wait for programs that they started: specs use it.
-await Promise.all([part('unit', () => vitest('unit', ['node', 'renderer'], { grep })), built()])
-await core
+await Promise.all([built(), unit, core])
 run.end()
 
 /** What needs the built program. */
