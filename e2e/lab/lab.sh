@@ -80,12 +80,12 @@ check() {
   [ -z "$missing" ] || fail "these programs are missing:$missing"
   why=$(
     exec 2>&1
-    unshare --mount --uts --pid --net --fork true && ip netns add "$NAME-probe" \
-      && ip -n "$NAME-probe" link add br0 type bridge && ip -n "$NAME-probe" link add v0 type veth peer name v1 \
+    unshare --mount --uts --pid --net --fork true && ip netns add "$NAME-probe-$$" \
+      && ip -n "$NAME-probe-$$" link add br0 type bridge && ip -n "$NAME-probe-$$" link add v0 type veth peer name v1 \
       && mkdir -p "$probe"/{disk,work,root} \
       && unshare --mount mount -t overlay overlay -o "lowerdir=/,upperdir=$probe/disk,workdir=$probe/work" "$probe/root"
   ) || why="this kernel or sandbox refuses what a lab is made of: ${why:-no reason given}"
-  ip netns del "$NAME-probe" 2>/dev/null || true
+  ip netns del "$NAME-probe-$$" 2>/dev/null || true
   rm -rf "$probe"
   [[ $why != this\ kernel* ]] || fail "$(echo "$why" | head -n 1)"
 }

@@ -19,47 +19,52 @@ const test = base.extend<{ s3: S3Server }>({
   ],
 })
 
-test(
-  'a database is backed up to a folder and restored',
-  { tag: '@demo' },
-  async ({ cluster, docker, swarmdeck }) => {
-    const folder = join(swarmdeck.home, 'backups')
-    mkdirSync(folder)
-    const mount = 'type=volume,source=shop_db-data,target=/var/lib/postgresql/data'
-    await docker.run('shop_db', 'postgres:17', '--mount', mount, '--constraint', 'node.hostname==node1')
-    const screen = await cluster.open()
-    await expect(screen.region('Needs attention')).toContainText('Data of shop_db has no backup')
-    await screen.main.getByRole('link', { name: 'Show backups' }).click()
-    await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toContainText('is on node1')
-    await screen.button('Back up shop_db').click()
+test.describe(() => {
+  // The lab has no PostgreSQL image.
+  test.use({ demoOnly: true })
 
-    const dialog = screen.page.getByRole('dialog')
-    await dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
-    const path = dialog.getByRole('textbox', { name: 'Folder' })
-    await path.fill(join(folder, 'missing'))
-    await dialog.getByRole('button', { name: 'Add destination' }).click()
-    await expect(dialog).toContainText('does not exist')
-    await path.fill(folder)
-    await dialog.getByRole('button', { name: 'Add destination' }).click()
-    await expect(dialog).toContainText('1 database is dumped')
-    await dialog.getByRole('button', { name: 'Back up shop_db' }).click()
+  test(
+    'a database is backed up to a folder and restored',
+    { tag: '@demo' },
+    async ({ cluster, docker, swarmdeck }) => {
+      const folder = join(swarmdeck.home, 'backups')
+      mkdirSync(folder)
+      const mount = 'type=volume,source=shop_db-data,target=/var/lib/postgresql/data'
+      await docker.run('shop_db', 'postgres:17', '--mount', mount, '--constraint', 'node.hostname==node1')
+      const screen = await cluster.open()
+      await expect(screen.region('Needs attention')).toContainText('Data of shop_db has no backup')
+      await screen.main.getByRole('link', { name: 'Show backups' }).click()
+      await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toContainText('is on node1')
+      await screen.button('Back up shop_db').click()
 
-    const row = screen.main.getByRole('row', { name: /Backed up shop_db/ })
-    await expect(row).toContainText('disk')
-    expect(readdirSync(join(folder, 'lab', 'shop_db'))).toEqual([
-      expect.stringMatching(/Z\.json$/),
-      expect.stringMatching(/Z\.sql\.zst$/),
-    ])
+      const dialog = screen.page.getByRole('dialog')
+      await dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
+      const path = dialog.getByRole('textbox', { name: 'Folder' })
+      await path.fill(join(folder, 'missing'))
+      await dialog.getByRole('button', { name: 'Add destination' }).click()
+      await expect(dialog).toContainText('does not exist')
+      await path.fill(folder)
+      await dialog.getByRole('button', { name: 'Add destination' }).click()
+      await expect(dialog).toContainText('1 database is dumped')
+      await dialog.getByRole('button', { name: 'Back up shop_db' }).click()
 
-    await row.getByRole('button', { name: 'Restore shop_db' }).click()
-    await expect(dialog).toContainText('This copy has never been restored')
-    await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
-    await expect(dialog).toContainText('loaded into the new volume shop_db-again on node1')
-    await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
-    await screen.main.getByRole('link', { name: 'Volumes', exact: true }).click()
-    await expect(screen.main.getByRole('row', { name: /shop_db-again/ })).toBeVisible({ timeout: 30_000 })
-  },
-)
+      const row = screen.main.getByRole('row', { name: /Backed up shop_db/ })
+      await expect(row).toContainText('disk')
+      expect(readdirSync(join(folder, 'lab', 'shop_db'))).toEqual([
+        expect.stringMatching(/Z\.json$/),
+        expect.stringMatching(/Z\.sql\.zst$/),
+      ])
+
+      await row.getByRole('button', { name: 'Restore shop_db' }).click()
+      await expect(dialog).toContainText('This copy has never been restored')
+      await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
+      await expect(dialog).toContainText('loaded into the new volume shop_db-again on node1')
+      await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
+      await screen.main.getByRole('link', { name: 'Volumes', exact: true }).click()
+      await expect(screen.main.getByRole('row', { name: /shop_db-again/ })).toBeVisible({ timeout: 30_000 })
+    },
+  )
+})
 
 test(
   'an encrypted backup to S3 restores the same data',

@@ -7,11 +7,12 @@ import { join } from 'node:path'
 import { installMissing } from '../../../scripts/debianPackages.ts'
 import { hasSystemTray } from '../../../src/main/desktop/systemTray.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
-import { startDemoSwarm } from '../../fixtures/demoSwarm.ts'
-import { dockerOn, runs } from '../../fixtures/docker.ts'
+import { runs } from '../../fixtures/docker.ts'
 import { stop } from '../../fixtures/host.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
+
+test.use({ demoOnly: true })
 
 /** A proxy for a Docker socket that never responds to a request for a volume's files, so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {
@@ -35,58 +36,50 @@ async function stallDownloads(engineSocket: string, path: string) {
 test(
   'quitting during a backup asks, and restarts the stopped service',
   { tag: '@demo' },
-  async ({ desktop, swarmdeck }) => {
-    test.skip(process.platform === 'win32', 'needs a Unix socket')
-    const swarm = await startDemoSwarm()
-    try {
-      const docker = dockerOn(swarm)
-      const mount = 'type=volume,source=uploads,target=/data'
-      await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
-      await runs(docker, 'files')
-      const replicas = async () => (await docker.list('service', 'ls'))[0]?.['Replicas']
-      const [socket, folder] = [join(swarmdeck.home, 'proxy.sock'), join(swarmdeck.home, 'backups')]
-      mkdirSync(folder)
-      const { stalled } = await stallDownloads(
-        swarm.endpoint.kind === 'local' ? swarm.endpoint.socket : '',
-        socket,
-      )
-      const id = await swarmdeck.save({ name: 'prod', endpoint: { kind: 'local', socket } })
-      const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
-      const app = await desktop.launch()
-      const native = await NativeUi.attach(app)
-      // Electron numbers its sleep blockers from 0.
-      const preventsSleep = () => app.evaluate(({ powerSaveBlocker }) => powerSaveBlocker.isStarted(0))
-      expect(await preventsSleep()).toBe(false)
+  async ({ swarm, docker, desktop, swarmdeck }) => {
+    const mount = 'type=volume,source=uploads,target=/data'
+    await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
+    await runs(docker, 'files')
+    const replicas = async () => (await docker.list('service', 'ls'))[0]?.['Replicas']
+    const [socket, folder] = [join(swarmdeck.home, 'proxy.sock'), join(swarmdeck.home, 'backups')]
+    mkdirSync(folder)
+    const { stalled } = await stallDownloads(
+      swarm.endpoint.kind === 'local' ? swarm.endpoint.socket : '',
+      socket,
+    )
+    const id = await swarmdeck.save({ name: 'prod', endpoint: { kind: 'local', socket } })
+    const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
+    const app = await desktop.launch()
+    const native = await NativeUi.attach(app)
+    // Electron numbers its sleep blockers from 0.
+    const preventsSleep = () => app.evaluate(({ powerSaveBlocker }) => powerSaveBlocker.isStarted(0))
+    expect(await preventsSleep()).toBe(false)
 
-      await screen.main.getByRole('button', { name: /^Back up (files|uploads)/ }).click()
-      await screen.dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
-      await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
-      await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
-      await screen.dialog.getByRole('combobox', { name: /while/i }).click()
-      await screen.page.getByRole('option', { name: 'Stop the services that write' }).click()
-      await screen.dialog.getByRole('button', { name: /back up/i }).click()
-      await stalled
-      expect(await replicas()).toBe('0/0')
-      expect(await preventsSleep()).toBe(true)
+    await screen.main.getByRole('button', { name: /^Back up (files|uploads)/ }).click()
+    await screen.dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
+    await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
+    await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
+    await screen.dialog.getByRole('combobox', { name: /while/i }).click()
+    await screen.page.getByRole('option', { name: 'Stop the services that write' }).click()
+    await screen.dialog.getByRole('button', { name: /back up/i }).click()
+    await stalled
+    expect(await replicas()).toBe('0/0')
+    expect(await preventsSleep()).toBe(true)
 
-      await native.clickMenuItem('Quit Swarmdeck')
-      expect(await native.answer('Keep Running')).toMatch(/an operation is running[^]*Back.*\(prod\)/)
-      expect(await replicas()).toBe('0/0')
+    await native.clickMenuItem('Quit Swarmdeck')
+    expect(await native.answer('Keep Running')).toMatch(/an operation is running[^]*Back.*\(prod\)/)
+    expect(await replicas()).toBe('0/0')
 
-      const exited = once(app.process(), 'exit')
-      await native.clickMenuItem('Quit Swarmdeck')
-      await native.answer('Quit Anyway')
-      expect(await exited).toEqual([0, null])
-      expect(await replicas()).toBe('1/1')
-      const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
-        each.isFile(),
-      )
-      // Only the destination's marker: no partial backup
-      expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
-    } finally {
-      await desktop.stop()
-      await swarm.stop()
-    }
+    const exited = once(app.process(), 'exit')
+    await native.clickMenuItem('Quit Swarmdeck')
+    await native.answer('Quit Anyway')
+    expect(await exited).toEqual([0, null])
+    expect(await replicas()).toBe('1/1')
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) =>
+      each.isFile(),
+    )
+    // Only the destination's marker: no partial backup
+    expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
   },
 )
 
