@@ -67,7 +67,7 @@ export default defineConfig({
         test: { name: 'slow', environment: 'node', include: slow },
       },
       {
-        // The built shell (out/), against a stand-in for the electron module: build first, as npm test does.
+        // The built browser host and the npm package.
         extends: true,
         test: { name: 'shell', environment: 'node', include: ['e2e/shell/**/*.test.ts'] },
       },
