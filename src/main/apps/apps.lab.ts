@@ -127,10 +127,17 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     const env = { API_TOKEN: 'hello there' }
     const done = await lab.ended({ kind: 'app.settings', app: 'shop', env, secrets: ['shop_key'] })
     expect(done.state, told(done)).toBe('converged')
-    const [id = ''] = containersOn(1, 'shop')
-    expect(dockerOn(1, 'exec', id, 'sh', '-c', 'echo $API_TOKEN; cat /run/secrets/shop_key')).toBe(
-      'hello there\nopen sesame',
-    )
+    const values = () =>
+      [1, 2, 3].flatMap((node) =>
+        containersOn(node, 'shop').map((id) =>
+          dockerOn(node, 'exec', id, 'sh', '-c', 'echo $API_TOKEN; cat /run/secrets/shop_key'),
+        ),
+      )
+    // The old tasks may still be stopping.
+    await vi.waitFor(() => expect(values()).toEqual(Array(3).fill('hello there\nopen sesame')), {
+      timeout: 60_000,
+      interval: 1000,
+    })
     expect(lab.wroteDown('hello there')).toBe(false)
   })
 
