@@ -3,7 +3,7 @@ import { constants } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { SHUTDOWN_TIMEOUT_MS, type Log } from './deps.ts'
 import { stopWatchingParent } from './endWithParent.mjs'
-import type { RunningWork } from './runningWork.ts'
+import { formatWork, type RunningWork } from './runningWork.ts'
 
 interface Host {
   readonly app: {
@@ -29,9 +29,7 @@ export function exitOnSignals({ app, server, log, print }: Host): void {
       print(
         [
           `swarmdeck: canceling running work and waiting up to ${SHUTDOWN_TIMEOUT_MS / 1000} seconds for its cleanup:`,
-          ...runningWork.map(
-            ({ title, clusterName }) => `  ${title}${clusterName === null ? '' : ` (${clusterName})`}`,
-          ),
+          ...runningWork.map((work) => `  ${formatWork(work)}`),
           'Press Ctrl+C or send the signal again to exit immediately.',
         ].join('\n'),
       )

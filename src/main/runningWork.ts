@@ -7,6 +7,9 @@ export interface RunningWork {
   readonly clusterName: string | null
 }
 
+export const formatWork = ({ title, clusterName }: RunningWork): string =>
+  clusterName === null ? title : `${title} (${clusterName})`
+
 export const shuttingDown = (): AppError =>
   new AppError('cancelled', 'Swarmdeck is shutting down.', {
     hint: 'Try again after Swarmdeck has restarted.',

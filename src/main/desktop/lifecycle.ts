@@ -3,6 +3,7 @@ import { app, Menu, powerMonitor } from 'electron'
 import type { App } from '../app.ts'
 import type { AppStatus } from '../appStatus.ts'
 import type { Log } from '../deps.ts'
+import { formatWork } from '../runningWork.ts'
 import type { AppWindow } from './appWindow.ts'
 import { showMessage } from './dialogs.ts'
 import type { StatusTray } from './tray.ts'
@@ -53,7 +54,7 @@ export class Lifecycle {
     return this.#exiting.signal
   }
 
-  /** Windows reports a shutdown or sign-out to the windows, not to `powerMonitor`. */
+  /** On Microsoft Windows, a shutdown or sign-out is an event of each window. `powerMonitor` does not report it. */
   watchSessionEnd({ native }: AppWindow): void {
     native.on('query-session-end', (event) => {
       if (!this.#application?.status().runningWork.length) return
@@ -172,9 +173,7 @@ function describeDuties({ enabledRules, monitoredClusters }: AppStatus): string 
 }
 
 function listWork(work: AppStatus['runningWork']): string {
-  const lines = work
-    .slice(0, MAX_LISTED_OPERATIONS)
-    .map(({ title, clusterName }) => `• ${title}${clusterName === null ? '' : ` (${clusterName})`}`)
+  const lines = work.slice(0, MAX_LISTED_OPERATIONS).map((each) => `• ${formatWork(each)}`)
   const more = work.length - lines.length
   return [...lines, ...(more > 0 ? [`• and ${more} more`] : [])].join('\n')
 }

@@ -28,7 +28,7 @@ export async function loginShellEnvironment(options: LoginShellOptions): Promise
     '/usr/local/bin',
     posix.join(env['HOME'] ?? '', '.docker/bin'),
   ]
-  // A relative entry would run programs from a cloned repository.
+  // Relative PATH entries such as `.` are dropped: inside a cloned repository, they would find that repository's programs.
   return { ...variables, PATH: [...new Set(folders.filter((folder) => posix.isAbsolute(folder)))].join(':') }
 }
 

@@ -35,7 +35,7 @@ export function ConnectionDialogs({ children }: { readonly children: ReactNode }
   const [secretsOf, setSecretsOf] = useState<readonly string[]>([])
   const blocked = useProgramBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
-    // The native menu can ask for `add` while another dialog is open, whose input must not be lost.
+    // "Add Cluster" in the native menu also works while a dialog is open. That dialog stays, so its input is not lost.
     const unlessBlocked = (next: Open) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
