@@ -29,6 +29,8 @@ fail() { echo "vm-lab: $*" >&2; exit 1; }
 inside() {
   ssh -q -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o ConnectTimeout=60 -i "$VM/id_ed25519" "root@$LINK.2" "$@"
 }
+# The disk image contains the lab's scripts, so it is rebuilt when they change.
+scripts_checksum() { cat "$HERE"/*.sh | cksum; }
 running() { [ -e "$VM/pid" ] && alive "$(cat "$VM/pid")"; }
 
 packages=docker.io,docker-registry,nfs-kernel-server,nfs-common,samba,openssh-server,openssh-client,iproute2,iptables,busybox-static,kmod,procps,util-linux,openssl,ca-certificates
@@ -56,7 +58,7 @@ build() {
   [ -e "$VM/id_ed25519" ] || ssh-keygen -q -t ed25519 -N '' -C vm-lab -f "$VM/id_ed25519"
   mkdir -p "$root/root/.ssh" "$root"/srv/{nfs,readonly,team,open} "$root/opt/lab" "$root/lib/modules"
   cp "$VM/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
-  install -m 755 "$HERE"/{lab,claim,host,images}.sh "$root/opt/lab/"
+  install -m 755 "$HERE"/*.sh "$root/opt/lab/"
   printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
   chmod +x "$root/usr/local/bin/lab.sh"
   rm -rf "$root"/lib/modules/*; cp -r /usr/lib/uml/modules/. "$root/lib/modules/"
@@ -90,6 +92,7 @@ EXPORTS
 SAMBA
   guest_init >"$root/init"; chmod +x "$root/init"
   rm -f "$VM/base.img"; mke2fs -q -t ext4 -d "$root" "$VM/base.img.part" 6G; mv "$VM/base.img.part" "$VM/base.img"
+  scripts_checksum >"$VM/scripts"
 }
 
 # What runs as PID 1 of the machine: its devices, the NFS server, then the lab.
@@ -115,7 +118,7 @@ id clerk >/dev/null 2>&1 || echo 'clerk:x:2100:2100::/:/usr/sbin/nologin' >>/etc
 mkdir -p /run/samba; chmod 777 /srv/open; echo 'minutes of the meeting' >/srv/readonly/minutes
 printf 'open sesame\nopen sesame\n' | smbpasswd -s -a clerk >/dev/null
 ssh-keygen -A >/dev/null; /usr/sbin/sshd -o PermitRootLogin=yes
-lab.sh up "$(sed -n 's/.*lab_nodes=\([0-9]*\).*/\1/p' /proc/cmdline)"
+lab.sh up "$(sed -n 's/.*lab_nodes=\([0-9]*\).*/\1/p' /proc/cmdline)" || { touch /run/lab-failed; exec sleep infinity; }
 for disk in /var/tmp/swarm-lab/node*/disk; do
   cat /root/.ssh/authorized_keys | tee -a $disk/root/.ssh/authorized_keys >>$disk/home/ops/.ssh/authorized_keys
 done
@@ -128,7 +131,7 @@ INIT
 
 up() {
   ! running || fail "already up (vm-lab.sh down first)"
-  [ -e "$VM/base.img" ] || build
+  [ -e "$VM/base.img" ] && [ "$(cat "$VM/scripts" 2>/dev/null)" = "$(scripts_checksum)" ] || build
   rm -f "$VM/disk.cow" "$VM/pid"
   ip link del "$TAP" 2>/dev/null || true                 # of one that was killed
   [ -z "$(ip -o -4 addr show to "$LINK.0/24")" ] || fail "the addresses $LINK.x are in use here; choose others with VM_NET="
@@ -142,7 +145,10 @@ up() {
   [ -z "${VM_OWNER:-}" ] || { identity "$VM_OWNER" >"$VM/owner"; VM=$VM setsid "$HERE/vm-lab.sh" guard </dev/null >/dev/null 2>&1 & disown; }
   for _ in $(seq 450); do
     running || fail "the machine ended: $(tail -n 5 "$VM/console.log")"
-    inside test -e /run/lab-ready 2>/dev/null && { tail -n 1 "$VM/console.log"; return 0; }
+    case $(inside 'ls /run/lab-*' 2>/dev/null || true) in
+      *lab-ready*) tail -n 1 "$VM/console.log"; return 0 ;;
+      *lab-failed*) down; fail "the lab did not start in the machine: $(tail -n 15 "$VM/console.log")" ;;
+    esac
     sleep 2
   done
   fail "not ready in a quarter of an hour; the console said: $(tail -n 15 "$VM/console.log")"
