@@ -28,8 +28,10 @@ const patient = { testTimeout: 300_000, hookTimeout: 300_000 }
 export default defineConfig({
   plugins: [react()],
   test: {
-    // Lab tests that every `npm test` runs.
-    tags: [{ name: 'core' }],
+    tags: [
+      { name: 'core', description: 'Lab tests that every `npm test` runs.' },
+      { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
+    ],
     // No test's speed is judged: this only ends one that hangs, on a machine that does three other things meanwhile.
     testTimeout: 60_000,
     hookTimeout: 60_000,
@@ -46,7 +48,7 @@ export default defineConfig({
           // Files share a process, and what they import: most of their time goes to that. None leaves anything behind.
           isolate: false,
           environment: 'node',
-          include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/fixtures/**/*.test.ts'],
+          include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
           exclude: process.platform === 'win32' ? [...slow, ...posixOnly] : slow,
           setupFiles: ['src/testSetup.ts'],
         },

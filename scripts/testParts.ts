@@ -45,7 +45,11 @@ export function testParts(): readonly TestPart[] {
 
 /** Lab tests that hold a test with this tag: loading the others takes longer than running it. */
 export const labFilesTagged = (tag: string): string[] =>
-  labFiles().filter((file) => readFileSync(join(root, file), 'utf8').includes(`tags: '${tag}'`))
+  labFiles().filter((file) => hasTag(readFileSync(join(root, file), 'utf8'), tag))
+
+/** Whether the source has `tags: 'tag'`, or a `tags: [...]` list that contains the tag. */
+export const hasTag = (source: string, tag: string): boolean =>
+  new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]`).test(source)
 
 const labFiles = (): string[] => filesIn('src/main', /\.(lab|slow\.test)\.ts$/)
 

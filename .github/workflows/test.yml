@@ -1,4 +1,4 @@
-# Every push and pull request: `npm test`, with the real swarm lab, in Electron and Chromium. The run obtains
+# Every push and pull request: `npm test` and `npm run test:data`, with the real swarm lab, in Electron and Chromium. The run obtains
 # Electron itself and fails if it cannot. The rest of the tests: nightly.yml.
 name: test
 on:
@@ -37,6 +37,30 @@ jobs:
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure()
         with: { name: test-results, path: test-results, retention-days: 7 }
+
+  # One real test for each action that can destroy data.
+  data:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container:
+      image: debian:12
+      options: --privileged
+      volumes: ['/mnt/lab:/var/tmp']
+    steps:
+      - name: Install what a bare Debian lacks
+        env: { DEBIAN_FRONTEND: noninteractive }
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm run test:data
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        if: failure()
+        with: { name: test-results-data, path: test-results, retention-days: 7 }
 
   # No lab there: types, lint, unit tests, and the specs on the demo swarm.
   others:
