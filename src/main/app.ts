@@ -236,6 +236,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       ...apps.tools(connection),
       ...operations.tools(connection),
       ...nodes.tools(connection),
+      ...automation.tools(connection, caller),
     }
   }
 

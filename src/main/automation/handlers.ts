@@ -15,8 +15,8 @@ interface Parts {
 }
 
 /** What a rule does is written down as done by `a rule`: these entries say who made it do so. */
-function record(
-  { clusters, audit }: Parts,
+export function recordRuleChange(
+  { clusters, audit }: Pick<Parts, 'clusters' | 'audit'>,
   { user: who, via }: Caller,
   rule: AutomationRule | undefined,
   what: string,
@@ -58,13 +58,13 @@ export function automationHandlers(
     add: async (draft, { caller }) => {
       refuseReadOnly(clusters.connection(draft.connectionId))
       const rule = automation.add(draft, caller)
-      record(parts, caller, rule, 'rule.add', 'rule created')
+      recordRuleChange(parts, caller, rule, 'rule.add', 'rule created')
       return rule
     },
     change: async ({ id, to }, { caller }) => {
       automation.change(id, to)
       const isSwitch = to.on !== undefined && Object.keys(to).length === 1
-      record(
+      recordRuleChange(
         parts,
         caller,
         find(id),
@@ -75,12 +75,12 @@ export function automationHandlers(
     remove: async ({ id }, { caller }) => {
       const rule = find(id)
       automation.remove(id)
-      record(parts, caller, rule, 'rule.remove', 'rule removed')
+      recordRuleChange(parts, caller, rule, 'rule.remove', 'rule removed')
     },
     run: async ({ id }, { caller }) => {
       const rule = find(id)
       automation.runNow(id)
-      record(parts, caller, rule, 'rule.run', 'rule run by hand')
+      recordRuleChange(parts, caller, rule, 'rule.run', 'rule run by hand')
     },
   }
 }

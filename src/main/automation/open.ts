@@ -6,6 +6,7 @@ import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import { isJob, type Service } from '../../shared/model/service.ts'
+import type { ActionTools } from '../actions/accepted.ts'
 import { counted } from '../actions/consequence.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
@@ -22,11 +23,19 @@ import { roomFor } from '../services/roomFor.ts'
 import type { Lease } from '../store/lease.ts'
 import { Automation, type AutomationParts } from './automation.ts'
 import { automationBook } from './automationBook.ts'
-import { automationHandlers } from './handlers.ts'
+import { actionsAfterMove, type DataMove } from './followMove.ts'
+import { automationHandlers, recordRuleChange } from './handlers.ts'
 import { labelledIn } from './labelledIn.ts'
 import { previewLoad } from './previewLoad.ts'
 import { partsOfRule } from '../../shared/model/automation.ts'
 import { tidyJob } from './tidyJob.ts'
+
+declare module '../actions/accepted.ts' {
+  interface ActionTools {
+    /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
+    readonly followMove?: (move: DataMove) => readonly string[]
+  }
+}
 
 interface Parts {
   readonly operations: Operations
@@ -134,6 +143,17 @@ export function openAutomation(
     log: deps.log,
   })
   return {
+    tools: (connection: ActionTools['connection'], caller: Caller): Pick<ActionTools, 'followMove'> => ({
+      followMove: (move) =>
+        book.rules(connection.id).flatMap(({ rule, nextAt }) => {
+          const actions = actionsAfterMove(rule.actions, move)
+          if (actions === rule.actions) return []
+          book.save({ ...rule, actions: [...actions] }, nextAt)
+          const text = `rule follows ${move.from} to ${move.to}`
+          recordRuleChange({ clusters, audit: store.audit }, caller, rule, 'rule.change', text)
+          return [rule.name]
+        }),
+    }),
     handlers: {
       automation: automationHandlers(
         { automation, clusters, audit: store.audit, find: (id) => book.find(id)?.rule },

@@ -1,14 +1,18 @@
 // Gives a service another volume in place of the one that it mounts; nothing else of its spec changes.
 import { z } from 'zod'
+import { meetsConstraints } from '../../shared/constraintMatch.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { StepTools } from '../actions/accepted.ts'
+import type { ActionTools, StepTools } from '../actions/accepted.ts'
+import { listed } from '../actions/consequence.ts'
 import { followService } from '../actions/followService.ts'
+import { readTasks } from '../actions/readTasks.ts'
 import type { Sighting } from '../actions/sighting.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
 import type { Engine } from '../engine/engine.ts'
 import { readService, type RawSpec } from '../live/rawService.ts'
 import { changeService } from '../services/changeService.ts'
 import type { Kept } from '../stacks/stackFile.ts'
+import { serviceMounts } from './serviceMounts.ts'
 import { scaledTo } from './stopServices.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 
@@ -19,6 +23,8 @@ export interface VolumeMove {
   readonly replicas: number | null
   /** Placement constraints in place of its own, where the new volume is on another node. */
   readonly constraints?: readonly string[]
+  /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
+  readonly nodeIds?: readonly string[]
 }
 
 /** Looks at the file of the service's stack before the move. @returns writes the move into it */
@@ -32,6 +38,7 @@ export function moving(
   move: VolumeMove,
   onDone: () => void,
   keeper?: FileKeeper,
+  rules?: Pick<ActionTools, 'followMove'>,
 ): Step {
   return {
     title: `Move ${name}`,
@@ -61,6 +68,12 @@ export function moving(
       } finally {
         kept.ended?.(ended?.state ?? 'detached', ended?.detail ?? 'It was not followed to its end')
       }
+      // Even if the update is unfinished, the service names the new volume now.
+      const changed =
+        ended?.state === 'rolledBack' || rules === undefined
+          ? []
+          : await updateRules(move, ended?.state === 'converged', rules, tools)
+      if (changed.length > 0) yield { detail: '', log: [`Updated the backup rules ${listed(changed)}`] }
       if (ended === null) return { state: 'stopped' }
       if (ended.state === 'converged') {
         onDone()
@@ -72,6 +85,41 @@ export function moving(
       })
     },
   }
+}
+
+const USAGE_TIMEOUT_MS = 15_000
+
+/** @returns the names of the changed rules */
+async function updateRules(
+  { from, to, constraints, nodeIds }: VolumeMove,
+  isComplete: boolean,
+  { followMove }: Pick<ActionTools, 'followMove'>,
+  tools: StepTools,
+): Promise<readonly string[]> {
+  const all = [...tools.state().nodes.values()]
+  const nodes = all
+    .filter(
+      (node) =>
+        nodeIds?.includes(node.id) ?? (constraints !== undefined && meetsConstraints(node, constraints)),
+    )
+    .map(({ id, hostname }) => {
+      const isUnique = all.every((other) => other.id === id || other.hostname !== hostname)
+      return { id, hostname, reference: isUnique ? hostname : id }
+    })
+  const isOldInUse = async (): Promise<boolean> => {
+    const signal = AbortSignal.timeout(USAGE_TIMEOUT_MS)
+    const engine = await tools.engine(signal)
+    const users = (await serviceMounts(engine, signal)).get(from) ?? []
+    if (users.length === 0 || from !== to.name) return users.length > 0
+    // The name is the same, so only a task on another node uses the old volume.
+    const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
+    const names = { service: () => undefined, nodeName: () => undefined }
+    const tasks = await readTasks(engine, filters, names, signal)
+    return tasks.some(({ nodeId }) => nodeId !== null && !nodes.some(({ id }) => id === nodeId))
+  }
+  // If the cluster does not respond, backing up both volumes is the safe choice.
+  const isInUse = !isComplete || (await isOldInUse().catch(() => true))
+  return followMove?.({ from, to: to.name, nodes, isOldInUse: isInUse }) ?? []
 }
 
 /** Of a service that was stopped for the copy, the engine’s version before is the stopped one. */
