@@ -143,7 +143,7 @@ interface Holder extends Pick<ReadWish, 'paused' | 'logins'> {
   readonly readOnly: boolean
 }
 
-async function makeHolder(
+export async function makeHolder(
   engine: Engine,
   { volume, readOnly, paused, logins }: Holder,
   signal: AbortSignal,

@@ -8,13 +8,23 @@ export interface PlacedFile {
 }
 
 export interface Place {
-  /** Writes a file whole or not at all; an older one of that name is replaced. Errors: those of `Copies.add`. */
-  write(path: string, data: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void>
+  /**
+   * Writes a file whole or not at all; an older one of that name is replaced. Errors: those of `Copies.add`.
+   * @param expectedBytes a rough estimate, such as the size of the previous backup
+   */
+  write(
+    path: string,
+    data: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    expectedBytes?: number,
+  ): Promise<void>
   read(path: string, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** All files in `folder` and below it, also unfinished ones (`….part`); none where it is missing. The whole place: `''`. */
   list(folder: string, signal: AbortSignal): Promise<PlacedFile[]>
   /** What is gone already counts as removed. */
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>
+  /** Discards abandoned uploads in `folder` that `list` does not show. Never throws. */
+  cleanUp?(folder: string, signal: AbortSignal): Promise<void>
 }
 
 /** How an unfinished file ends. */

@@ -1,5 +1,7 @@
 // A bucket of S3-compatible storage. Objects appear whole; one that breaks off is given up there.
+import { createHash } from 'node:crypto'
 import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
+import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/pause.ts'
 import type { BackupPlace } from '../../../shared/model/backupDestination.ts'
@@ -7,19 +9,41 @@ import type { Place } from './place.ts'
 
 type Bucket = Extract<BackupPlace, { kind: 's3' }>
 
-/** An object has at most 10,000 parts: they double in size every 1000, up to 512 MiB. That makes 2.4 TiB. */
-const firstPartBytes = 8 * 1024 * 1024
-const partBytes = (number: number): number =>
-  firstPartBytes * 2 ** Math.min(6, Math.floor((number - 1) / 1000))
-const mostParts = 10_000
+const MIB = 2 ** 20
+const MAX_PARTS = 10_000
+/** Enough for 312 GiB. One part is held in memory. */
+const MIN_PART_BYTES = 32 * MIB
+const MAX_PART_BYTES = 512 * MIB
+/** The data may be this many times larger than expected. */
+const GROWTH_FACTOR = 4
+/** Another Swarmdeck may still be writing a younger upload. Cloudflare R2 uses the same limit. */
+const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
+
+/** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
+export const choosePartBytes = (expectedBytes: number): number =>
+  Math.min(
+    MAX_PART_BYTES,
+    Math.max(MIN_PART_BYTES, Math.ceil((expectedBytes * GROWTH_FACTOR) / MAX_PARTS / MIB) * MIB),
+  )
+
+/** Folders in which an upload ran out of parts. A first backup has no previous size to go by. */
+const oversizedFolders = new Set<string>()
+
 /** Not every server removes several objects with one request. */
 const removedAtOnce = 8
 
-/** @param options.tries of a request that fails on the way, or that the server is too busy for */
+interface S3Options {
+  readonly send: typeof fetch
+  /** Attempts for a request that fails in transit, or that the server is too busy for. */
+  readonly tries: number
+  /** The delay before the first retry. Each further delay is four times as long. */
+  readonly retryDelayMs?: number
+}
+
 export function s3Place(
   bucket: Bucket,
   secretKey: string,
-  { send, tries }: { readonly send: typeof fetch; readonly tries: number },
+  { send, tries, retryDelayMs = 1000 }: S3Options,
 ): Place {
   const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
   const client = (signal: AbortSignal): S3mini =>
@@ -37,24 +61,57 @@ export function s3Place(
       } catch (error) {
         signal.throwIfAborted()
         if (tried >= tries || !isPassing(error)) throw inWords(error, bucket)
-        await pause(250 * 4 ** tried, signal)
+        await pause(retryDelayMs * 4 ** (tried - 1), signal)
       }
     }
   }
+  /** In a versioned bucket, as on Backblaze B2, a plain delete only hides the object and frees no space. */
+  const removeObject = async (key: string, signal: AbortSignal): Promise<void> => {
+    const { deleteMarker } = await ask(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
+    if (deleteMarker !== true) return
+    try {
+      const versions = (await ask(signal, (s3) => s3.listObjectVersions(key))) ?? []
+      // Markers go last: without its marker, a version that cannot be deleted would become current again.
+      const ordered = versions.toSorted(
+        (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
+      )
+      for (const { VersionId: versionId } of ordered) {
+        if (versionId === undefined) return
+        await ask(signal, (s3) => s3.deleteObject({ key, versionId }))
+      }
+    } catch {
+      // Object Lock or the bucket's policy protects old versions on purpose. The object stays hidden.
+      signal.throwIfAborted()
+    }
+  }
   return {
-    write: async (path, data, signal) => {
+    write: async (path, data, signal, expectedBytes = 0) => {
       const key = keyOf(path)
+      const folderUrl = `${bucket.url}/${bucket.bucket}/${key.slice(0, key.lastIndexOf('/') + 1)}`
+      const partBytes = oversizedFolders.has(folderUrl) ? MAX_PART_BYTES : choosePartBytes(expectedBytes)
       let upload: string | null = null
       const parts: Array<{ readonly partNumber: number; readonly etag: string }> = []
       try {
-        for await (const { piece, isLast } of pieces(data)) {
+        for await (const { piece, isLast } of pieces(data, partBytes)) {
+          // Object Lock requires the checksum. It also protects the body, which is not signed.
+          const headers: Record<string, string> = {
+            'content-md5': createHash('md5').update(piece).digest('base64'),
+          }
           if (isLast && upload === null) {
-            await ask(signal, (s3) => s3.putObject(key, piece))
+            await ask(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
             return
+          }
+          if (parts.length === MAX_PARTS) {
+            oversizedFolders.add(folderUrl)
+            throw tooLarge(partBytes)
           }
           upload ??= await ask(signal, (s3) => s3.getMultipartUploadId(key))
           const id = upload
-          parts.push(await ask(signal, (s3) => s3.uploadPart(key, id, piece, parts.length + 1)))
+          parts.push(
+            await ask(signal, (s3) =>
+              s3.uploadPart(key, id, piece, parts.length + 1, {}, undefined, headers),
+            ),
+          )
         }
         if (upload === null) return
         const id = upload
@@ -97,20 +154,37 @@ export function s3Place(
     remove: async (paths, signal) => {
       for (let at = 0; at < paths.length; at += removedAtOnce)
         await Promise.all(
-          paths
-            .slice(at, at + removedAtOnce)
-            .map((path) => ask(signal, (s3) => s3.deleteObject(keyOf(path)))),
+          paths.slice(at, at + removedAtOnce).map((path) => removeObject(keyOf(path), signal)),
         )
+    },
+    cleanUp: async (folder, signal) => {
+      const prefix = keyOf(`${folder}/`)
+      try {
+        const response = await client(signal).listMultipartUploads('/', '', 'GET', { prefix })
+        const uploads = [uploadList.parse(response).ListMultipartUploadsResult.Upload ?? []].flat()
+        for (const { Key, UploadId, Initiated = '' } of uploads)
+          if (Key.startsWith(prefix) && Date.now() - Date.parse(Initiated) > ABANDONED_AFTER_MS)
+            await client(signal).abortMultipartUpload(Key, UploadId)
+      } catch {
+        // Listing uploads needs a permission of its own, which backups do not require.
+      }
     },
   }
 }
 
-/** The data in pieces of the size that parts have. */
+const pendingUpload = z.object({ Key: z.string(), UploadId: z.string(), Initiated: z.string().optional() })
+const uploadList = z.object({
+  ListMultipartUploadsResult: z.object({
+    Upload: z.union([pendingUpload, z.array(pendingUpload)]).optional(),
+  }),
+})
+
+/** Splits the data into parts. They share one buffer, so a part is valid only until the next one is requested. */
 async function* pieces(
   data: AsyncIterable<Uint8Array>,
+  partBytes: number,
 ): AsyncIterable<{ readonly piece: Uint8Array<ArrayBuffer>; readonly isLast: boolean }> {
-  let number = 1
-  let held = new Uint8Array(partBytes(number))
+  const held = new Uint8Array(partBytes)
   let filled = 0
   for await (const given of data) {
     let rest = given
@@ -118,10 +192,6 @@ async function* pieces(
       // Not before there is more: the last part is known only by the end.
       if (filled === held.length) {
         yield { piece: held, isLast: false }
-        number += 1
-        if (number > mostParts)
-          throw refused('This backup is too large for S3 storage: it takes up to 2.4 TiB.')
-        held = new Uint8Array(partBytes(number))
         filled = 0
       }
       const some = rest.subarray(0, held.length - filled)
@@ -140,9 +210,23 @@ const noBucket = ({ bucket, url }: Bucket): AppError =>
     field: 'place.bucket',
   })
 
+const tooLarge = (partBytes: number): AppError =>
+  refused(
+    `This backup does not fit into ${MAX_PARTS} parts of ${partBytes / MIB} MiB, and S3 allows no more parts.`,
+    partBytes < MAX_PART_BYTES
+      ? 'Run the backup again without restarting Swarmdeck. It then uses larger parts.'
+      : 'Use a folder or an SSH host as the destination.',
+  )
+
+const readXmlField = (error: S3ServiceError, name: string): string | undefined =>
+  new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
+
+/** Amazon S3 reports a stalled or corrupted upload with status 400. */
 const isPassing = (error: unknown): boolean =>
   error instanceof S3ServiceError
-    ? error.status >= 500 && error.status !== 507
+    ? (error.status >= 500 && error.status !== 507) ||
+      [408, 429].includes(error.status) ||
+      ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
     : error instanceof S3NetworkError || error instanceof TypeError
 
 /** What the server said, as an `AppError` with the field to correct; other errors stay as they are. */
@@ -160,8 +244,10 @@ function inWords(error: unknown, bucket: Bucket): unknown {
       'Check the address and the firewall.',
     )
   if (!(error instanceof S3ServiceError)) return error
-  const code = /<Code>([^<]+)<\/Code>/.exec(error.body ?? '')?.[1] ?? error.serviceCode ?? ''
-  const region = /<Region>([^<]+)<\/Region>/.exec(error.body ?? '')?.[1]
+  const code = readXmlField(error, 'Code') ?? error.serviceCode ?? ''
+  const region = readXmlField(error, 'Region')
+  const message = readXmlField(error, 'Message')?.replaceAll(bucket.accessKey, '…').slice(0, 300).trim()
+  const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
   switch (code) {
     case 'NoSuchBucket':
       return noBucket(bucket)
@@ -183,7 +269,10 @@ function inWords(error: unknown, bucket: Bucket): unknown {
         `The bucket ${bucket.bucket} is in ${region === undefined ? 'another region' : `the region ${region}`}.`,
       )
     case 'AccessDenied':
-      return at('place.accessKey', `This access key may not read, write and remove in ${bucket.bucket}.`)
+      return at(
+        'place.accessKey',
+        `This access key may not read, write and remove in ${bucket.bucket}.${reason}`,
+      )
     case 'XMinioStorageFull':
     case 'QuotaExceeded':
     case 'InsufficientStorage':
@@ -196,7 +285,7 @@ function inWords(error: unknown, bucket: Bucket): unknown {
             cause: error,
           })
         : refused(
-            `${bucket.url} refused it: ${code === '' ? '' : `${code}, `}status ${error.status}.`,
+            `${bucket.url} refused it: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
             undefined,
             error,
           )
