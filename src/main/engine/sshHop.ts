@@ -21,7 +21,7 @@ export interface HopLogin {
   readonly login: Login
 }
 
-/** From the open socket to the end of the key exchange, for a server that says anything at all. */
+/** A server that sends something has this long to identify itself as an SSH server. */
 const greetingMs = 6000
 
 /** Raised inside when the key is of another type than the pinned one: the handshake is tried again without that type. */
@@ -51,7 +51,7 @@ export function logIn(
   const where = hostAndPort(hop.host, hop.port, 22)
   let refusal: AppError | OtherKeyType | null = null
   let authenticating = false
-  const said = firstWords(sock)
+  const { said, hasGreeted } = firstWords(sock)
   return new Promise<Client>((resolve, reject) => {
     let settled = false
     const fail = (error: unknown): void => {
@@ -67,9 +67,9 @@ export function logIn(
     const onAbort = (): void => fail(signal.reason)
     const onGivenUp = (): void => fail(hop.login.givenUp.reason)
 
-    // ssh2 would wait for ever for something else to turn into SSH; mere silence is left to the attempt's own clock.
+    // ssh2 would wait for ever for something else to turn into SSH; silence and a slow key exchange are left to the attempt's timeout.
     const greeting = setTimeout(() => {
-      if ('bytesRead' in sock && sock.bytesRead !== 0)
+      if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(meaning(new Error('no greeting'), false, hop, where, said()))
     }, greetingMs)
     client.on('handshake', () => {
@@ -150,7 +150,7 @@ export const withoutKeyTypes = (
 ): ServerHostKeyAlgorithm[] => algorithms.filter((algorithm) => !types.has(keyTypeOf(algorithm)))
 
 /** What a server says before it speaks SSH, or in its place: the first line, printable. */
-function firstWords(sock: Duplex): () => string {
+function firstWords(sock: Duplex): { readonly said: () => string; readonly hasGreeted: () => boolean } {
   let text = ''
   const hear = (chunk: Buffer): void => {
     text += chunk.toString('latin1')
@@ -163,7 +163,7 @@ function firstWords(sock: Duplex): () => string {
     sock.on('data', hear)
   }
   sock.on('newListener', join)
-  return () => {
+  const said = (): string => {
     const [line = ''] = text.split(/[\r\n]/)
     return line.startsWith('SSH-')
       ? ''
@@ -172,6 +172,7 @@ function firstWords(sock: Duplex): () => string {
           .slice(0, 120)
           .trim()
   }
+  return { said, hasGreeted: () => /^SSH-/m.test(text) }
 }
 
 function meaning(
