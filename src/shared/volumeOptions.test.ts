@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { maskedOptions, passwordOption } from './volumeOptions.ts'
+import { maskedMessage, maskedOptions, passwordOption, unescapedPasswordComma } from './volumeOptions.ts'
 
 it('hides the password of a share and nothing else', () => {
   expect(
@@ -11,4 +11,25 @@ it('hides the password of a share and nothing else', () => {
   ).toEqual({ type: 'cifs', o: 'addr=10.0.0.5,username=ann,password=…,vers=3.0', device: '//nas/data' })
   expect(maskedOptions({ o: `${passwordOption('ab,cd,')},rw` })).toEqual({ o: 'password=…,rw' })
   expect(maskedOptions({ PASSWORD: 'a', o: 'pass=b' })).toEqual({ PASSWORD: '…', o: 'pass=…' })
+})
+
+it.each(['a,ro%41 b"c', 'a,ro,b', 'a,b=c', 'a,,b,c', 'a,b: c'])(
+  'masks all of the password %s, which was typed with a single comma',
+  (password) => {
+    for (const rest of ['', ',vers=3.0,noperm']) {
+      const o = `username=ann,password=${password}${rest}`
+      expect(maskedOptions({ o })).toEqual({ o: `username=ann,password=…${rest}` })
+      expect(maskedMessage(`data: ${o}: invalid argument`)).toBe(
+        `data: username=ann,password=…${rest}: invalid argument`,
+      )
+      expect(unescapedPasswordComma(o)).toBe(true)
+      expect(unescapedPasswordComma(`username=ann,${passwordOption(password)}${rest}`)).toBe(false)
+    }
+  },
+)
+
+it('keeps unknown options after a placeholder', () => {
+  expect(maskedOptions({ o: 'password=…,newoption,pass=b' }, '${PW}')).toEqual({
+    o: 'password=${PW},newoption,pass=${PW}',
+  })
 })

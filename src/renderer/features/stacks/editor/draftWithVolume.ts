@@ -3,6 +3,7 @@ import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { passwordVariable, volumeEntry } from '../../../../shared/shareOptions.ts'
+import { escapePassword } from '../../../../shared/volumeOptions.ts'
 import { emptyFile, fileOf, sourceOf, withText } from './sourceEdits.ts'
 import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
 import { startingSourceQuery } from './startingSource.ts'
@@ -24,7 +25,8 @@ const withPassword = (
   source: StackSource,
   { password = '' }: VolumeForFile,
   variable: string,
-): StackSource => (password === '' ? source : { ...source, env: { ...source.env, [variable]: password } })
+): StackSource =>
+  password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const usual = 'SHARE_PASSWORD'
 /** One of its own where another share of the files has the usual one: their passwords may differ. */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
