@@ -1,11 +1,10 @@
 // Which images are databases that can be dumped, and where those keep their data.
-import { dataKind, type DataKind } from '../../shared/model/backup.ts'
+import { backupLabel, databaseStorage } from '../../shared/databaseStorage.ts'
+import { dataKind } from '../../shared/model/backup.ts'
+import type { DatabaseKind, DatabaseStorage } from '../../shared/model/databaseStorage.ts'
 import { parseImage } from '../images/imageReference.ts'
 
-export type DatabaseKind = Exclude<DataKind, 'volume'>
-
-/** On volumes and services: `false` keeps them out of backups of everything; a kind says how the data is read, whatever the image is called. */
-export const backupLabel = 'swarmdeck.backup'
+export { backupLabel, databaseStorage, type DatabaseKind, type DatabaseStorage }
 
 /** The last part of an image's path, by kind: exact, since exporters and consoles are named after their database, too. */
 const images: Readonly<Record<DatabaseKind, readonly string[]>> = {

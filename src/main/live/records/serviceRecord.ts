@@ -1,5 +1,7 @@
 // A service as GET /services?status=true answers it, and how it becomes a Service (its reason comes from its tasks).
 import { z } from 'zod'
+import { databaseKindOf, databaseStorage } from '../../../shared/databaseStorage.ts'
+import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { PublishedPort, Service, ServiceMode } from '../../../shared/model/service.ts'
 import { updateState } from '../../../shared/model/service.ts'
 import { serviceHealthOf } from '../serviceHealth.ts'
@@ -147,6 +149,7 @@ export function normalizeService(raw: unknown): Service {
     needs: parseRecord(needyRecord, raw, 'a service').Spec.TaskTemplate,
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
     data: dataIn(template?.ContainerSpec?.Mounts ?? []),
+    ...databaseIn(record, raw),
     withoutData: [],
     healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),
     spreadOver: (template?.Placement?.Preferences ?? []).flatMap(
@@ -159,6 +162,15 @@ export function normalizeService(raw: unknown): Service {
     updatedAt: record.UpdatedAt,
   }
   return { ...base, health: serviceHealthOf(base) }
+}
+
+const specRecord = z.object({ Spec: z.unknown() })
+
+/** Variables and commands are parsed only for databases, which keeps large swarms fast. */
+function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
+  if (databaseKindOf(Spec.TaskTemplate?.ContainerSpec?.Image ?? '', Spec.Labels) === null) return {}
+  const database = databaseStorage(specRecord.parse(raw).Spec)
+  return database === null ? {} : { database }
 }
 
 /** The start period, then as many checks as may fail before the task is called unhealthy. */

@@ -1,0 +1,44 @@
+// Reads options from the command of a database server, also if a shell runs it. Pure.
+
+const SHELL = /(?:^|\/)(?:ba|a|da)?sh$/
+const SHELL_WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"';&|])+/g
+
+/** Splits like a shell and removes quotes. Variables and substitutions stay as written. */
+export const splitWords = (text: string): string[] =>
+  (text.match(SHELL_WORD) ?? []).map((word) => word.replaceAll(/"((?:[^"\\]|\\.)*)"|'([^']*)'/g, '$1$2'))
+
+/** For `sh -c SCRIPT`, the words of the script. Otherwise the command itself. */
+export function commandWords(command: readonly string[]): readonly string[] {
+  const flag = command.findIndex((word, at) => /^-\w*c$/.test(word) && command.slice(0, at).some(isShell))
+  return flag === -1 ? command : command.slice(flag + 1).flatMap(splitWords)
+}
+
+const isShell = (word: string): boolean => SHELL.test(word)
+
+/**
+ * The value of the last of these options: `--port 1`, `--port=1`, `-p 1`, `-p1`, or PostgreSQL's `-c port=1`. Dashes and underscores in a
+ * long name are interchangeable.
+ */
+export function optionValue(words: readonly string[], ...names: readonly string[]): string | null {
+  let found: string | null = null
+  for (const [at, word] of words.entries()) {
+    const option = words[at - 1] === '-c' ? `--${word}` : word.replace(/^-c(?=\w+=)/, '--')
+    const [, name = '', value] =
+      /^(--[\w.-]+)(?:[= ](.*))?$/s.exec(option) ?? /^(-\w)(.+)?$/s.exec(option) ?? []
+    if (names.includes(name.replaceAll('_', '-'))) found = value ?? words[at + 1] ?? null
+  }
+  return found
+}
+
+/** The value of a variable in a list of `NAME=value`; the last one wins, and an empty one counts as unset. */
+export const variableValue = (env: readonly string[], name: string): string | null =>
+  env.findLast((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) || null
+
+/** Variables in which Redis Stack and Valkey take more options. */
+export const REDIS_OPTION_VARIABLES = ['REDIS_ARGS', 'VALKEY_EXTRA_FLAGS']
+
+/** Every word that a server gets as an option, from its command and its variables. */
+export const serverWords = (command: readonly string[], env: readonly string[]): string[] => [
+  ...commandWords(command),
+  ...REDIS_OPTION_VARIABLES.flatMap((name) => splitWords(variableValue(env, name) ?? '')),
+]

@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest'
+import { databaseStorage } from './databaseStorage.ts'
+
+interface Options {
+  readonly env?: string[]
+  readonly args?: string[]
+  readonly label?: string
+  readonly mode?: object
+}
+
+/** @param mounts as in `data:/var/lib/mysql` */
+const specOf = (image: string, mounts: string[] = [], { env, args, label, mode }: Options = {}) => ({
+  Labels: label === undefined ? {} : { 'swarmdeck.backup': label },
+  Mode: mode,
+  TaskTemplate: {
+    ContainerSpec: {
+      Image: image,
+      Env: env,
+      Args: args,
+      Mounts: mounts.map((mount) => {
+        const [Source = '', Target] = mount.split(':')
+        return { Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target }
+      }),
+    },
+  },
+})
+const storageOf = (...spec: Parameters<typeof specOf>) => databaseStorage(specOf(...spec))
+
+describe('the volume that a dump covers', () => {
+  it.each<[string, string[], Options, string]>([
+    ['postgres:15', ['a:/var/lib/postgresql/archive', 'data:/var/lib/postgresql/data/'], {}, 'PG_VERSION'],
+    ['postgres:18.1-alpine', ['data:/var/lib/postgresql'], {}, '18/docker/PG_VERSION'],
+    ['pgvector/pgvector:0.8.1-pg18', ['data:/var/lib/postgresql'], {}, '18/docker/PG_VERSION'],
+    ['postgres', ['data:/var/lib/postgresql/data'], {}, 'PG_VERSION'],
+    [
+      'postgres:15',
+      ['a:/var/lib/postgresql/data', 'data:/pg'],
+      { env: ['PGDATA=/pg/main'] },
+      'main/PG_VERSION',
+    ],
+    ['mariadb:11', ['a:/var/lib/mysql', 'data:/db'], { args: ['--datadir=/db'] }, 'mysql'],
+    ['mongo:8', ['a:/data/configdb', 'data:/data/db'], {}, 'WiredTiger'],
+    ['mongo:8', ['a:/data/db', 'data:/m'], { args: ['mongod', '--dbpath', '/m'] }, 'WiredTiger'],
+    ['redis:7', ['data:/data', 'a:/data/exports'], {}, 'dump.rdb'],
+    [
+      'redis:7',
+      ['a:/data', 'data:/r'],
+      { args: ['sh', '-c', 'redis-server --dir "/r" --dbfilename x.rdb'] },
+      'x.rdb',
+    ],
+  ])('is the one with the data folder: %s %j %j', (image, mounts, options, marker) => {
+    expect(storageOf(image, mounts, options)).toMatchObject({
+      dumpedVolume: 'data',
+      whyNoMount: null,
+      marker,
+    })
+  })
+
+  it.each([
+    ['postgres:15', '/var/lib/postgresql', '/var/lib/postgresql/data'],
+    ['mongo:7', '/data', '/data/db'],
+  ])('is not one that a VOLUME of %s hides', (image, target, mountAt) => {
+    const storage = storageOf(image, [`data:${target}`])
+    expect(storage).toMatchObject({ dumped: true, dumpedVolume: null, mount: null, mountAt })
+    expect(storage?.hiddenMount?.source).toBe('data')
+  })
+
+  it('is not at the old path in PostgreSQL 18', () => {
+    const storage = storageOf('postgres:18', ['data:/var/lib/postgresql/data'])
+    expect(storage).toMatchObject({ mount: null, mountAt: '/var/lib/postgresql' })
+  })
+
+  it('follows the inspected image rather than the tag', () => {
+    const image = { env: ['PGDATA=/var/lib/postgresql/data'], volumes: ['/var/lib/postgresql/data'] }
+    expect(databaseStorage(specOf('postgres', ['data:/var/lib/postgresql']), image)?.mount).toBeNull()
+  })
+
+  it.each([{ Global: {} }, { Replicated: { Replicas: 2 } }])('does not exist with the mode %j', (mode) => {
+    const storage = storageOf('redis:7', ['data:/data'], { mode })
+    expect(storage).toMatchObject({ dumpedVolume: null, mount: { source: 'data' } })
+  })
+
+  it('is not a bind mount', () => {
+    expect(storageOf('mysql:8', ['/srv/db:/var/lib/mysql'])).toMatchObject({
+      dumpedVolume: null,
+      mount: { type: 'bind' },
+    })
+  })
+})
+
+describe('whether a database is dumped', () => {
+  it.each([
+    ['postgres:16@sha256:0', true],
+    ['registry.lab:5000/postgres:15', true],
+    ['public.ecr.aws/docker/library/mariadb:11', true],
+    ['docker.io/postgis/postgis:16-3.4', true],
+    ['valkey/valkey:8', true],
+    ['bitnami/postgresql:16', false],
+    ['mirror.example/bitnamilegacy/redis:7', false],
+    ['timescale/timescaledb:2.17.2-pg17', false],
+    ['lscr.io/linuxserver/mariadb', false],
+    ['someone/postgres', false],
+    ['prometheuscommunity/postgres-exporter', undefined],
+    ['mongo-express', undefined],
+  ])('%s: %s', (image, dumped) => expect(storageOf(image)?.dumped).toBe(dumped))
+
+  it('follows the label', () => {
+    expect(storageOf('bitnami/mariadb', ['data:/bitnami/mariadb'], { label: 'mysql' })).toMatchObject({
+      dumpedVolume: 'data',
+      marker: 'data/mysql',
+    })
+    expect(
+      storageOf('acme/store:3', ['data:/var/lib/postgresql/data'], { label: 'postgres' })?.dumpedVolume,
+    ).toBe('data')
+    expect(storageOf('postgres:16', [], { label: 'false' })?.dumped).toBe(true)
+    expect(storageOf('postgres:16', [], { label: 'volume' })?.dumped).toBe(false)
+  })
+
+  it.each([
+    [['redis-server', '/etc/redis/settings'], false],
+    [['/etc/redis.conf'], false],
+    [['sh', '-c', 'exec redis-server /etc/redis.conf --port 1'], false],
+    [['sh', '-c', 'exec docker-entrypoint.sh redis-server --requirepass "$(cat /run/secrets/a)"'], true],
+    [['redis-server'], true],
+  ])('depends on a configuration file of Redis: %j', (args, dumped) => {
+    expect(storageOf('redis:7', ['data:/data'], { args })?.dumped).toBe(dumped)
+  })
+})

@@ -1,0 +1,30 @@
+// Where a database service keeps its data, and how it is backed up.
+import { z } from 'zod'
+
+/** `mysql` includes MariaDB, and `redis` includes Valkey. */
+export const databaseKind = z.enum(['postgres', 'mysql', 'mongodb', 'redis'])
+export type DatabaseKind = z.infer<typeof databaseKind>
+
+const dataMount = z.object({ type: z.string(), source: z.string(), target: z.string() })
+
+export const databaseStorage = z.object({
+  kind: databaseKind,
+  /** If false, its volumes are copied as files. */
+  dumped: z.boolean(),
+  whyNotDumped: z.string().nullable(),
+  /** The only volume that needs no file backup. Null if the service has several tasks, because a dump reads only one. */
+  dumpedVolume: z.string().nullable(),
+  /** The data folder in the container. */
+  folder: z.string(),
+  /** The named volume or bind mount that holds the data folder. */
+  mount: dataMount.nullable(),
+  /** The target of `mount`, or the path where a volume must be mounted. */
+  mountAt: z.string(),
+  /** A mount above the data folder that holds no data, because an anonymous volume hides it. */
+  hiddenMount: dataMount.nullable(),
+  /** Set if `mount` is null. Names the right path. */
+  whyNoMount: z.string().nullable(),
+  /** A path, relative to the root of the volume at `mountAt`, that exists if the volume holds a server's data. */
+  marker: z.string(),
+})
+export type DatabaseStorage = z.infer<typeof databaseStorage>
