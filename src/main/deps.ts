@@ -51,4 +51,6 @@ export interface AppDeps {
   }) => Promise<{ socketPath: string; close(): Promise<void> }>
   /** Whether it also works while nobody looks: figures of saved clusters are recorded. Default: no. */
   readonly worksInBackground?: boolean
+  /** The pause between background checks of mounted shares. Default: 30 seconds. */
+  readonly shareCheckIntervalMs?: number
 }

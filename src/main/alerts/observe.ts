@@ -91,9 +91,9 @@ type When<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'], { ki
 const findings = (rule: AlertRule, { findings: kinds }: When<'finding'>, { health }: Seen): Observation[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
-    .map(({ kind, severity, text, because, remedy, link }) => ({
+    .map(({ kind, severity, text, because, remedy, link, subject }) => ({
       rule,
-      key: `${rule.id} ${link?.id ?? 'cluster'} ${topicOf(kind)}`,
+      key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${topicOf(kind)}`,
       finding: kind,
       found: { ruleName: rule.name, severity, text: asSentence(text, link), because, remedy, link },
     }))

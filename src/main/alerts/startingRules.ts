@@ -39,6 +39,8 @@ export const startingRules: AlertRule[] = [
   rule('automation', 'Automation failed', { kind: 'failed', what: 'automation' }, 0),
   rule('serviceMemory', 'Service short of memory', over('memory', 90, 'service'), 10, false),
   rule('serviceCpu', 'Service busy', over('cpu', 90, 'service'), 10, false),
+  rule('shareHung', 'Share not responding', found('shareHung'), 1),
+  rule('shareFull', 'Share filling up', found('shareFull'), 1),
 ]
 
 /** Those of the first release: whoever changed its rules has seen these. */

@@ -11,7 +11,7 @@ export function troubleSince(book: Pick<AlertBook, 'lasting'>, now = () => new D
   return ({ connectionId, link, problem, worst }) => {
     if (link.state === 'failed' || link.state === 'reconnecting') return link.lastLiveAt ?? link.since
     if (link.state !== 'connected') return null
-    const about = problem?.code ?? (worst === null ? null : (worst.link?.id ?? 'cluster'))
+    const about = problem?.code ?? (worst === null ? null : (worst.link?.id ?? worst.subject ?? 'cluster'))
     if (about === null) {
       known.delete(connectionId)
       return null

@@ -3,6 +3,7 @@ import type { Client } from '../../shared/contract/index.ts'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
+import type { MountedShare } from '../../shared/model/share.ts'
 import { inPortions, type Work } from '../inPortions.ts'
 import { chosenOf } from '../metrics/recordInBackground.ts'
 import { membersOf, namedFigures, type Members, type NamedFigures } from './restMetrics.ts'
@@ -16,6 +17,7 @@ export interface Scraped {
   readonly figures: NamedFigures | null
   /** Of the network between nodes; null before the first one. */
   readonly network: NetworkTest | null
+  readonly shares?: readonly MountedShare[]
 }
 
 /** A scrape must answer before Prometheus gives up (10 s by default). */
@@ -31,15 +33,16 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
   const counted = await Promise.all(
     list.map(async ({ id, name, stacks }) => {
       try {
-        const [health, statistics, members, { latest: network }] = await Promise.all([
+        const [health, statistics, members, { latest: network }, shares] = await Promise.all([
           client.cluster.health({ connectionId: id }, { signal: within }),
           client.cluster.statistics({ connectionId: id }, { signal: within }),
           membersOf(client, id, within),
           stacks === undefined
             ? client.nodes.network({ connectionId: id }, { signal: within })
             : { latest: null },
+          stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: within }) : [],
         ])
-        return { id, name, health, statistics, members, network }
+        return { id, name, health, statistics, members, network, shares }
       } catch {
         // The figure 0 says it; the reason is on the pages and in the log.
         return { id, name, health: null, statistics: null, members: null, network: null }
@@ -124,6 +127,16 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     )
   const network = (pick: (test: NetworkTest) => readonly Sample[]): Iterable<Sample> =>
     of(({ network: test }) => (test === null ? [] : pick(test)))
+  const shares = (pick: (share: MountedShare) => number | null): Iterable<Sample> =>
+    of(({ shares: mounted = [], members }) => {
+      const names = new Map(members?.nodes.map(({ id, hostname }) => [id, hostname]))
+      return mounted.flatMap((share): Sample[] => {
+        const { address, server, nodeId } = share
+        const value = pick(share)
+        const labels = { share: address, server, node: names.get(nodeId) ?? nodeId, node_id: nodeId }
+        return value === null ? [] : [[labels, value]]
+      })
+    })
   const by = (label: string, counts: Readonly<Record<string, number>>): Sample[] =>
     Object.entries(counts).map(([value, count]) => [{ [label]: value }, count])
 
@@ -299,6 +312,21 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
       'node_disk_total_bytes',
       'Size of the file system that holds Docker’s data.',
       nodes((node) => node.diskTotal),
+    ),
+    gauge(
+      'share_up',
+      'Whether a mounted NFS or CIFS share responds to the node.',
+      shares(({ problem }) => (problem === null ? 1 : 0)),
+    ),
+    gauge(
+      'share_free_bytes',
+      'Free space of a mounted share.',
+      shares(({ freeBytes }) => freeBytes),
+    ),
+    gauge(
+      'share_total_bytes',
+      'Size of a mounted share.',
+      shares(({ totalBytes }) => totalBytes),
     ),
     gauge(
       'service_replicas_desired',

@@ -6,6 +6,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { ClusterChange, SwarmEvent } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import type { BrokenWay } from '../../shared/model/networkTest.ts'
+import type { MountedShare } from '../../shared/model/share.ts'
 import type { GoneAddress } from '../../shared/model/swarm.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
@@ -72,6 +73,7 @@ export class ClusterFeed {
   #goneAddress: GoneAddress | null = null
   #strains: readonly Strain[] = []
   #brokenWays: readonly BrokenWay[] = []
+  #shares: readonly MountedShare[] = []
   #backups: ServiceBackups | null = null
   #live: LiveReading | null = null
   #reading: AbortController | null = null
@@ -282,6 +284,12 @@ export class ClusterFeed {
     this.#show({ ...this.#picture, state: { ...this.state, brokenWays } })
   }
 
+  setShares(shares: readonly MountedShare[]): void {
+    if (isDeepStrictEqual(this.#shares, shares)) return
+    this.#shares = shares
+    this.#show({ ...this.#picture, state: { ...this.state, shares } })
+  }
+
   /** Which data has a backup; it holds over new readings. */
   setBackups(backups: ServiceBackups | null): void {
     if (isDeepStrictEqual(this.#backups, backups)) return
@@ -436,6 +444,7 @@ export class ClusterFeed {
               goneAddress: this.#goneAddress,
               strains: this.#strains,
               brokenWays: this.#brokenWays,
+              shares: this.#shares,
               backups: this.#backups,
             },
           },

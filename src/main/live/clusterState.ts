@@ -6,6 +6,7 @@ import type { Network } from '../../shared/model/network.ts'
 import type { BrokenWay } from '../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
+import type { MountedShare } from '../../shared/model/share.ts'
 import type { GoneAddress } from '../../shared/model/swarm.ts'
 import type { Task, TaskState } from '../../shared/model/task.ts'
 import { openFailures } from './reason.ts'
@@ -37,6 +38,8 @@ export interface ClusterState {
   readonly strains?: readonly Strain[]
   /** Between nodes, where several network tests in a row lost all packets. */
   readonly brokenWays?: readonly BrokenWay[]
+  /** Empty until the background check has found a mounted share. */
+  readonly shares?: readonly MountedShare[]
   /** None while no service keeps data on a node's own disk. */
   readonly backups?: ServiceBackups | null
 }

@@ -2,6 +2,7 @@
 import { AppError } from '../../shared/errors.ts'
 import type { Connection, ConnectionDraft, ConnectionTest, Endpoint } from '../../shared/model/connection.ts'
 import type { BrokenWay } from '../../shared/model/networkTest.ts'
+import type { MountedShare } from '../../shared/model/share.ts'
 import type { GoneAddress } from '../../shared/model/swarm.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { changesOf } from '../changesOf.ts'
@@ -165,6 +166,10 @@ export class Clusters {
   /** The same of its backups. */
   setBackups(id: string, backups: ServiceBackups | null): void {
     this.#open.get(id)?.feed.setBackups(backups)
+  }
+
+  setShares(id: string, shares: readonly MountedShare[]): void {
+    this.#open.get(id)?.feed.setShares(shares)
   }
 
   /** What the tests of its network say of its health. */

@@ -10,6 +10,7 @@ import { brokenWaysInWords } from './brokenWays.ts'
 import type { ClusterState } from './clusterState.ts'
 import { remembered } from '../../shared/remembered.ts'
 import { meshCause, meshRemedy, withoutMesh } from './routingMesh.ts'
+import { shareFindings } from './shareFindings.ts'
 import { daysLeft, strainInWords, type Strain } from './strain.ts'
 
 /** `ongoing`: on purpose, or within its time; it lowers no cluster's health. */
@@ -52,6 +53,7 @@ function judge(state: ClusterState): ClusterHealth {
     ...judgeAddress(state),
     ...judgeStrains(state),
     ...brokenWaysInWords(state).map((told) => finding({ ...told, severity: 'critical' })),
+    ...shareFindings(state).map(finding),
     ...judgeCertificate(state),
     ...judgeOwnClock(state),
     ...nodes.flatMap((node) => judgeNode(node, newer.has(node.id), reach.get(node.id))),

@@ -2,6 +2,7 @@
 // totals are computed from it as from the whole.
 import type { Caller, CoalescedSource } from '../../shared/contract/index.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
+import { volumeNames } from '../../shared/model/service.ts'
 import { remembered } from '../../shared/remembered.ts'
 import { isIn, type OwnStacks } from '../../shared/stackParts.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
@@ -28,9 +29,17 @@ function ownPicture(own: Own, state: ClusterState): ClusterState {
       ({ id, kind }) => services.has(id) || kind === 'lost' || kind === 'noMesh',
     ),
     brokenWays: [],
+    shares: ownShares(services, state.shares),
     backups: null,
   }
 }
+
+const ownShares = remembered((services: ClusterState['services'], all: ClusterState['shares']) => {
+  const used = new Set([...services.values()].flatMap(({ data }) => volumeNames(data)))
+  return (all ?? [])
+    .map((share) => ({ ...share, volumes: share.volumes.filter((name) => used.has(name)) }))
+    .filter(({ volumes }) => volumes.length > 0)
+})
 
 const only = <T>(
   all: ReadonlyMap<string, T>,

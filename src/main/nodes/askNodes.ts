@@ -7,11 +7,14 @@ import type { ActionTools } from '../actions/accepted.ts'
 import type { Engine } from '../engine/engine.ts'
 import { Slots } from '../engine/hosts/slots.ts'
 import { toAppError } from '../engine/toAppError.ts'
+import { findShareHang } from '../storage/shareMounts.ts'
 
 /** So many nodes are asked at once. */
 const together = 8
 /** What is known is put together anew each time it is told: so many times as long as that took, it is not told again. */
 const rests = 5
+/** A hung share blocks Docker. The node's shares are checked this long before the timeout, so that the error can name it. */
+const SHARE_CHECK_LEAD_MS = 10_000
 
 export interface NodeQuestion<T> {
   readonly nodes: readonly SwarmNode[]
@@ -48,14 +51,24 @@ export async function* askNodes<T>(
   const answerOf = async (node: SwarmNode): Promise<T> => {
     const release = await slots.take(until)
     const limit = AbortSignal.any([until, AbortSignal.timeout(patienceMs)])
+    const answered = new AbortController()
+    let shareHang: Promise<AppError | null> | null = null
     try {
       const host = await tools.nodeHost(node.id, limit)
-      return await ask(await host.engine(limit), node, limit)
+      const engine = await host.engine(limit)
+      const waiting = AbortSignal.any([until, answered.signal])
+      shareHang = pause(Math.max(patienceMs / 3, patienceMs - SHARE_CHECK_LEAD_MS), waiting).then(() =>
+        waiting.aborted ? null : findShareHang(host, node.hostname, waiting),
+      )
+      return await ask(engine, node, limit)
     } catch (error) {
-      if (!until.aborted && limit.aborted)
-        throw new AppError('timeout', `It did not answer within ${patienceMs / 1000} s.`, { cause: error })
-      throw error
+      if (until.aborted || !limit.aborted) throw error
+      throw (
+        (await shareHang) ??
+        new AppError('timeout', `It did not answer within ${patienceMs / 1000} s.`, { cause: error })
+      )
     } finally {
+      answered.abort()
       release()
     }
   }

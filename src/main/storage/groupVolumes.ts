@@ -13,12 +13,18 @@ type Placed = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
 export function groupVolumes(
   found: readonly Placed[],
   mounts: ServiceMounts,
-  state: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
+  state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
 ): Volume[] {
   const on = Map.groupBy(found.filter(isFirst), ({ name }) => name)
   const failures = mountFailures(mounts, state)
+  const spaces = new Map(
+    (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
+      totalBytes === null ? [] : volumes.map((name) => [name, { space: { totalBytes, freeBytes } }] as const),
+    ),
+  )
   return [...new Set([...on.keys(), ...mounts.keys()])]
     .map((name) => group(name, on.get(name) ?? [], mounts.get(name) ?? [], failures.get(name) ?? []))
+    .map((volume) => ({ ...volume, ...spaces.get(volume.name) }))
     .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
 }
 

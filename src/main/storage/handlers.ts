@@ -49,6 +49,7 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
       const { engine, state } = await scene(connectionId, signal)
       return failedMountsOf(stack, await serviceMounts(engine, signal), state)
     },
+    mounted: async ({ connectionId }) => [...(clusters.picture(connectionId)?.shares ?? [])],
     exports: async ({ connectionId, server }, { signal }) => {
       const { state, tools } = await scene(connectionId, signal)
       return exportList(tools, state, server, signal)

@@ -1,6 +1,7 @@
 // The volumes of one engine, and its containers with the volumes and ports that they have.
 import { z } from 'zod'
 import type { NodeVolume } from '../../shared/model/volume.ts'
+import { volumeKind } from '../../shared/shareOptions.ts'
 import { maskedOptions } from '../../shared/volumeOptions.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
@@ -131,11 +132,15 @@ export async function engineVolumes(
     clusterId: each.ClusterVolume?.ID ?? null,
     labels: each.Labels,
     mountpoint: each.Mountpoint,
-    createdAt: each.CreatedAt ?? null,
+    // Some engines report the time at which the mounted share's folder last changed.
+    createdAt: isShare(each) && users.has(each.Name) ? null : (each.CreatedAt ?? null),
     sizeBytes: sizeOf.get(each.Name) ?? null,
     users: users.get(each.Name) ?? [],
   }))
 }
+
+const isShare = ({ Driver, Options }: z.infer<typeof volumeRecord>): boolean =>
+  ['nfs', 'cifs'].includes(volumeKind(Driver, Options))
 
 const parsed = (answer: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
   answer.map((each) => parseRecord(volumeRecord, each, 'a volume'))

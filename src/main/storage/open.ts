@@ -2,7 +2,9 @@
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Core } from '../live/core.ts'
 import { volumesHandlers } from './handlers.ts'
+import { checkShareMounts } from './shareMounts.ts'
 import { shareProfiles } from './shareProfiles.ts'
+import { ShareWatch } from './shareWatch.ts'
 
 declare module '../actions/accepted.ts' {
   interface ActionTools {
@@ -13,10 +15,25 @@ declare module '../actions/accepted.ts' {
 
 /** @param tools of a connection's actions: looking at volumes takes the same ways */
 export function openStorage(
-  { store, clusters }: Core,
+  { deps, store, clusters, nodeLinks, work }: Core,
   tools: (connection: ActionTools['connection']) => ActionTools,
 ) {
   const profiles = shareProfiles(store.database, store.secrets)
+  const watch = new ShareWatch({
+    clusters: () =>
+      new Map(
+        clusters.all().flatMap(({ id, demo }) => {
+          const state = demo ? null : clusters.picture(id)
+          return state === null || clusters.way(id).parked ? [] : [[id, state] as const]
+        }),
+      ),
+    check: async (id, nodeId, signal) =>
+      checkShareMounts(await nodeLinks.hostUnlessRefused(id, nodeId, signal), signal),
+    publish: (id, shares) => clusters.setShares(id, shares),
+    log: deps.log,
+  })
+  // The results are not stored, so each process that shows a cluster's health runs its own checks.
+  if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,
     tools: { sharePassword: (profileId: string) => profiles.password(profileId) },

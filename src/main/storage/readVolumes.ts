@@ -6,7 +6,7 @@ import type { ClusterState } from '../live/clusterState.ts'
 import { askNodes } from '../nodes/askNodes.ts'
 import { groupVolumes } from './groupVolumes.ts'
 import { engineVolumes } from './nodeVolumes.ts'
-import { serviceMounts } from './serviceMounts.ts'
+import { serviceMounts, type ServiceMounts } from './serviceMounts.ts'
 
 /** Counting sizes may read a whole disk; milliseconds. */
 const patienceMs = 15_000
@@ -16,15 +16,17 @@ export interface ReadVolumesParts {
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost'>
+  /** Saves listing the services again if the caller has just done so. */
+  readonly mounts?: ServiceMounts
 }
 
 /** Yields at once and after each node; ends with the last. Errors: what keeps the manager from answering. */
 export async function* readVolumes(
-  { engine, state, tools }: ReadVolumesParts,
+  { engine, state, tools, mounts: known }: ReadVolumesParts,
   sized: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<VolumesReading> {
-  const mounts = await serviceMounts(engine, signal)
+  const mounts = known ?? (await serviceMounts(engine, signal))
   const question = {
     nodes: [...state.nodes.values()],
     tools,

@@ -1,7 +1,7 @@
 // Volumes on all nodes that can be reached, and shares on the network to make them of. What changes volumes are actions.
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
-import { exportList, share, sharePassword, shareProfile, shareTest } from '../model/share.ts'
+import { exportList, mountedShare, share, sharePassword, shareProfile, shareTest } from '../model/share.ts'
 import { failedMount, volumesReading, type VolumesReading } from '../model/volume.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
@@ -41,6 +41,8 @@ export const volumesContract = {
   failures: query(onConnection.extend({ stack: z.string().min(1) }), z.array(failedMount), {
     stacks: named('stack'),
   }),
+  /** The shares that are mounted on each node, as of the last background check. Asks no node. */
+  mounted: query(onConnection, z.array(mountedShare)),
   /** `showmount -e`, on the first node that the server tells. Errors: `volume.mountFailed`, `host.commandFailed`. */
   exports: query(onConnection.extend({ server: z.string().trim().min(1).max(255) }), exportList, {
     role: 'operator',
@@ -59,6 +61,8 @@ export const volumesContract = {
       /** Uses the password kept with this profile where none is given. */
       profile: z.string().optional(),
       image: imageReference,
+      /** Creates the share's folder first if it is missing. The folder stays. */
+      createFolder: z.boolean().optional(),
       /** Only these nodes, by id. */
       nodes: z.array(z.string().min(1)).max(500).optional(),
     }),

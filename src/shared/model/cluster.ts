@@ -62,7 +62,11 @@ export const healthReason = z.object({
     'networkBroken',
     'meshMissing',
     'notBackedUp',
+    'shareHung',
+    'shareFull',
   ]),
+  /** Identifies a finding that has no `link`. For a share, it is the server. */
+  subject: z.string().optional(),
   /** One clause, as in `shop_search runs 2 of 3 replicas`. */
   text: z.string(),
   /** The cause in words where known, as in `no node fits the third`. */

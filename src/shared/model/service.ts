@@ -42,8 +42,14 @@ export const serviceData = z.object({
   localVolumes: z.array(z.string()),
   /** Paths of the node that it writes to: another node must have them, and their data does not move either. */
   hostPaths: z.array(z.string()),
+  /** Volumes that its spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
+  shares: z.array(z.string()).optional(),
 })
 export type ServiceData = z.infer<typeof serviceData>
+
+/** The volumes of the local driver, on a disk or on a share. */
+export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>
+  shares === undefined ? localVolumes : [...localVolumes, ...shares]
 
 /** The engine's own state of the last update; `none` where there was no update. */
 export const updateState = z.enum([

@@ -118,6 +118,13 @@ export const shareTestLine = z.object({
 })
 export type ShareTestLine = z.infer<typeof shareTestLine>
 
+/** What would make a path work that the server does not know. */
+export const shareFix = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('create-folder'), parent: z.string(), folder: z.string() }),
+  z.object({ kind: z.literal('use-nfs3') }),
+])
+export type ShareFix = z.infer<typeof shareFix>
+
 /** A test on nodes as it stands. */
 export const shareTest = z.object({
   /** What is being done or how it ended, one sentence without its full stop. */
@@ -128,6 +135,7 @@ export const shareTest = z.object({
   leftBehind: z.array(z.string()),
   /** Why the test as a whole could not be done; null otherwise. */
   error: appErrorData.nullable(),
+  fix: shareFix.optional(),
 })
 export type ShareTest = z.infer<typeof shareTest>
 
@@ -137,3 +145,31 @@ export const exportList = z.object({
   exports: z.array(z.object({ path: z.string(), clients: z.string() })),
 })
 export type ExportList = z.infer<typeof exportList>
+
+/** A share that is mounted on one node, as of its last check. */
+export const mountedShare = z.object({
+  nodeId: z.string(),
+  /** As in `10.0.0.5:/srv/data` or `//files/team`. */
+  address: z.string(),
+  server: z.string(),
+  volumes: z.array(z.string()),
+  readOnly: z.boolean(),
+  /** Why it is not responding, as in `port 2049 does not answer`. Null if it responds. */
+  problem: z.string().nullable(),
+  /** Null while it is not responding, or if the node's login has no root access. */
+  totalBytes: z.number().nullable(),
+  freeBytes: z.number().nullable(),
+})
+export type MountedShare = z.infer<typeof mountedShare>
+
+type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
+
+const NEARLY_FULL_PERCENT = 90
+/** The last tenth of a large NAS can last for years. */
+const PLENTY_FREE_BYTES = 100 * 1024 ** 3
+
+export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>
+  !totalBytes || freeBytes === null ? 0 : Math.floor((100 * (totalBytes - freeBytes)) / totalBytes)
+
+export const isNearlyFull = (space: ShareSpace): boolean =>
+  usedPercent(space) >= NEARLY_FULL_PERCENT && (space.freeBytes ?? 0) < PLENTY_FREE_BYTES

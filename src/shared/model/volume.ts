@@ -1,6 +1,7 @@
 // Volumes: each belongs to one node; those of one name are one thing to their services.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
+import { mountedShare } from './share.ts'
 
 /** A container that has the volume, on the volume’s own node. */
 export const volumeUser = z.object({
@@ -68,6 +69,8 @@ export const volume = z.object({
   /** Those that a service would create it with otherwise than a node has it. */
   drifted: z.array(z.string()),
   failures: z.array(volumeFailure),
+  /** The size and free space of a mounted share, as of its last check. */
+  space: mountedShare.pick({ totalBytes: true, freeBytes: true }).optional(),
 })
 export type Volume = z.infer<typeof volume>
 

@@ -52,6 +52,7 @@ export function differences(before: ClusterState, after: ClusterState): ClusterC
     'goneAddress',
     'strains',
     'brokenWays',
+    'shares',
     'backups',
   ] as const
   if (Object.keys(parts).length === 0 && judged.every((key) => before[key] === after[key])) return null

@@ -40,7 +40,11 @@ export function dataIn(mounts: Mounts): ServiceData {
         mount.Type === 'cluster' ||
         (mount.Type === 'bind' && !isOnEveryNode(mount.Source))),
   )
+  const shares = mounts.filter(({ VolumeOptions: options }) =>
+    ['nfs', 'cifs'].includes(volumeKind('local', options?.DriverConfig?.Options ?? {})),
+  )
   return {
+    ...(shares.length === 0 ? {} : { shares: shares.map((mount) => mount.Source) }),
     written: written.map((mount) => mount.Source),
     localVolumes: mounts
       .filter(({ Type: type, VolumeOptions: options }) => {

@@ -17,6 +17,8 @@ export const findingWords: Partial<Record<Finding, string>> = {
   dataLeft: 'a service runs without its data',
   updatePaused: 'an update stopped',
   diskFull: 'a disk is nearly full',
+  shareHung: 'a share is not responding',
+  shareFull: 'a share is nearly full',
   memoryFull: 'a node has no memory left',
   memoryNearLimit: 'a service is close to its memory limit',
   outOfMemory: 'a service ran out of memory',
