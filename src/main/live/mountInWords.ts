@@ -1,6 +1,6 @@
 // Why a mount failed, in plain words: what the kernel says comes through the engine as one errno text at the end.
 import type { MountOutcome } from '../../shared/model/share.ts'
-import { mountPassword } from '../../shared/volumeOptions.ts'
+import { maskedMessage } from '../../shared/volumeOptions.ts'
 
 export interface MountFailure {
   readonly outcome: MountOutcome
@@ -137,10 +137,5 @@ export function mountFailure(error: string): MountFailure | null {
   return { outcome: found?.outcome ?? 'failed', cause, volume }
 }
 
-const passwordInText = new RegExp(`${mountPassword}?(?=,(?!,)|: [^:,\\n]*$|$)`, 'gim')
-
-/**
- * The text with passwords among mount options made unreadable; engines repeat them in their errors. One may hold spaces and
- * colons: it ends at the next option, or at the last colon, behind which stands the cause.
- */
-export const withoutMountPasswords = (text: string): string => text.replace(passwordInText, '$1…')
+/** Engines repeat the mount options, including the password, in their errors. */
+export const withoutMountPasswords = maskedMessage

@@ -1,5 +1,6 @@
 // A service: what is asked for and, from `status=true`, how much of it runs.
 import { z } from 'zod'
+import { databaseStorage } from './databaseStorage.ts'
 
 export const serviceMode = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('replicated'), replicas: z.number().int() }),
@@ -143,6 +144,8 @@ export const service = z.object({
   /** Cores times 10^9 that one task may use; 0: no limit. */
   cpuLimit: z.number(),
   data: serviceData,
+  /** Only on services that run a database. */
+  database: databaseStorage.optional(),
   withoutData: z.array(withoutData),
   /** How long a new task may take until its health check calls it healthy; milliseconds, 0 without one. */
   healthCheckMs: z.number(),
