@@ -1,4 +1,5 @@
 // REST: the data of a cluster with its backups, and where they are kept. What makes, tests and restores them goes to /api/actions.
+import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { destinationDraft } from '../../shared/model/backupDestination.ts'
 import type { BackupsReading } from '../../shared/model/backupReading.ts'
@@ -17,7 +18,20 @@ export const backupRoutes: readonly Route[] = [
       let last: BackupsReading | null = null
       for await (const each of client.backups.read({ connectionId }, { signal })) last = each
       if (last === null) throw new AppError('internal', 'The backups were not read.')
-      return { kind: 'data', data: last.data, beside: { unreached: unreachedOf(last.nodes) } }
+      return {
+        kind: 'data',
+        data: last.data,
+        beside: { unreached: unreachedOf(last.nodes), unsupported: last.unsupported },
+      }
+    },
+  },
+  {
+    method: 'POST',
+    path: `${path}/accept-size`,
+    run: async (request) => {
+      const { dataId } = checked(z.object({ dataId: z.string() }), request.body)
+      const connectionId = await chosenConnection(request)
+      return data(await request.client.backups.acceptSize({ connectionId, dataId }))
     },
   },
   {

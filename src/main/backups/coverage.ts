@@ -1,13 +1,15 @@
 // Which services have a backup of the data that they keep on a node's own disk, told to the live picture: its findings and the forecast
 // of a node's failure say so.
-import type { BackupManifest } from '../../shared/model/backup.ts'
+import { isUsable, type BackupManifest } from '../../shared/model/backup.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { ServiceBackups } from '../live/clusterState.ts'
 import type { Clusters } from '../live/clusters.ts'
+import type { BackupStore } from './copies.ts'
 import { backupLabel, databaseOf } from './databaseImages.ts'
 import type { DestinationBook } from './destinationBook.ts'
+import { belongsTo } from './identity.ts'
 
-type Copy = Pick<BackupManifest, 'cluster' | 'kind' | 'name' | 'createdAt'>
+type Copy = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
 
 /** Pure. @param copies of this cluster */
 export function coverage(services: Iterable<Service>, copies: readonly Copy[]): ServiceBackups {
@@ -35,31 +37,26 @@ export function coverage(services: Iterable<Service>, copies: readonly Copy[]): 
 
 interface Parts {
   readonly clusters: Pick<Clusters, 'all' | 'picture' | 'setBackups' | 'onChange'>
-  readonly book: Pick<DestinationBook, 'list' | 'seen' | 'onChange'>
+  readonly book: Pick<DestinationBook, 'onChange'>
+  readonly store: Pick<BackupStore, 'known'>
 }
 
 /** Looks again when services or copies change. @returns how to stop */
-export function tellCoverage({ clusters, book }: Parts): () => void {
-  let copies: readonly Copy[] | null = null
+export function tellCoverage({ clusters, book, store }: Parts): () => void {
   const told = new Map<string, readonly [services: unknown, copies: unknown]>()
   const look = (): void => {
-    copies ??= book.list().flatMap(({ name }) => book.seen(name).map(({ manifest }) => manifest))
-    for (const { id, name } of clusters.all()) {
+    const copies = store.known()
+    for (const connection of clusters.all()) {
+      const { id } = connection
       const services = clusters.picture(id)?.services
       const [before, copiesBefore] = told.get(id) ?? []
       if (services === undefined || (before === services && copiesBefore === copies)) continue
       told.set(id, [services, copies])
-      const own = copies.filter(({ cluster }) => cluster === name)
+      const own = copies.filter((copy) => belongsTo(copy, connection) && isUsable(copy))
       const found = coverage(services.values(), own)
       clusters.setBackups(id, found.size > 0 ? found : null)
     }
   }
-  const stops = [
-    clusters.onChange(look),
-    book.onChange(() => {
-      copies = null
-      look()
-    }),
-  ]
+  const stops = [clusters.onChange(look), book.onChange(look)]
   return () => stops.forEach((stop) => stop())
 }

@@ -1,22 +1,31 @@
 // Destinations and what was last seen at each, in the database.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { backupManifest, type BackupManifest } from '../../shared/model/backup.ts'
+import {
+  backupManifest,
+  fileProblem,
+  type BackupManifest,
+  type FileProblem,
+} from '../../shared/model/backup.ts'
 import { backupDestination } from '../../shared/model/backupDestination.ts'
 import { destinationState } from '../../shared/model/backupReading.ts'
 import { inStore } from '../store/database.ts'
+import { redactTest } from './manifests.ts'
 
 /** A manifest as it was read; `version` changes with its file. */
 export interface SeenCopy {
   readonly path: string
   readonly version: string
   readonly manifest: BackupManifest
+  readonly fileProblem?: FileProblem | undefined
 }
 
 /** A destination, and how it was when it was last asked. */
 const keptDestination = backupDestination.extend({
   seenAt: destinationState.shape.seenAt.default(null),
   problem: destinationState.shape.problem.default(null),
+  /** Swarm ids by cluster name, for backups that record only the name. See `claimLegacyBackups`. */
+  legacyOwners: z.array(z.object({ cluster: z.string(), swarmId: z.string() })).optional(),
 })
 export type KeptDestination = z.infer<typeof keptDestination>
 
@@ -27,7 +36,8 @@ export interface DestinationBook {
   save(destination: KeptDestination): void
   /** With what was seen there. */
   remove(name: string): void
-  seen(destination: string): SeenCopy[]
+  /** @param folder limits the result to this folder */
+  seen(destination: string, folder?: string): SeenCopy[]
   see(destination: string, copies: readonly SeenCopy[]): void
   forget(destination: string, paths: readonly string[]): void
   /** Calls `listener` after each change; answers how to stop. */
@@ -35,6 +45,7 @@ export interface DestinationBook {
 }
 
 const destinationRow = z.object({ document: z.string() })
+const copyDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
 const copyRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
 
 export function destinationBook(database: DatabaseSync): DestinationBook {
@@ -73,21 +84,29 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       ),
     remove: (name) =>
       each('remove the destination of backups', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
-    seen: (destination) =>
+    seen: (destination, folder = '') =>
       inStore('read the list of backups', () =>
         database
-          .prepare('SELECT path, version, document FROM backup_copies WHERE destination = ?')
-          .all(destination)
+          .prepare(
+            'SELECT path, version, document FROM backup_copies WHERE destination = ?1 AND substr(path, 1, length(?2)) = ?2',
+          )
+          .all(destination, folder === '' ? '' : `${folder}/`)
           .map((row) => {
             const { path, version, document } = copyRow.parse(row)
-            return { path, version, manifest: backupManifest.parse(JSON.parse(document)) }
+            const { fileProblem: problem, ...manifest } = copyDocument.parse(JSON.parse(document))
+            return { path, version, manifest: redactTest(manifest), fileProblem: problem }
           }),
       ),
     see: (destination, copies) =>
       each(
         'note backups',
         'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
-        copies.map(({ path, version, manifest }) => [destination, path, version, JSON.stringify(manifest)]),
+        copies.map((copy) => [
+          destination,
+          copy.path,
+          copy.version,
+          JSON.stringify({ ...copy.manifest, fileProblem: copy.fileProblem }),
+        ]),
       ),
     forget: (destination, paths) =>
       each(

@@ -12,6 +12,7 @@ import { expandPath } from '../platform/paths.ts'
 import { splitEndpoint, strangersOn, type EndpointSecrets } from '../store/endpointSecrets.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { DestinationBook, KeptDestination } from './destinationBook.ts'
+import { opensExistingBackups } from './manifests.ts'
 import { folderPlace } from './places/folderPlace.ts'
 import type { Place } from './places/place.ts'
 import { s3Place } from './places/s3Place.ts'
@@ -84,11 +85,11 @@ export class Destinations {
     if (passphrase !== null && known !== null && passphrase !== known)
       throw new AppError('input.invalid', 'The passphrase cannot be changed: older backups need it.', {
         field: 'passphrase',
-        hint: 'Add another destination to use another passphrase.',
+        hint: 'To use another passphrase, add a destination with another folder.',
       })
-    await this.#tried(place, login, signal)
+    await this.#tried(place, login, known === null ? passphrase : null, signal)
     const saved = { name: draft.name, place, encrypted: passphrase !== null || before?.encrypted === true }
-    book.save({ ...saved, seenAt: before?.seenAt ?? null, problem: null })
+    book.save({ ...before, ...saved, seenAt: before?.seenAt ?? null, problem: null })
     await secrets.keepAll(owners.destination(draft.name), login)
     if (passphrase !== null) await secrets.keep(owners.destinationPassphrase(draft.name), 0, passphrase)
     await this.#letGo(draft.name)
@@ -185,7 +186,12 @@ export class Destinations {
     }
   }
 
-  async #tried(where: BackupPlace, login: EndpointSecrets, signal: AbortSignal): Promise<void> {
+  async #tried(
+    where: BackupPlace,
+    login: EndpointSecrets,
+    newPassphrase: string | null,
+    signal: AbortSignal,
+  ): Promise<void> {
     const name = randomUUID()
     const path = `swarmdeck-test/${name}`
     try {
@@ -198,6 +204,15 @@ export class Destinations {
       await place.remove([path], signal)
       if (read.toString() !== name || !files.some((file) => file.path === path))
         throw new AppError('backup.destinationRefused', 'What was written there is not what is read back.')
+      if (newPassphrase !== null && !(await opensExistingBackups(place, newPassphrase, signal)))
+        throw new AppError(
+          'input.invalid',
+          'This passphrase does not open the encrypted backups that are already there.',
+          {
+            field: 'passphrase',
+            hint: 'Enter their passphrase. To use a new one, choose another folder.',
+          },
+        )
       if (where.kind !== 's3') await place.write(marker, textOf(markerText), signal)
     } catch (error) {
       if (!(error instanceof AppError) || !/^backup\.|^host\.commandFailed$/.test(error.code)) throw error

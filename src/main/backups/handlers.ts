@@ -6,10 +6,13 @@ import type { ActionTools } from '../actions/accepted.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import { backedData, type BackupRule } from './backedData.ts'
-import type { Copies, KeptCopy } from './copies.ts'
+import type { BackupStore } from './copies.ts'
 import type { DestinationBook } from './destinationBook.ts'
+import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import { readData, type DataReading } from './findData.ts'
+import { belongsTo, dataIdOfCopy } from './identity.ts'
+import { sizeDrops } from './retention.ts'
 
 interface Parts {
   readonly clusters: Clusters
@@ -17,7 +20,7 @@ interface Parts {
   readonly tools: (connection: ActionTools['connection']) => ActionTools
   readonly book: DestinationBook
   readonly destinations: Destinations
-  readonly copies: Copies
+  readonly copies: BackupStore
   readonly rules: (connectionId: string) => readonly BackupRule[]
   /** Names of the rules that back up to it, of all clusters. */
   readonly rulesTo: (destination: string) => readonly string[]
@@ -25,10 +28,16 @@ interface Parts {
 
 export function backupsHandlers(parts: Parts): Handlers['backups'] {
   const { clusters, audit, book, destinations, copies } = parts
-  const record = (caller: Caller, what: string, target: string, text: string): void => {
+  const record = (
+    caller: Caller,
+    what: string,
+    target: string,
+    text: string,
+    connection?: ActionTools['connection'],
+  ): void => {
     audit.add({
-      connectionId: null,
-      connectionName: '',
+      connectionId: connection?.id ?? null,
+      connectionName: connection?.name ?? '',
       who: caller.user,
       via: caller.via,
       what,
@@ -39,33 +48,29 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       detail: '',
     })
   }
-  const states = (): DestinationState[] =>
+  const states = (caller: Caller): DestinationState[] =>
     book.list().map((each) => {
-      const seen = book.seen(each.name)
-      const storedBytes = seen.reduce((sum, { manifest }) => sum + manifest.storedBytes, 0)
-      return { ...each, copies: seen.length, storedBytes }
+      const stored = copies
+        .known()
+        .filter(({ destination, fileProblem }) => destination === each.name && fileProblem !== 'missing')
+      const storedBytes = stored.reduce((sum, copy) => sum + copy.storedBytes, 0)
+      return visibleDestination({ ...each, copies: stored.length, storedBytes }, caller)
     })
-  const seenCopies = (): KeptCopy[] =>
-    book
-      .list()
-      .flatMap(({ name: destination }) =>
-        book.seen(destination).map(({ path, manifest }) => ({ ...manifest, path, destination })),
-      )
-      .sort((a, b) => b.createdAt.localeCompare(a.createdAt))
   const reading = (
     connectionId: string,
-    { access }: Caller,
-    { nodes, data }: DataReading,
+    caller: Caller,
+    found: DataReading,
     ended: boolean,
   ): BackupsReading => {
-    const { name } = clusters.connection(connectionId)
-    const isForAll = (access?.clusters ?? null) === null
-    const seen = seenCopies().filter(({ cluster }) => isForAll || cluster === name)
-    const names = clusters.all().map((each) => each.name)
+    const swarm = clusters.connection(connectionId)
+    const isForAll = (caller.access?.clusters ?? null) === null
+    const seen = copies.known().filter((copy) => isForAll || belongsTo(copy, swarm))
+    const others = clusters.all().filter(({ id }) => id !== connectionId)
     return {
-      nodes: [...nodes],
-      data: backedData(name, names, { data, nodes }, seen, parts.rules(connectionId)),
-      destinations: states(),
+      nodes: [...found.nodes],
+      data: backedData(swarm, others, found, seen, parts.rules(connectionId)),
+      unsupported: [],
+      destinations: states(caller),
       ended,
     }
   }
@@ -94,7 +99,39 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       }
       yield reading(connectionId, caller, found, true)
     },
-    destinations: async () => states(),
+    acceptSize: async ({ connectionId, dataId }, { signal, caller }) => {
+      const connection = clusters.connection(connectionId)
+      if (connection.readOnly)
+        throw new AppError(
+          'connection.readOnly',
+          `${connection.name} is read-only, so its backups cannot be changed.`,
+        )
+      const own = copies
+        .known()
+        .filter((copy) => belongsTo(copy, connection) && dataIdOfCopy(copy) === dataId)
+      if (own[0] === undefined)
+        throw new AppError(
+          'backup.notFound',
+          `${connection.name} has no backup with the data id ${dataId}.`,
+          {
+            field: 'dataId',
+            hint: 'Use a dataId from the list of backups.',
+          },
+        )
+      for (const series of Map.groupBy(own, ({ destination }) => destination).values()) {
+        const newest = series.find(({ fileProblem }) => fileProblem === undefined)
+        if (newest === undefined || sizeDrops(series).length === 0) continue
+        await copies.amend(newest, { sizeAcceptedAt: newest.createdAt }, signal)
+        record(
+          caller,
+          'backup.acceptSize',
+          newest.name,
+          `accepted the size of its backup in ${newest.destination}`,
+          connection,
+        )
+      }
+    },
+    destinations: async (_, { caller }) => states(caller),
     saveDestination: async ({ isNew, ...draft }, { signal, caller }) => {
       const saved = await destinations.save(draft, isNew, signal)
       record(

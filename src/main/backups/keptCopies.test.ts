@@ -12,17 +12,20 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { zstdDecompressSync } from 'node:zlib'
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { pack } from 'tar-stream'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import type { Caller } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
 import { passingDatabase } from '../store/database.ts'
 import { Secrets } from '../store/secrets.ts'
-import type { Copies, NewCopy } from './copies.ts'
+import type { BackupStore, Copies, KeptCopy, NewCopy } from './copies.ts'
 import { destinationBook } from './destinationBook.ts'
 import { Destinations } from './destinations.ts'
 import { keptCopies } from './keptCopies.ts'
+import { swarmCopies } from './swarmCopies.ts'
 
 const { signal } = new AbortController()
-const keep = { copies: 7, days: 0 }
 const volume: NewCopy = {
   kind: 'volume',
   cluster: 'prod/eu',
@@ -39,6 +42,7 @@ const unexpected = (): never => {
 
 let folder: string
 let now: Date
+let store: BackupStore
 let copies: Copies
 let destinations: Destinations
 beforeEach(async () => {
@@ -49,10 +53,18 @@ beforeEach(async () => {
   const safe = { persistent: false, reason: null, seal: unexpected, open: unexpected }
   const secrets = new Secrets(database, safe, () => {})
   destinations = new Destinations({ book, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
-  copies = keptCopies({ book, destinations, log: () => {}, now: () => now })
+  store = keptCopies({ book, destinations, log: () => {}, now: () => now })
+  copies = copiesFor('swarm1')
   await destinations.save({ name: 'nas', place: { kind: 'folder', path: folder } }, true, signal)
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+const copiesFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume.cluster): Copies =>
+  swarmCopies(
+    { store, swarm: () => ({ swarmId, name }), log: () => {}, now: () => now },
+    { via: 'rest', user: 'test', ...caller },
+  )
+const dataFile = ({ path, file }: KeptCopy): string => join(folder, path, '..', file)
 
 async function* pieces(...parts: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
   for (const part of parts) yield Buffer.from(part)
@@ -68,15 +80,15 @@ const nextDay = (): void => {
 
 test('keeps a copy that zstd unpacks and that is read back as it was given', async () => {
   const data = randomBytes(3_000_000)
-  const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), keep, signal)
+  const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), signal)
 
-  expect(copy.path).toBe('prod_eu/shop_uploads/2026-12-23T030000Z.json')
+  expect(copy.path).toBe('prod_eu/shop_uploads/2026-12-23T030000Z-swarm1.json')
   const file = join(folder, 'prod_eu/shop_uploads', copy.file)
   expect(zstdDecompressSync(readFileSync(file)).equals(data)).toBe(true)
   expect((await buffer(copies.read(copy, signal))).equals(data)).toBe(true)
   expect(await copies.list('nas', signal)).toEqual([copy])
   const tested = { at: now.toISOString(), passed: true, detail: '3 files' }
-  await copies.noteTest(copy, tested, signal)
+  await copies.recordLoad(copy, { holds: '3 files' })
   expect(await copies.find(copy, signal)).toEqual({ ...copy, tested })
   expect(await copies.list('nas', signal)).toEqual([{ ...copy, tested }])
 })
@@ -84,21 +96,35 @@ test('keeps a copy that zstd unpacks and that is read back as it was given', asy
 test('encrypts where the destination asks for it, and opens that with its passphrase only', async () => {
   const place = { kind: 'folder', path: folder } as const
   await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
-  const copy = await copies.add('safe', volume, pieces('secret data'), keep, signal)
-  expect(copy.file).toBe('2026-12-23T030000Z.tar.zst.age')
+  await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
+  const copy = await copies.add('safe', volume, pieces('secret data'), signal)
+  expect(copy.file).toBe('2026-12-23T030000Z-swarm1.tar.zst.age')
   const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', copy.file))
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
   expect((await buffer(copies.read(copy, signal))).toString()).toBe('secret data')
-  await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
-  await expect(buffer(copies.read({ ...copy, destination: 'other' }, signal))).rejects.toThrow('passphrase')
-})
+
+  const error: unknown = await buffer(copies.read({ ...copy, destination: 'other' }, signal)).catch(
+    (thrown: unknown) => thrown,
+  )
+  expect(error).toMatchObject({ code: 'backup.destinationRefused' })
+  await copies.recordLoad(copy, { error })
+  expect((await copies.find(copy, signal)).tested).toBeUndefined()
+
+  await expect(
+    destinations.save({ name: 'again', place, passphrase: 'wrong horse' }, true, signal),
+  ).rejects.toMatchObject({
+    code: 'input.invalid',
+    field: 'passphrase',
+  })
+  await destinations.save({ name: 'again', place, passphrase: 'correct horse' }, true, signal)
+}, 120_000)
 
 test('keeps nothing of data that breaks off, is stopped, or finds no folder', async () => {
   async function* broken(): AsyncIterable<Uint8Array> {
     yield randomBytes(1_000_000)
     throw new Error('the link broke')
   }
-  await expect(copies.add('nas', volume, broken(), keep, signal)).rejects.toThrow('the link broke')
+  await expect(copies.add('nas', volume, broken(), signal)).rejects.toThrow('the link broke')
 
   const stopping = new AbortController()
   async function* endless(): AsyncIterable<Uint8Array> {
@@ -107,19 +133,17 @@ test('keeps nothing of data that breaks off, is stopped, or finds no folder', as
       yield randomBytes(1_000_000)
     }
   }
-  await expect(copies.add('nas', volume, endless(), keep, stopping.signal)).rejects.toThrow(
-    'stopped by the user',
-  )
+  await expect(copies.add('nas', volume, endless(), stopping.signal)).rejects.toThrow('stopped by the user')
   expect(files()).toEqual([])
 
   rmSync(folder, { recursive: true })
-  await expect(copies.add('nas', volume, pieces('a'), keep, signal)).rejects.toMatchObject({
+  await expect(copies.add('nas', volume, pieces('a'), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
   })
 })
 
 test('says so when a copy is not what was written', async () => {
-  const copy = await copies.add('nas', volume, pieces(randomBytes(500_000)), keep, signal)
+  const copy = await copies.add('nas', volume, pieces(randomBytes(500_000)), signal)
   const file = join(folder, 'prod_eu/shop_uploads', copy.file)
   const whole = readFileSync(file)
   truncateSync(file, 300_000)
@@ -132,25 +156,139 @@ test('says so when a copy is not what was written', async () => {
   ).rejects.toMatchObject({ code: 'backup.notFound' })
 })
 
-test('keeps copies by number and age, those of other nodes, and tidies what was left over', async () => {
-  await copies.add('nas', { ...volume, node: 'node5' }, pieces('other'), keep, signal)
-  for (let day = 0; day < 4; day += 1) {
-    await copies.add('nas', volume, pieces(String(day)), { copies: 2, days: 0 }, signal)
-    nextDay()
-  }
-  const contents = async (): Promise<string[]> => {
-    const found = await copies.list('nas', signal)
-    return Promise.all(found.map(async (copy) => (await buffer(copies.read(copy, signal))).toString()))
-  }
-  expect(await contents()).toEqual(['3', '2', 'other'])
+test('stores a stream that is already compressed as it is', async () => {
+  const zstd = zstdCompressSync('from the node')
+  const copy = await copies.add('nas', volume, { zstd: pieces(zstd), bytes: () => 13 }, signal)
+  expect(readFileSync(dataFile(copy))).toEqual(zstd)
+  expect((await buffer(copies.read(copy, signal))).toString()).toBe('from the node')
+})
 
+test('lists a missing or cut file as such, until it is back', async () => {
+  const copy = await copies.add('nas', volume, pieces(randomBytes(5000)), signal)
+  const whole = readFileSync(dataFile(copy))
+  const problems = async () =>
+    [...(await copies.list('nas', signal)), ...store.known()].map(({ fileProblem }) => fileProblem)
+  truncateSync(dataFile(copy), 2500)
+  expect(await problems()).toEqual(['wrongSize', 'wrongSize'])
+  rmSync(dataFile(copy))
+  expect(await problems()).toEqual(['missing', 'missing'])
+  writeFileSync(dataFile(copy), whole)
+  expect(await problems()).toEqual([undefined, undefined])
+})
+
+test('fails if the destination stores less than it accepted', async () => {
+  const open = destinations.open.bind(destinations)
+  destinations.open = async (...request) => {
+    const place = await open(...request)
+    return {
+      ...place,
+      write: async (path, ...rest) => {
+        await place.write(path, ...rest)
+        if (path.endsWith('.zst')) truncateSync(join(folder, path), 5)
+      },
+    }
+  }
+  await expect(copies.add('nas', volume, pieces('data'), signal)).rejects.toMatchObject({
+    code: 'backup.destinationRefused',
+  })
+  expect([files(), store.known()]).toEqual([[], []])
+})
+
+test('records a failed restore without its message, and redacts what earlier versions recorded', async () => {
+  const copy = await copies.add('nas', volume, pieces('data'), signal)
+  const manifest = join(folder, copy.path)
+  await copies.recordLoad(copy, { error: new AppError('link.lost', 'The link broke.') })
+  expect(store.known()[0]?.tested).toBeUndefined()
+  await copies.recordLoad(copy, { error: new AppError('host.commandFailed', 'INSERT Jane Doe') })
+  expect(store.known()[0]?.tested?.passed).toBe(false)
+  expect(readFileSync(manifest, 'utf8')).not.toContain('Jane')
+
+  const listWith = async (detail: string) => {
+    writeFileSync(
+      manifest,
+      JSON.stringify({ ...copy, tested: { at: copy.createdAt, passed: false, detail } }),
+    )
+    return (await copies.list('nas', signal))[0]?.tested
+  }
+  expect(await listWith('INSERT Jane Doe')).toMatchObject({
+    passed: false,
+    detail: expect.not.stringContaining('Jane'),
+  })
+  expect(await listWith('The passphrase of nas does not open this backup.')).toBeUndefined()
+})
+
+test('recognizes a backup without files, tables or keys', async () => {
+  const tar = (...names: string[]): Promise<Buffer> => {
+    const archive = pack()
+    for (const name of names) archive.entry({ name, type: name.endsWith('/') ? 'directory' : 'file' }, '')
+    archive.finalize()
+    return buffer(archive)
+  }
+  const samples = [
+    ['volume', await tar('volume/', 'volume/ü/'), await tar('volume/', 'volume/a')],
+    ['postgres', 'CREATE ROLE app;\n', 'CREATE ROLE app;\nCREATE TABLE public.a (\n'],
+    [
+      'redis',
+      Buffer.from('REDIS0010\xFF', 'latin1'),
+      Buffer.from('REDIS0010\xFE\0\xFB\x01\0\0\x01a\x01b\xFF', 'latin1'),
+    ],
+  ] as const
+  for (const [kind, ...contents] of samples) {
+    const found = []
+    for (const content of contents)
+      found.push((await copies.add('nas', { ...volume, kind }, pieces(content), signal)).empty)
+    expect([kind, ...found]).toEqual([kind, true, undefined])
+  }
+})
+
+test('two swarms of one name write at the same time, and neither prunes or reaches the other', async () => {
+  const access = {
+    id: 't',
+    role: 'operator',
+    clusters: new Set(['c']),
+    stacks: null,
+    find: () => ({}),
+  } as const
+  const second = copiesFor('swarm2', { access })
+  const [first] = await Promise.all(
+    [copies, second].map((each) => each.add('nas', volume, pieces('a'), signal)),
+  )
+  nextDay()
+  const added = await second.add('nas', volume, pieces('b'), signal)
+  expect(await second.prune(added, { copies: 1, days: 0 }, signal)).toMatchObject([{ swarmId: 'swarm2' }])
+  expect(await copies.list('nas', signal)).toEqual([added, first])
+  expect(await second.list('nas', signal)).toEqual([added])
+  const foreign = { destination: 'nas', path: first?.path ?? '' }
+  for (const attempt of [() => buffer(second.read(foreign, signal)), () => second.remove([foreign], signal)])
+    await expect(attempt()).rejects.toMatchObject({ code: 'access.denied' })
+})
+
+test('prunes what the preview listed, also from before a rename, and a manual backup only if asked', async () => {
+  const rule = copiesFor('swarm1', { ruleId: 'nightly' })
+  const ofRule = await rule.add('nas', volume, pieces('rule'), signal)
+  const otherNode = await copies.add('nas', { ...volume, node: 'node5' }, pieces('other'), signal)
+  nextDay()
+  const manual = await copies.add('nas', volume, pieces('manual'), signal)
+  nextDay()
+  const renamed = copiesFor('swarm1', {}, 'production')
+  const keep = { copies: 1, days: 0 }
+  const preview = (asked?: typeof keep) => renamed.wouldDelete('nas', [manual.dataId ?? ''], asked, signal)
+  expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
+  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, pieces('new'), signal)
+  expect(await renamed.prune(added, undefined, signal)).toEqual([])
+  expect(await renamed.prune(added, keep, signal)).toEqual([manual])
+  expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ofRule, otherNode]))
+})
+
+test('removes what an interrupted backup left, and no other file', async () => {
+  await copies.add('nas', volume, pieces('1'), signal)
   const left = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
   writeFileSync(left, 'half')
-  utimesSync(left, new Date('2026-12-20'), new Date('2026-12-20'))
   writeFileSync(join(folder, 'prod_eu/shop_uploads/notes.txt'), 'mine')
-  await copies.add('nas', volume, pieces('4'), { copies: 1, days: 2 }, signal)
-  expect(await contents()).toEqual(['4', '3', 'other'])
-  expect(files().filter((name) => !/^2026.*Z(-2)?\.(json|tar\.zst)$/.test(name))).toEqual(['notes.txt'])
+  for (const name of files())
+    utimesSync(join(folder, 'prod_eu/shop_uploads', name), new Date('2026-12-20'), new Date('2026-12-20'))
+  await copies.add('nas', volume, pieces('2'), signal)
+  expect(files()).toHaveLength(5)
 
   await copies.remove(await copies.list('nas', signal), signal)
   expect(files()).toEqual(['notes.txt'])

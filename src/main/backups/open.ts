@@ -2,18 +2,23 @@
 import { backUpData } from '../../shared/actions/backups.ts'
 import type { Action } from '../../shared/actions/index.ts'
 import type { Caller } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Failure } from '../alerts/failures.ts'
 import type { Core } from '../live/core.ts'
-import type { Copies } from './copies.ts'
+import { backupProblems, type BackupProblem } from './backedData.ts'
+import type { Copies, KeptCopy } from './copies.ts'
 import type { Lease } from '../store/lease.ts'
 import { tellCoverage } from './coverage.ts'
 import { tidyCutOff } from './tidyCutOff.ts'
 import { destinationBook } from './destinationBook.ts'
+import { maskError } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { backupsHandlers } from './handlers.ts'
-import { copiesOf, keptCopies } from './keptCopies.ts'
+import { belongsTo, claimLegacyBackups, dataIdOfCopy } from './identity.ts'
+import { keptCopies } from './keptCopies.ts'
+import { swarmCopies } from './swarmCopies.ts'
 
 declare module '../actions/accepted.ts' {
   interface ActionTools {
@@ -23,6 +28,12 @@ declare module '../actions/accepted.ts' {
 
 /** Destinations are looked at so often, whether somebody looks or not. */
 const lookEveryMs = 30 * 60_000
+
+const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => string>> = {
+  damaged: (name) => `The newest backup of ${name} is damaged`,
+  untrusted: (name) => `A backup of ${name} could not be restored`,
+  undersized: (name) => `A backup of ${name} is empty or much smaller than before`,
+}
 
 interface Parts {
   readonly tools: (connection: ActionTools['connection']) => ActionTools
@@ -50,9 +61,8 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
     fetch: deps.fetch ?? fetch,
   })
   const copies = keptCopies({ book, destinations, log: deps.log })
-  /** A token for some clusters reaches only their copies. */
-  const toolsOf = ({ name }: ActionTools['connection'], { access }: Caller): { readonly copies: Copies } => ({
-    copies: (access?.clusters ?? null) === null ? copies : copiesOf(name, copies),
+  const toolsOf = ({ id }: ActionTools['connection'], caller: Caller): { readonly copies: Copies } => ({
+    copies: swarmCopies({ store: copies, swarm: () => clusters.connection(id), log: deps.log }, caller),
   })
   const backupsOf = ({ actions }: ScheduledRule) =>
     actions.flatMap((action) => backUpData.schema.safeParse(action).data ?? [])
@@ -73,27 +83,56 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
       ),
   })
   /** Those that hold backups of this cluster, or are to. Where a rule failed for it, that is told. */
-  const failures = (connectionId: string): Failure[] => {
-    const { name: cluster } = clusters.connection(connectionId)
+  const destinationFailures = (connectionId: string, stored: readonly KeptCopy[]): Failure[] => {
     const wanted = rules(connectionId).flatMap((rule) =>
       backupsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
     )
-    return book.list().flatMap(({ name, problem }): Failure[] => {
+    return book.list().flatMap((saved): Failure[] => {
+      const { name, problem } = saved
       const own = wanted.filter(({ destination }) => destination === name)
       if (problem === null || own.some(({ failed }) => failed)) return []
-      if (own.length === 0 && !book.seen(name).some(({ manifest }) => manifest.cluster === cluster)) return []
+      if (own.length === 0 && !stored.some(({ destination }) => destination === name)) return []
       return [
         {
           about: `destination ${name}`,
           what: 'automation',
           target: name,
           text: `Backups cannot be kept in ${name}`,
-          because: problem.message,
+          because: maskError(AppError.fromData(problem), saved).message,
           isBackup: true,
         },
       ]
     })
   }
+  const failures = (connectionId: string): Failure[] => {
+    const swarm = clusters.connection(connectionId)
+    const stored = copies.known().filter((copy) => belongsTo(copy, swarm))
+    const problems = [...Map.groupBy(stored, dataIdOfCopy)].flatMap(([dataId, series]) => {
+      const name = series[0]?.name ?? ''
+      return backupProblems(series).map(({ state, why }): Failure => ({
+        about: `backup ${state} ${dataId}`,
+        what: 'automation',
+        target: name,
+        text: PROBLEM_TITLES[state](name),
+        because: why,
+        isBackup: true,
+      }))
+    })
+    return [...destinationFailures(connectionId, stored), ...problems]
+  }
+  const claimLegacy = (): void => {
+    const unclaimed = copies.known().filter(({ swarmId }) => swarmId === undefined)
+    for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
+      const claims = claimLegacyBackups(stored, clusters.all())
+      // Saving calls this function again, which may already have claimed the backups at this destination.
+      const saved = claims.length === 0 ? undefined : book.list().find((each) => each.name === name)
+      const owners = saved?.legacyOwners ?? []
+      const added = claims.filter(({ cluster }) => !owners.some((owner) => owner.cluster === cluster))
+      if (saved !== undefined && added.length > 0)
+        book.save({ ...saved, legacyOwners: [...owners, ...added] })
+    }
+  }
+  claimLegacy()
   const background = (lease: Lease): (() => void) => {
     const stop = new AbortController()
     const look = (): void => {
@@ -107,7 +146,11 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
       stop.abort()
     }
   }
-  const stops = [tellCoverage({ clusters, book })]
+  const stops = [
+    clusters.onChange(claimLegacy),
+    book.onChange(claimLegacy),
+    tellCoverage({ clusters, book, store: copies }),
+  ]
   return {
     tools: toolsOf,
     handlers: { backups: handlers },

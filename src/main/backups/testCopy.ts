@@ -6,12 +6,12 @@ import { preciseBytes } from '../../shared/units.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { consequence } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
-import { passes } from '../actions/follow.ts'
-import { takeSteps, type Step } from '../actions/steps.ts'
+import { takeSteps, type Glimpse, type Step } from '../actions/steps.ts'
 import { dayOf } from '../cluster/recovery/recoveryScene.ts'
 import { reachOf } from '../nodes/reach.ts'
 import type { KeptCopy } from './copies.ts'
 import { loadCopy, type Loading } from './loadCopy.ts'
+import { holdsNothing } from './manifests.ts'
 import { roomOn } from './roomOn.ts'
 import { serverOf } from './restorePlan.ts'
 
@@ -22,9 +22,9 @@ interface Plan extends Loading {
 }
 
 /** On the node that it came from, where that can be reached: it has the image. */
-async function testPlan(
-  { destination, copy: path, name }: Wish,
-  { engine, tools, signal }: Asked,
+export async function testPlan(
+  { destination, copy: path, name }: Omit<Wish, 'kind'>,
+  { engine, tools, signal }: Pick<Asked, 'engine' | 'tools' | 'signal'>,
 ): Promise<Plan> {
   const state = await tools.picture(signal)
   const copy =
@@ -49,9 +49,7 @@ async function newest(
   name: string,
   { tools, signal }: Pick<Asked, 'tools' | 'signal'>,
 ): Promise<KeptCopy> {
-  const found = (await tools.copies.list(destination, signal)).find(
-    (copy) => copy.name === name && copy.cluster === tools.connection.name,
-  )
+  const found = (await tools.copies.listOwn(destination, signal)).find((copy) => copy.name === name)
   if (found !== undefined) return found
   throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
 }
@@ -81,6 +79,23 @@ export async function previewTest(wish: Wish, asked: Asked): Promise<PreviewBody
   }
 }
 
+/** Loads the backup and records the result in its manifest. @returns what the backup holds */
+export async function* runTest(
+  plan: Plan,
+  tools: Asked['tools'],
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, string> {
+  const host = await tools.nodeHost(plan.node.id, signal)
+  try {
+    const holds = yield* loadCopy(host, plan, null, tools, signal)
+    await tools.copies.recordLoad(plan.copy, { holds })
+    return holds
+  } catch (error) {
+    if (!signal.aborted) await tools.copies.recordLoad(plan.copy, { error })
+    throw error
+  }
+}
+
 /** Errors: those of the destination; `backup.notFound`. */
 export async function testCopy(wish: Wish, asked: Asked): Promise<Accepted> {
   const { tools } = asked
@@ -90,22 +105,18 @@ export async function testCopy(wish: Wish, asked: Asked): Promise<Accepted> {
   const step: Step = {
     title: `Load it on ${node.hostname}`,
     async *take(_, signal) {
-      const note = (passed: boolean, detail: string): Promise<void> =>
-        tools.copies.noteTest(copy, { at: new Date().toISOString(), passed, detail }, signal)
       try {
-        holds = yield* loadCopy(await tools.nodeHost(node.id, signal), plan, null, tools, signal)
+        holds = yield* runTest(plan, tools, signal)
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
-        // A link that broke says nothing about the copy.
-        if (error instanceof AppError && !passes(error)) await note(false, error.message)
         throw error
       }
-      await note(true, holds)
       return { state: 'done', detail: holds }
     },
   }
   const closing = {
-    done: () => `The backup of ${copy.name} can be restored: ${holds}`,
+    done: () =>
+      `The backup of ${copy.name} ${copy.empty === true || holdsNothing(holds) ? 'is empty' : 'can be restored'}: ${holds}`,
     standing: () => 'Services and their data were not touched',
   }
   return {

@@ -19,7 +19,10 @@ export const backUpData = describeAction(
     /** Without sources: only those of this stack, as it is when the backup runs. */
     stack: reference.optional(),
     destination: reference,
+    /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
     keep: keepRule.prefault({}),
+    /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
+    testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume while it is read. Databases are dumped as they run. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
   }),

@@ -14,10 +14,16 @@ export const backupsContract = {
    * the whole again with each answer, and ends.
    */
   read: stream('latest', onConnection, backupsReading),
+  /**
+   * Accepts that the data is now empty or smaller. This ends the alert, and retention may delete the last full backup.
+   * Errors: `backup.notFound`, `connection.readOnly`, those of a destination.
+   */
+  acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
+  /** For viewers and for tokens of some clusters, addresses and logins are replaced with `hidden`. */
   destinations: query(z.object({}).optional(), z.array(destinationState), { clusters: 'none' }),
   /**
    * Writes, reads and removes a small file there, then saves it. Secrets that are left out stay.
-   * Errors: `input.invalid` at the field that is wrong, `object.name`, `ssh.*`.
+   * Errors: `input.invalid` at the field that is wrong (also for a passphrase that opens no existing backup), `object.name`, `ssh.*`.
    */
   saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
   /** Its copies stay where they are. Errors: `object.inUse` where a rule backs up to it. */

@@ -90,6 +90,8 @@ export interface Caller {
   readonly user: string
   /** What a named token may do; left out: everything. */
   readonly access?: Access
+  /** Set if an automation rule is the caller. */
+  readonly ruleId?: string
 }
 
 /** What a handler gets besides its parsed input. `signal` aborts when the caller cancels or goes away. */

@@ -32,8 +32,23 @@ export const clusterData = z.object({
   sizeBytes: z.number().nullable(),
   /** By the label `swarmdeck.backup=false` on the volume, or on all its services. */
   excluded: z.boolean(),
+  /** The normalized address of an NFS or CIFS volume. `node` is then only one of the nodes that can read it. */
+  share: z.string().nullish(),
 })
 export type ClusterData = z.infer<typeof clusterData>
+
+/** A mount of a service that Swarmdeck cannot back up. */
+export const unsupportedMount = z.object({
+  service: z.string(),
+  stack: z.string().nullable(),
+  kind: z.enum(['bind', 'anonymous', 'cluster']),
+  /** The host path of a bind mount, or the name of a cluster volume. */
+  source: z.string().nullable(),
+  target: z.string(),
+  /** By the service label `swarmdeck.backup=false`. */
+  excluded: z.boolean(),
+})
+export type UnsupportedMount = z.infer<typeof unsupportedMount>
 
 /** How the last tested restore of a copy went. */
 export const copyTest = z.object({
@@ -41,6 +56,8 @@ export const copyTest = z.object({
   passed: z.boolean(),
   /** One clause: what it held, as in `3 databases with 42 tables`, or what failed. */
   detail: z.string(),
+  /** The error code of a failure. Absent in manifests of earlier versions, whose `detail` may quote user data. */
+  code: z.string().optional(),
 })
 export type CopyTest = z.infer<typeof copyTest>
 
@@ -48,8 +65,13 @@ export type CopyTest = z.infer<typeof copyTest>
 export const backupManifest = z.object({
   format: z.literal(1),
   kind: dataKind,
-  /** The connection's name. */
+  /** The connection's name when the backup was made. */
   cluster: z.string(),
+  /** Absent in backups of earlier versions, as is `dataId`. See `backups/identity.ts`. */
+  swarmId: z.string().optional(),
+  dataId: z.string().optional(),
+  /** The rule that made the backup. Absent in manual backups. */
+  ruleId: z.string().optional(),
   /** What is copied again and again under one name: the volume's, or the database's service. */
   name: z.string(),
   service: z.string().nullable(),
@@ -66,6 +88,8 @@ export const backupManifest = z.object({
       labels: z.record(z.string(), z.string()),
     })
     .nullable(),
+  /** Where services mounted the volume, so that a restore finds its successor after a move. */
+  mounts: z.array(z.object({ service: z.string(), target: z.string() })).optional(),
   createdAt: z.iso.datetime(),
   /** Before compression. */
   bytes: z.number(),
@@ -75,10 +99,29 @@ export const backupManifest = z.object({
   sha256: z.string(),
   /** By the age format (`age -d`). */
   encrypted: z.boolean(),
-  /** Written later, by `Copies.noteTest`. */
+  /** It holds no files, tables, documents or keys. */
+  empty: z.boolean().optional(),
+  /** The last test or restore of this backup. */
   tested: copyTest.optional(),
+  /** The last test of an earlier backup of the same data, carried forward because retention deletes that backup. */
+  earlierTest: copyTest.optional(),
+  /** The creation time of the last backup whose smaller size the user accepted. Carried forward, too. */
+  sizeAcceptedAt: z.iso.datetime().optional(),
 })
 export type BackupManifest = z.infer<typeof backupManifest>
+
+/** How a backup's data file differed from its manifest when the destination was last listed. */
+export const fileProblem = z.enum(['missing', 'wrongSize'])
+export type FileProblem = z.infer<typeof fileProblem>
+
+interface Checks {
+  readonly fileProblem?: FileProblem | undefined
+  readonly tested?: CopyTest | undefined
+}
+
+/** Whether a backup counts: its file is intact, and its last test or restore did not fail. */
+export const isUsable = (copy: Checks): boolean =>
+  copy.fileProblem === undefined && copy.tested?.passed !== false
 
 /**
  * Copies with the same key are of the same data, one after the other: keep rules choose among them. Volumes of one name on two
@@ -92,7 +135,7 @@ export const seriesKey = ({
 }: Pick<BackupManifest, 'cluster' | 'kind' | 'name' | 'node'>): string =>
   JSON.stringify([cluster, kind, name, kind === 'volume' ? node : ''])
 
-/** How many copies of the same data (`seriesKey`) stay: the last `copies`, and all that are younger than `days`. The newest always stays. */
+/** How many usable backups of the same data are kept: the last `copies`, and all that are younger than `days`. */
 export const keepRule = z.object({
   copies: z.number().int().min(1).max(1000).default(7),
   days: z.number().int().min(0).max(3650).default(0),

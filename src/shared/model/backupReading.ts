@@ -1,26 +1,63 @@
 // The data of a cluster with its backups, as the page Backups shows it.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { backupManifest, clusterData } from './backup.ts'
+import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
 import { backupDestination } from './backupDestination.ts'
 import { nodeReading } from './volume.ts'
 
 /** `path` is that of its manifest at the destination: what actions name it by. */
 export const copySummary = backupManifest
-  .pick({ createdAt: true, node: true, bytes: true, storedBytes: true, encrypted: true, tested: true })
-  .extend({ destination: z.string(), path: z.string() })
+  .pick({
+    createdAt: true,
+    node: true,
+    bytes: true,
+    storedBytes: true,
+    encrypted: true,
+    tested: true,
+    earlierTest: true,
+    empty: true,
+  })
+  .extend({
+    destination: z.string(),
+    path: z.string(),
+    /** `legacy`: made by a version that recorded no ids. Such a backup is never deleted automatically. */
+    origin: z.enum(['rule', 'manual', 'legacy']).optional(),
+    fileProblem: fileProblem.optional(),
+    /** Empty or much smaller than an earlier backup, and the user has not accepted that. */
+    undersized: z.boolean().optional(),
+    /** The last full backup before an undersized one. Retention does not delete it. */
+    protected: z.boolean().optional(),
+  })
 export type CopySummary = z.infer<typeof copySummary>
 
 export const backedData = clusterData.extend({
+  /** Identifies the data within its swarm. */
+  dataId: z.string(),
   /**
-   * `untrusted`: the newest copy that was tested cannot be restored. `outOfDate`: older than its rule allows. `unreached`: the node
-   * of the volume does not answer. `unused`: only copies are known, since the data is gone, not in use, or covered by the dump of its database.
+   * - `untrusted`: the last test or restore failed.
+   * - `damaged`: the file of the newest backup is missing or has the wrong size.
+   * - `undersized`: a backup was empty or much smaller than the previous one.
+   * - `outOfDate`: the newest backup is older than its rule allows.
+   * - `unreached`: the node that has the data is unreachable.
+   * - `unused`: only backups exist. The data is gone, not in use, covered by a dump, or in another swarm.
    */
-  state: z.enum(['none', 'untrusted', 'unreached', 'outOfDate', 'backedUp', 'excluded', 'unused']),
+  state: z.enum([
+    'none',
+    'untrusted',
+    'damaged',
+    'undersized',
+    'unreached',
+    'outOfDate',
+    'backedUp',
+    'excluded',
+    'unused',
+  ]),
   /** What is wrong and why, in one or two sentences; null where nothing is. */
   why: z.string().nullable(),
-  /** The cluster that the copies are of, where that is not this one. */
+  /** Null for backups of this swarm. Otherwise the other swarm's name, which may equal this cluster's name. */
   cluster: z.string().nullable(),
+  /** The id of that other swarm, if its backups record one. */
+  otherSwarmId: z.string().optional(),
   /** Newest first. */
   copies: z.array(copySummary),
 })
@@ -39,6 +76,7 @@ export type DestinationState = z.infer<typeof destinationState>
 export const backupsReading = z.object({
   nodes: z.array(nodeReading),
   data: z.array(backedData),
+  unsupported: z.array(unsupportedMount),
   destinations: z.array(destinationState),
   ended: z.boolean(),
 })

@@ -7,6 +7,8 @@ import type { StatusAndWord } from '../../ui/status.ts'
 const states: Readonly<Record<BackedData['state'], StatusAndWord>> = {
   none: { status: 'bad', word: 'No backup' },
   untrusted: { status: 'bad', word: 'Test failed' },
+  damaged: { status: 'bad', word: 'Damaged' },
+  undersized: { status: 'warn', word: 'Check size' },
   unreached: { status: 'warn', word: 'Unreachable' },
   outOfDate: { status: 'warn', word: 'Out of date' },
   backedUp: { status: 'ok', word: 'Backed up' },
