@@ -84,6 +84,7 @@ sweep() {
     sleep 0.1
   done
   if [ -e "$LAB/settings" ]; then
+    umount -l "$LAB/disk" 2>/dev/null || true
     while umount -l "$LAB" 2>/dev/null; do :; done
     rm -rf --one-file-system "$LAB"
   fi

@@ -10,6 +10,19 @@ CONFIG
   identity $! >"$LAB/registry.pid"; disown
 }
 
+registry() {
+  # Without an owner, a lab counts as alive only while its registry runs.
+  [ -e "$LAB/guard" ] || fail "registry needs a lab that was started with LAB_OWNER"
+  case $1 in
+    stop) kill -9 "$(cut -d' ' -f1 "$LAB/registry.pid")" ;;
+    start)
+      start_registry
+      for _ in $(seq 300); do (: <"/dev/tcp/$NET.2/5000") 2>/dev/null && return 0; sleep 0.2; done
+      fail "the registry did not start; see $LAB/registry.log" ;;
+    *) fail "registry takes stop or start" ;;
+  esac
+}
+
 push_images() {
   push_image web:1.0 '' '["httpd","-f","-v","-p","80","-h","/www"]' 'web 1.0'
   push_image web:2.0 '' '["httpd","-f","-v","-p","80","-h","/www"]' 'web 2.0'

@@ -12,6 +12,8 @@
 #   lab.sh kill NODE         power loss: every process of NODE dies at once
 #   lab.sh start NODE        power on again (its disk, so its swarm membership, is kept)
 #   lab.sh cut NODE / heal NODE   unplug / replug NODE's network cable
+#   lab.sh registry stop|start    stop the registry, or start it again with its images (only in a lab with LAB_OWNER)
+#   lab.sh disk SIZE         mount a file system of SIZE (as in 256m) at $LAB/disk, for tests that fill a disk
 #   lab.sh status            one line a host
 #   lab.sh whole             the swarm again as `swarm` formed it, whatever was done to it; silent where nothing was wrong
 #   lab.sh base SUITE        once, under a minute: a base system with another Engine (needs debootstrap); then SUITE=… lab.sh up
@@ -221,6 +223,8 @@ case ${1:-help} in
   start) known "${2:-}"; start_host "$2"; [ "$(cat "$LAB/$2/base")" = "$(base_of bare)" ] || wait_engine "$2" ;;
   cut) known "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" down ;;
   heal) known "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" up ;;
+  registry) registry "${2:-}" ;;
+  disk) [ -e "$LAB/settings" ] || fail "no lab in $LAB"; mkdir "$LAB/disk"; mount -t tmpfs -o "size=${2:?disk takes a size}" disk "$LAB/disk" ;;
   status) status ;;
   whole) whole ;;
   base) base "${2:-}" ;;

@@ -1,0 +1,29 @@
+// Drains the node of a workload for maintenance, and activates it again.
+import { MANAGER } from '../lab.ts'
+import type { Random } from '../random.ts'
+import type { Action } from '../step.ts'
+import { workloadNames } from '../workloads.ts'
+
+export function drain(random: Random): Action {
+  const workload = random.pick(workloadNames)
+  return {
+    description: `drain the node of ${workload}`,
+    async run({ lab, swarmdeck, tasks }) {
+      const { node } = tasks[workload]
+      const outcome = await swarmdeck.act({ kind: 'node.drain', node })
+      return {
+        outcome,
+        async finish() {
+          const left = await lab.docker(
+            node,
+            'ps',
+            '--format={{.Names}}',
+            '--filter=label=com.docker.swarm.task.id',
+          )
+          await lab.docker(MANAGER, 'node', 'update', '--availability=active', node)
+          return outcome.status === 'succeeded' && left !== '' ? [`${node} still runs ${left}`] : []
+        },
+      }
+    },
+  }
+}

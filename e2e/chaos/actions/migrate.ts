@@ -1,0 +1,30 @@
+// Moves a workload to a new local volume, with its data. The service is stopped for the copy, so no write may be lost.
+import type { Random } from '../random.ts'
+import type { Action } from '../step.ts'
+import { SHELL_IMAGE, volumeName, workloadNames } from '../workloads.ts'
+
+export function migrate(random: Random): Action {
+  const workload = random.pick(workloadNames)
+  const removeOld = random.chance(50)
+  return {
+    description: `migrate ${workload} to a new volume${removeOld ? ' and remove the old one' : ''}`,
+    async run({ swarmdeck, tasks, stepId }) {
+      const name = volumeName(workload, `migrated${stepId}`)
+      const outcome = await swarmdeck.act({
+        kind: 'volume.migrate',
+        volume: tasks[workload].volume,
+        name,
+        options: {},
+        copy: true,
+        image: SHELL_IMAGE,
+        stopFirst: true,
+        removeOld,
+      })
+      return {
+        outcome,
+        verify: ({ tasks: { [workload]: task } }) =>
+          task.volume === name ? [] : [`${workload} uses ${task.volume}, not ${name}`],
+      }
+    },
+  }
+}

@@ -1,0 +1,47 @@
+// Replaces a workload's data with one of its backups: in place, or in a new volume that the service moves to.
+import type { Backup } from '../backupLedger.ts'
+import { NODES } from '../lab.ts'
+import type { Random } from '../random.ts'
+import type { Action, Context } from '../step.ts'
+import { DESTINATION } from '../swarmdeck.ts'
+import { serviceName, volumeName, workloadNames } from '../workloads.ts'
+import { manualBackup } from './backup.ts'
+
+export function restore(random: Random): Action {
+  const workload = random.pick(workloadNames)
+  const age = random.pick(['oldest', 'newest'])
+  const node = random.chance(50) ? null : random.pick(NODES)
+  // A backup of a volume that the service has since left would be restored into that old volume.
+  const findBackup = ({ backups, tasks }: Context): Backup | undefined =>
+    backups
+      .filter(({ writes }) => writes !== null)
+      .filter(
+        ({ name, node: source }) =>
+          name === serviceName(workload) ||
+          (name === tasks[workload].volume && source === tasks[workload].node),
+      )
+      .at(age === 'oldest' ? 0 : -1)
+  return {
+    description: `restore the ${age} backup of ${workload} ${node === null ? 'in place' : `and move it to ${node}`}`,
+    prerequisite: (context) => (findBackup(context) === undefined ? manualBackup(workload, 'run', 2) : null),
+    async run(context) {
+      const restored = findBackup(context)
+      if (restored === undefined)
+        return { outcome: { status: 'failed', detail: 'There is no backup to restore.' } }
+      const volume = volumeName(workload, `restored${context.stepId}`)
+      const outcome = await context.swarmdeck.act({
+        kind: 'backup.restore',
+        destination: DESTINATION,
+        copy: restored.path,
+        name: restored.name,
+        into: node === null ? { kind: 'inPlace' } : { kind: 'newVolume', volume, node, move: true },
+      })
+      return {
+        outcome,
+        restored,
+        verify: ({ tasks: { [workload]: task } }) =>
+          node === null || task.volume === volume ? [] : [`${workload} uses ${task.volume}, not ${volume}`],
+      }
+    },
+  }
+}

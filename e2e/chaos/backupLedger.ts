@@ -1,0 +1,107 @@
+// Tracks the backups that Swarmdeck lists: who made each one, whether its file is intact, and what it restores to.
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { z } from 'zod'
+import type { Violation } from './invariants.ts'
+import { type Lab, retry } from './lab.ts'
+import { DESTINATION, type Swarmdeck } from './swarmdeck.ts'
+import { type WorkloadName, workloadOf } from './workloads.ts'
+
+export interface Backup {
+  /** The path of its manifest at the destination. */
+  readonly path: string
+  readonly workload: WorkloadName
+  /** The volume, or the service of a dump. */
+  readonly name: string
+  readonly node: string
+  readonly createdAt: string
+  /** `manual` or the name of a rule; null if it appeared in a step that asked for no backup. */
+  readonly owner: string | null
+  /** The writes found after restoring it; null if it did not restore. */
+  readonly writes: ReadonlySet<string> | null
+}
+
+/** Only fields that every released version has. */
+const listing = z.array(
+  z.object({
+    name: z.string(),
+    state: z.string(),
+    copies: z.array(z.object({ path: z.string(), tested: z.object({ passed: z.boolean() }).nullish() })),
+  }),
+)
+const manifest = z.object({
+  name: z.string(),
+  node: z.string(),
+  createdAt: z.string(),
+  file: z.string(),
+  sha256: z.string(),
+})
+
+export async function listBackups(swarmdeck: Swarmdeck): Promise<z.infer<typeof listing>> {
+  return listing.parse(await retry(() => swarmdeck.data('GET', '/api/backups')))
+}
+
+export class BackupLedger {
+  /** Oldest first. */
+  backups: readonly Backup[] = []
+  readonly #lab: Lab
+  readonly #swarmdeck: Swarmdeck
+  #trials = 0
+
+  constructor(lab: Lab, swarmdeck: Swarmdeck) {
+    this.#lab = lab
+    this.#swarmdeck = swarmdeck
+  }
+
+  /** Restores each new backup once. For the others, an unchanged checksum shows that they still restore. */
+  async refresh(owner: string | null): Promise<Violation[]> {
+    const copies = (await listBackups(this.#swarmdeck)).flatMap((row) => row.copies)
+    const paths = new Set(copies.filter(({ tested }) => tested?.passed !== false).map(({ path }) => path))
+    const violations: Violation[] = []
+    const backups = await Promise.all(
+      [...paths].map(async (path) => {
+        const known = this.backups.find((backup) => backup.path === path)
+        if (known?.writes === null) return [known]
+        let backup = known
+        try {
+          const { name, node, createdAt } = this.#readIntact(path)
+          const workload = workloadOf(name)
+          if (workload === undefined) throw new Error(`${name} is not data of a workload`)
+          backup ??= { path, workload, name, node, createdAt, owner, writes: null }
+          return [known ?? { ...backup, writes: await this.#restoreAndRead(backup) }]
+        } catch (error) {
+          violations.push({ invariant: 'backup-restores', detail: `${path}: ${String(error)}` })
+          return backup === undefined ? [] : [{ ...backup, writes: null }]
+        }
+      }),
+    )
+    this.backups = backups.flat().toSorted((a, b) => a.createdAt.localeCompare(b.createdAt))
+    return violations
+  }
+
+  #readIntact(path: string): z.infer<typeof manifest> {
+    const manifestPath = join(this.#lab.destination, path)
+    const parsed = manifest.parse(JSON.parse(readFileSync(manifestPath, 'utf8')))
+    const content = readFileSync(join(dirname(manifestPath), parsed.file))
+    if (createHash('sha256').update(content).digest('hex') !== parsed.sha256)
+      throw new Error('the file does not match the checksum in its manifest')
+    return parsed
+  }
+
+  async #restoreAndRead({ path, workload, name, node }: Backup): Promise<Set<string>> {
+    this.#trials += 1
+    const volume = `trial-${this.#trials}`
+    const { status, detail } = await this.#swarmdeck.act({
+      kind: 'backup.restore',
+      destination: DESTINATION,
+      copy: path,
+      name,
+      into: { kind: 'newVolume', volume, node },
+    })
+    if (status !== 'succeeded') throw new Error(`the restore ${status}: ${detail}`)
+    const writes = await this.#lab.readVolume(workload, { node, volume })
+    await retry(() => this.#lab.docker(node, 'volume', 'rm', volume))
+    return writes
+  }
+}

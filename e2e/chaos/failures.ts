@@ -1,0 +1,82 @@
+// The failures that the test injects. Each one stays within the run's own lab and its own Swarmdeck process.
+import { execFileSync } from 'node:child_process'
+import { rmSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { MANAGER } from './lab.ts'
+import type { Random } from './random.ts'
+import type { Context, Failure } from './step.ts'
+import { workloadNames } from './workloads.ts'
+
+/** Nodes are chosen by what runs on them, because an idle node makes no difference. */
+function pickNode(random: Random): { label: string; find: (context: Context) => string } {
+  const target = random.pick([...workloadNames, 'manager'] as const)
+  return target === 'manager'
+    ? { label: 'the manager', find: () => MANAGER }
+    : { label: `the node of ${target}`, find: ({ tasks }) => tasks[target].node }
+}
+
+function killNode(random: Random): Failure {
+  const { label, find } = pickNode(random)
+  return {
+    description: `kill ${label}`,
+    async start(context) {
+      const node = find(context)
+      await context.lab.control('kill', node)
+      return { killedNode: node, end: () => context.lab.powerOn(node) }
+    },
+  }
+}
+
+function cutSsh(random: Random): Failure {
+  const { label, find } = pickNode(random)
+  const resets = random.chance(50)
+  const rule = `INPUT -p tcp --dport 22 -j ${resets ? 'REJECT --reject-with tcp-reset' : 'DROP'}`
+  return {
+    description: `${resets ? 'reset' : 'drop'} SSH to ${label}`,
+    async start(context) {
+      const node = find(context)
+      await context.lab.shell(node, `iptables -w -I ${rule}`)
+      return { end: async () => void (await context.lab.shell(node, `iptables -w -D ${rule}`)) }
+    },
+  }
+}
+
+const killSwarmdeck = (): Failure => ({
+  description: 'kill Swarmdeck',
+  async start({ swarmdeck }) {
+    await swarmdeck.kill()
+    return { end: () => swarmdeck.start() }
+  },
+})
+
+function fillDestination(random: Random): Failure {
+  const freeKiB = random.pick([0, 8, 1024, 3072])
+  return {
+    description: `fill the destination (${freeKiB} KiB left)`,
+    async start({ lab }) {
+      const filler = join(lab.destination, 'filler')
+      const { bavail, bsize } = statfsSync(lab.destination)
+      const bytes = Math.max(1, bavail * bsize - freeKiB * 1024)
+      // A running backup may take some of the space first. Then dd stops early, with the disk just as full.
+      const script = `dd if=/dev/zero of="$1" bs=1M iflag=count_bytes count=${bytes} 2>/dev/null; test -e "$1"`
+      execFileSync('sh', ['-c', script, 'sh', filler])
+      return { end: async () => rmSync(filler) }
+    },
+  }
+}
+
+const stopRegistry = (): Failure => ({
+  description: 'stop the registry',
+  async start({ lab }) {
+    await lab.control('registry', 'stop')
+    return { end: async () => void (await lab.control('registry', 'start')) }
+  },
+})
+
+export const failureKinds: ReadonlyArray<(random: Random) => Failure> = [
+  killNode,
+  cutSsh,
+  killSwarmdeck,
+  fillDestination,
+  stopRegistry,
+]

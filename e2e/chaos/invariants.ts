@@ -1,0 +1,145 @@
+// What has to be true after every step. These functions are pure: runStep.ts collects the observations.
+import type { Backup } from './backupLedger.ts'
+import type { Task } from './lab.ts'
+import type { BackupRequest } from './step.ts'
+import type { Outcome } from './swarmdeck.ts'
+import { serviceName, type WorkloadName } from './workloads.ts'
+import type { Write } from './writer.ts'
+
+export interface Violation {
+  readonly invariant:
+    | 'writes-survive'
+    | 'backup-restores'
+    | 'backups-survive'
+    | 'services-run'
+    | 'success-is-true'
+    | 'actions-complete'
+  readonly detail: string
+}
+
+/** One workload during one step. */
+export interface History {
+  readonly workload: WorkloadName
+  readonly taskBefore: Task
+  readonly taskAfter: Task
+  /** The writes that it held when the action started. */
+  readonly before: ReadonlySet<string>
+  /** The writes that it acknowledged since, in order. */
+  readonly during: readonly Write[]
+  /** The writes that the running service sees now. */
+  readonly after: ReadonlySet<string>
+  /** Only if Swarm moved the service (`movedBySwarm`): the writes in all of its volumes on all nodes. */
+  readonly anywhere: ReadonlySet<string> | null
+}
+
+const missingFrom = (present: ReadonlySet<string>, wanted: Iterable<string>): string[] =>
+  [...wanted].filter((id) => !present.has(id))
+
+const summarize = (ids: readonly string[]): string =>
+  ids.length <= 2 ? ids.join(', ') : `${ids.length} writes (${ids[0]} to ${ids.at(-1)})`
+
+const locate = ({ node, volume }: Task): string => `${volume} on ${node}`
+
+/**
+ * When a node dies, Swarm starts its unpinned services elsewhere, on an empty or stale volume. Swarmdeck cannot prevent that,
+ * so the writes only have to survive in the volumes that acknowledged them.
+ */
+export function movedBySwarm(
+  {
+    workload,
+    taskBefore,
+    taskAfter,
+    during,
+  }: Pick<History, 'workload' | 'taskBefore' | 'taskAfter' | 'during'>,
+  killedNode: string | undefined,
+): boolean {
+  const nodes = [taskAfter.node, ...during.map(({ task }) => task.node)]
+  return (
+    workload === 'floating' && killedNode === taskBefore.node && nodes.some((node) => node !== killedNode)
+  )
+}
+
+/** No acknowledged write is gone, unless a restore was asked to replace it. `restored`: the writes in that backup. */
+export function checkWrites(
+  history: History,
+  outcome: Outcome,
+  restored: ReadonlySet<string> | null,
+): Violation[] {
+  const { workload, taskBefore, taskAfter, before, during, after, anywhere } = history
+  const lost = missingFrom(anywhere ?? after, [...before, ...during.map(({ id }) => id)])
+  const where = `it used ${locate(taskBefore)} and now uses ${locate(taskAfter)}`
+  const loss: Violation[] =
+    lost.length === 0
+      ? []
+      : [{ invariant: 'writes-survive', detail: `${workload} lost ${summarize(lost)}; ${where}` }]
+  if (restored === null || outcome.status === 'refused') return loss
+  if (anywhere !== null) return missingFrom(anywhere, restored).length === 0 ? [] : loss
+  const mismatch = compareWithBackup(history, restored)
+  if (mismatch === null) return []
+  // A restore that did not succeed may leave the old data or the backup, but nothing in between.
+  if (outcome.status !== 'succeeded') return loss
+  return [{ invariant: 'success-is-true', detail: `after the restore, ${workload} ${mismatch}; ${where}` }]
+}
+
+/** Null if the service has the backup's writes, those acknowledged after the switch, and none of the replaced ones. */
+function compareWithBackup(
+  { taskAfter, before, during, after }: History,
+  restored: ReadonlySet<string>,
+): string | null {
+  const switchedAt = during.findIndex(
+    ({ id, task }) => after.has(id) || task.container === taskAfter.container,
+  )
+  const sinceSwitch = switchedAt === -1 ? [] : during.slice(switchedAt).map(({ id }) => id)
+  const missing = missingFrom(after, [...restored, ...sinceSwitch])
+  if (missing.length > 0) return `lacks ${summarize(missing)}`
+  const leftOver = missingFrom(restored, before).filter((id) => after.has(id))
+  return leftOver.length === 0 ? null : `still has ${summarize(leftOver)} of the replaced data`
+}
+
+/** A new backup holds every write from before it started, and a successful backup action leaves one for each workload. */
+export function checkNewBackups(
+  { workload, taskBefore, before, anywhere }: History,
+  added: readonly Backup[],
+  request: BackupRequest | undefined,
+  outcome: Outcome,
+): Violation[] {
+  if (anywhere !== null) return []
+  const ofLiveData = added.filter(
+    ({ name, node }) =>
+      name === serviceName(workload) || (name === taskBefore.volume && node === taskBefore.node),
+  )
+  if (ofLiveData.length === 0 && outcome.status === 'succeeded' && request?.workloads.includes(workload))
+    return [{ invariant: 'success-is-true', detail: `there is no new backup of ${locate(taskBefore)}` }]
+  return ofLiveData.flatMap(({ path, writes }): Violation[] => {
+    const missing = writes === null ? [] : missingFrom(writes, before)
+    return missing.length === 0
+      ? []
+      : [{ invariant: 'backup-restores', detail: `${path} lacks ${summarize(missing)}` }]
+  })
+}
+
+/** A backup disappears only when its own rule, or a manual backup for a manual one, has made enough newer ones. */
+export function checkPruning(
+  before: readonly Backup[],
+  after: readonly Backup[],
+  request: BackupRequest | undefined,
+): Violation[] {
+  const gone = before.filter(({ path }) => !after.some((backup) => backup.path === path))
+  return gone.flatMap(({ path, workload, owner, createdAt }): Violation[] => {
+    const violation = (why: string): Violation[] => [
+      { invariant: 'backups-survive', detail: `${path} (${owner}) is gone, ${why}` },
+    ]
+    if (request === undefined) return violation('although no backup ran')
+    if (owner !== null && owner !== request.owner) return violation(`deleted by the ${request.owner} backup`)
+    const newer = after.filter(
+      (other) => other.workload === workload && other.owner === request.owner && other.createdAt > createdAt,
+    )
+    return newer.length >= request.keep ? [] : violation(`although it is among the last ${request.keep}`)
+  })
+}
+
+/** Without a failure, an action succeeds or is refused. Otherwise a Swarmdeck that does nothing would pass. */
+export function checkOutcome({ status, detail }: Outcome, hadFailure: boolean): Violation[] {
+  if (status === 'succeeded' || status === 'refused' || (hadFailure && status !== 'stuck')) return []
+  return [{ invariant: 'actions-complete', detail: `${status}: ${detail}` }]
+}

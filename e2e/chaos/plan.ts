@@ -1,0 +1,62 @@
+// The endless sequence of steps for a seed. It depends on nothing but the seed, so a run can be replayed.
+import { backup } from './actions/backup.ts'
+import { deploy } from './actions/deploy.ts'
+import { drain } from './actions/drain.ts'
+import { migrate } from './actions/migrate.ts'
+import { rename } from './actions/rename.ts'
+import { restore } from './actions/restore.ts'
+import { retention } from './actions/retention.ts'
+import { rule } from './actions/rule.ts'
+import { failureKinds } from './failures.ts'
+import { Random } from './random.ts'
+import type { Action, ScheduledFailure, Step } from './step.ts'
+
+/** To add a kind of action, write a file in actions/ and list it here. `weight` is its number of steps per round. */
+const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random: Random) => Action }> = [
+  { kind: 'backup', weight: 3, create: backup },
+  { kind: 'restore', weight: 3, create: restore },
+  { kind: 'migrate', weight: 2, create: migrate },
+  { kind: 'deploy', weight: 2, create: deploy },
+  { kind: 'drain', weight: 1, create: drain },
+  { kind: 'rename', weight: 1, create: rename },
+  { kind: 'retention', weight: 1, create: retention },
+  { kind: 'rule', weight: 2, create: rule },
+]
+export const actionKindNames = actionKinds.map(({ kind }) => kind)
+
+const FAILURE_PERCENT = 50
+
+/** Actions and failures are drawn like cards from a deck, so that a short run still meets every kind. */
+export function* planSteps(seed: number): Generator<Step, never> {
+  const actions = deal(
+    new Random(`${seed}/actions`),
+    actionKinds.flatMap((each) => Array.from({ length: each.weight }, () => each)),
+  )
+  const failures = deal(new Random(`${seed}/failures`), failureKinds)
+  for (let number = 1; ; number += 1) {
+    const random = new Random(`${seed}/${number}`)
+    const { kind, create } = actions.next().value
+    const action = create(random)
+    const failure =
+      action.withoutFailure !== true && random.chance(FAILURE_PERCENT)
+        ? { ...failures.next().value(random), ...pickTiming(random) }
+        : null
+    yield { id: String(number), kind, action, failure }
+  }
+}
+
+function* deal<T>(random: Random, deck: readonly T[]): Generator<T, never> {
+  while (true) yield* random.shuffle(deck)
+}
+
+const pickTiming = (random: Random): Pick<ScheduledFailure, 'delayMs' | 'durationMs'> => ({
+  delayMs: random.chance(20) ? null : random.integer(1, random.pick([10, 40, 100])) * 100,
+  // The long ones outlast the time after which Swarm marks a node as down.
+  durationMs: random.chance(20) ? 40_000 : random.integer(2, 10) * 1000,
+})
+
+export function describeStep({ id, action, failure }: Step): string {
+  if (failure === null) return `${id}. ${action.description}`
+  const start = failure.delayMs === null ? 'beforehand' : `after ${failure.delayMs / 1000} s`
+  return `${id}. ${action.description}; ${start}, ${failure.description} for ${failure.durationMs / 1000} s`
+}

@@ -1,0 +1,142 @@
+// Runs one step while the writers write, then observes the nodes and checks the invariants.
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { BackupLedger } from './backupLedger.ts'
+import {
+  checkNewBackups,
+  checkOutcome,
+  checkPruning,
+  checkWrites,
+  type History,
+  movedBySwarm,
+  type Violation,
+} from './invariants.ts'
+import { type Lab, RECOVERY_TIMEOUT_MS } from './lab.ts'
+import { observe, prepareWorkloads, restartWorkload, type Snapshot } from './scenario.ts'
+import type { ActionResult, Context, Step } from './step.ts'
+import type { Outcome, Swarmdeck } from './swarmdeck.ts'
+import { forWorkloads, mapWorkloads, type WorkloadName, workloadNames } from './workloads.ts'
+import { Writer } from './writer.ts'
+
+export interface StepReport {
+  readonly outcome: Outcome
+  readonly violations: readonly Violation[]
+  readonly notes: readonly string[]
+  readonly acknowledgedWrites: number
+}
+
+export class StepRunner {
+  readonly #lab: Lab
+  readonly #swarmdeck: Swarmdeck
+  readonly #ledger: BackupLedger
+  /** What the last step left. A loss is reported once: the next step starts from what remains. */
+  #snapshots: Readonly<Record<WorkloadName, Snapshot>>
+
+  constructor(
+    lab: Lab,
+    swarmdeck: Swarmdeck,
+    ledger: BackupLedger,
+    snapshots: Readonly<Record<WorkloadName, Snapshot>>,
+  ) {
+    this.#lab = lab
+    this.#swarmdeck = swarmdeck
+    this.#ledger = ledger
+    this.#snapshots = snapshots
+  }
+
+  context(stepId: string): Context {
+    const tasks = mapWorkloads((workload) => this.#snapshots[workload].task)
+    return { lab: this.#lab, swarmdeck: this.#swarmdeck, tasks, backups: this.#ledger.backups, stepId }
+  }
+
+  /** After a rejection the writers are still running, and the run has to end. */
+  async run(step: Step): Promise<StepReport> {
+    const lab = this.#lab
+    const start = await prepareWorkloads(lab, this.#snapshots)
+    const context = this.context(step.id)
+
+    const writers = mapWorkloads((workload) => new Writer(lab, workload, step.id))
+    const violations = await this.#waitForServices(writers)
+    const earlyWrites = mapWorkloads((workload) => writers[workload].acknowledged.length)
+    const { result, killedNode } = await act(step, context)
+    await lab.waitForNodes()
+    await this.#swarmdeck.waitForNodes()
+    violations.push(...falseClaims(await result.finish?.()))
+    violations.push(...(await this.#waitForServices(writers)))
+    await forWorkloads((workload) => writers[workload].stop())
+
+    const { outcome, backup, restored, deletedWrites = [] } = result
+    const end = await forWorkloads((workload) => observe(lab, workload))
+    this.#snapshots = end
+    const histories = await forWorkloads(async (workload): Promise<History> => {
+      const { acknowledged } = writers[workload]
+      const early = acknowledged.slice(0, earlyWrites[workload]).map(({ id }) => id)
+      const history = {
+        workload,
+        taskBefore: start[workload].task,
+        taskAfter: end[workload].task,
+        before: new Set([...start[workload].writes, ...early].filter((id) => !deletedWrites.includes(id))),
+        during: acknowledged.slice(early.length),
+        after: end[workload].writes,
+      }
+      const anywhere = movedBySwarm(history, killedNode) ? await lab.readAllVolumes(workload) : null
+      return { ...history, anywhere }
+    })
+
+    violations.push(...(await this.#ledger.refresh(backup?.owner ?? null)))
+    const { backups } = this.#ledger
+    const added = backups.filter(({ path }) => !context.backups.some((known) => known.path === path))
+    for (const history of Object.values(histories)) {
+      const restoredWrites = restored?.workload === history.workload ? restored.writes : null
+      violations.push(...checkWrites(history, outcome, restoredWrites))
+      violations.push(...checkNewBackups(history, added, backup, outcome))
+    }
+    violations.push(...checkPruning(context.backups, backups, backup))
+    violations.push(...checkOutcome(outcome, step.failure !== null))
+    if (outcome.status === 'succeeded')
+      violations.push(...falseClaims(await result.verify?.(this.context(step.id))))
+
+    const notes = Object.values(histories)
+      .filter(({ anywhere }) => anywhere !== null)
+      .map(
+        ({ workload, taskAfter }) =>
+          `Swarm moved ${workload} after the node failure; it runs on ${taskAfter.node}`,
+      )
+    const acknowledgedWrites = Object.values(writers).flatMap((writer) => writer.acknowledged).length
+    return { outcome, violations, notes, acknowledgedWrites }
+  }
+
+  /** A service runs if it accepts writes. One that does not is reported, then restarted so that its data can be checked. */
+  async #waitForServices(writers: Readonly<Record<WorkloadName, Writer>>): Promise<Violation[]> {
+    const found = await Promise.all(
+      workloadNames.map(async (workload): Promise<Violation[]> => {
+        if (await writers[workload].waitUntilWritable(RECOVERY_TIMEOUT_MS)) return []
+        const state = await restartWorkload(this.#lab, workload)
+        const detail = `${workload} accepted no write for ${RECOVERY_TIMEOUT_MS / 1000} s: ${state}`
+        if (!(await writers[workload].waitUntilWritable(RECOVERY_TIMEOUT_MS)))
+          throw new Error(`${detail}. Restarting it did not help.`)
+        return [{ invariant: 'services-run', detail }]
+      }),
+    )
+    return found.flat()
+  }
+}
+
+const falseClaims = (claims: readonly string[] = []): Violation[] =>
+  claims.map((detail) => ({ invariant: 'success-is-true', detail }))
+
+/** Resolves when both the action and the failure are over. */
+async function act(
+  { action, failure }: Step,
+  context: Context,
+): Promise<{ result: ActionResult; killedNode: string | undefined }> {
+  if (failure === null) return { result: await action.run(context), killedNode: undefined }
+  const started = sleep(failure.delayMs ?? 0).then(() => failure.start(context))
+  if (failure.delayMs === null) await started
+  const ended = started.then(async (active) => {
+    await sleep(failure.durationMs)
+    await active.end()
+    return active.killedNode
+  })
+  const [result, killedNode] = await Promise.all([action.run(context), ended])
+  return { result, killedNode }
+}

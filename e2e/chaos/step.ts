@@ -1,0 +1,69 @@
+// What a step of the chaos test consists of: one action through Swarmdeck and, sometimes, one failure.
+import type { Backup } from './backupLedger.ts'
+import type { Lab, Task } from './lab.ts'
+import type { Outcome, Swarmdeck } from './swarmdeck.ts'
+import type { WorkloadName } from './workloads.ts'
+
+export interface Context {
+  readonly lab: Lab
+  readonly swarmdeck: Swarmdeck
+  /** Where each workload ran when the step started. */
+  readonly tasks: Readonly<Record<WorkloadName, Task>>
+  /** The backups that were listed when the step started, oldest first. */
+  readonly backups: readonly Backup[]
+  /** Unique within a run, and valid in a volume name. */
+  readonly stepId: string
+}
+
+export interface Action {
+  readonly description: string
+  /** No failure is injected, because the action itself works on the nodes. */
+  readonly withoutFailure?: boolean
+  /** An action that has to run first, as a step of its own. */
+  prerequisite?(context: Context): Action | null
+  run(context: Context): Promise<ActionResult>
+}
+
+/** What the action asked for, so that the invariants know which changes are allowed. */
+export interface ActionResult {
+  readonly outcome: Outcome
+  readonly backup?: BackupRequest
+  /** A restore was asked to replace the workload's data with this backup. */
+  readonly restored?: Backup
+  /** Writes that the action deleted on purpose, as an application would. */
+  readonly deletedWrites?: readonly string[]
+  /** Runs once the failure is over, before the services have to run again. Returns claims that are false. */
+  finish?(): Promise<string[]>
+  /** Runs after a success, once the services run again. Returns claims that are false. */
+  verify?(after: Pick<Context, 'tasks' | 'backups'>): string[] | Promise<string[]>
+}
+
+export interface BackupRequest {
+  /** `manual`, or the name of the rule. */
+  readonly owner: string
+  readonly workloads: readonly WorkloadName[]
+  readonly keep: number
+}
+
+export interface Failure {
+  readonly description: string
+  start(context: Context): Promise<ActiveFailure>
+}
+
+export interface ActiveFailure {
+  readonly killedNode?: string
+  end(): Promise<void>
+}
+
+export interface ScheduledFailure extends Failure {
+  /** Time from the start of the action. Null: the failure is already active when the action starts. */
+  readonly delayMs: number | null
+  readonly durationMs: number
+}
+
+export interface Step {
+  readonly id: string
+  readonly kind: string
+  readonly action: Action
+  readonly failure: ScheduledFailure | null
+}

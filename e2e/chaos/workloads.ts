@@ -1,0 +1,84 @@
+// The services whose data the test protects, and the shell commands that write and read that data in their containers.
+// A write is one line of text, its id.
+export const STACK = 'shop'
+export const SHELL_IMAGE = 'registry.lab:5000/web:1.0'
+
+/** `floating` has no placement constraint, so Swarm may start it on any node. */
+export const workloadNames = ['pinned', 'floating', 'db'] as const
+export type WorkloadName = (typeof workloadNames)[number]
+
+export interface Workload {
+  readonly image: string
+  readonly folder: string
+  readonly environment: Readonly<Record<string, string>>
+  /** Stores the write `$id` durably. */
+  readonly write: string
+  /** Adds bulk data, which makes operations last long enough to be interrupted. */
+  readonly addBulk: string
+  /** Prints the id of every write. Bulk data counts as one write, whose id contains its checksum. */
+  readonly read: string
+}
+
+export const BULK_PREFIX = 'bulk-'
+
+/** Reads the volume in the current directory. */
+export const READ_FILES = `[ ! -e log ] || cat log; [ ! -e bulk ] || echo "${BULK_PREFIX}$(md5sum <bulk | head -c 32)"`
+
+const files: Workload = {
+  image: SHELL_IMAGE,
+  folder: '/data',
+  environment: {},
+  write: 'echo "$id" >>/data/log && sync -d /data/log',
+  addBulk: 'head -c 2000000 /dev/urandom >/data/bulk',
+  read: `cd /data; ${READ_FILES}`,
+}
+
+/** Over TCP, because the temporary server of a first start listens only on its socket. */
+const psql = (...statements: string[]): string =>
+  [
+    'psql -h 127.0.0.1 -U postgres -qAt -v ON_ERROR_STOP=1 -c "SET client_min_messages = error"',
+    ...[
+      'CREATE TABLE IF NOT EXISTS writes (id text); CREATE TABLE IF NOT EXISTS bulk (value text)',
+      ...statements,
+    ].map((statement) => `-c "${statement}"`),
+    '</dev/null',
+  ].join(' ')
+
+const postgres: Workload = {
+  image: 'registry.lab:5000/postgres:15',
+  folder: '/var/lib/postgresql/data',
+  environment: { POSTGRES_PASSWORD: 'chaos' },
+  write: psql("INSERT INTO writes VALUES ('$id')"),
+  addBulk: psql('INSERT INTO bulk SELECT md5(random()::text) FROM generate_series(1, 50000)'),
+  read: psql(
+    'SELECT id FROM writes',
+    `SELECT '${BULK_PREFIX}' || md5(string_agg(value, '' ORDER BY value)) FROM bulk HAVING count(*) > 0`,
+  ),
+}
+
+export const workloads: Readonly<Record<WorkloadName, Workload>> = {
+  pinned: files,
+  floating: files,
+  db: postgres,
+}
+
+export const serviceName = (workload: WorkloadName): string => `${STACK}_${workload}`
+
+/** Every volume of a workload starts with the name of its service. */
+export const volumeName = (workload: WorkloadName, suffix: string): string =>
+  `${serviceName(workload)}-${suffix}`
+
+/** The workload that a service or volume belongs to. */
+export const workloadOf = (name: string): WorkloadName | undefined =>
+  workloadNames.find((workload) => name.startsWith(serviceName(workload)))
+
+export function mapWorkloads<T>(map: (workload: WorkloadName) => T): Record<WorkloadName, T> {
+  return { pinned: map('pinned'), floating: map('floating'), db: map('db') }
+}
+
+export async function forWorkloads<T>(
+  map: (workload: WorkloadName) => Promise<T>,
+): Promise<Record<WorkloadName, T>> {
+  const [pinned, floating, db] = await Promise.all([map('pinned'), map('floating'), map('db')])
+  return { pinned, floating, db }
+}

@@ -1,0 +1,168 @@
+// `npm run test:chaos`: random actions and failures on a lab of its own, checking after each step that no data is lost.
+//   npm run test:chaos -- --seed 7 --minutes 10     starts no step after 10 minutes
+//   npm run test:chaos -- --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
+//   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
+//   --app FOLDER           tests the build in another checkout
+import { randomInt } from 'node:crypto'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { z } from 'zod'
+import { BackupLedger } from '../e2e/chaos/backupLedger.ts'
+import { Lab } from '../e2e/chaos/lab.ts'
+import { actionKindNames, describeStep, planSteps } from '../e2e/chaos/plan.ts'
+import { StepRunner } from '../e2e/chaos/runStep.ts'
+import { setUp } from '../e2e/chaos/scenario.ts'
+import type { Step } from '../e2e/chaos/step.ts'
+import { Swarmdeck } from '../e2e/chaos/swarmdeck.ts'
+import { installMissing, labBasePackages } from './debianPackages.ts'
+import { builtOrExit } from './ensureBuilt.ts'
+import { makeBase, startLab, whyNoLab } from './labControl.ts'
+import { root } from './nodeVersion.mjs'
+import { stopAll } from './processes.ts'
+import { closingLine } from './reports.ts'
+
+/** The limit for the setup and for each step. Their own timeouts normally end them much earlier. */
+const HANG_TIMEOUT_MS = 20 * 60_000
+
+const options = readOptions()
+const { seed, only } = options
+if (options.list) {
+  for (const step of chosenSteps(options.steps ?? 30)) console.log(describeStep(step))
+  process.exit(0)
+}
+
+const app = resolve(process.env['INIT_CWD'] ?? '.', options.app ?? root)
+if (options.app === undefined) await builtOrExit()
+if (!existsSync(join(app, 'out', 'main', 'headless.js')))
+  fail(`${app} has no build. Run "npm run build" there.`)
+const missingPackages = await installMissing(labBasePackages)
+const noLab = await whyNoLab()
+if (noLab !== null) fail(`The chaos test needs a lab: ${noLab} ${missingPackages ?? ''}`)
+
+console.log(`Seed ${seed}. Starting the lab …`)
+await makeBase('databases')
+const runningLab = await startLab({ name: 'chaos', range: 220 })
+const lab = new Lab(runningLab)
+const swarmdeck = new Swarmdeck(lab, app)
+const counts = { passed: 0, failed: 0, skipped: 0 }
+const outcomes: string[] = []
+let writes = 0
+let lastStep = 0
+let startedAt = Date.now()
+
+process.on('exit', () => {
+  stopAll()
+  void swarmdeck.kill()
+  if (counts.failed > 0) saveLog()
+  runningLab.down()
+  printSummary()
+})
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
+const watchdog = setTimeout(
+  () => abort(`No progress for ${HANG_TIMEOUT_MS / 60_000} minutes.`),
+  HANG_TIMEOUT_MS,
+)
+
+await runSteps().catch((error: unknown) => abort(String(error)))
+process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1)
+
+function* chosenSteps(count: number): Generator<Step> {
+  for (const step of planSteps(seed)) {
+    if (Number(step.id) > count) return
+    if (only === undefined || only.includes(step.kind)) yield step
+  }
+}
+
+async function runSteps(): Promise<void> {
+  const runner = new StepRunner(lab, swarmdeck, new BackupLedger(lab, swarmdeck), await setUp(lab, swarmdeck))
+  startedAt = Date.now()
+  const minutes = options.minutes ?? (options.steps === undefined ? 10 : Infinity)
+  const shouldStop = (): boolean => counts.failed > 0 && !options['keep-going']
+  for (const step of chosenSteps(options.steps ?? Infinity)) {
+    if (shouldStop() || Date.now() - startedAt > minutes * 60_000) return
+    lastStep = Number(step.id)
+    const action = step.action.prerequisite?.(runner.context(step.id))
+    if (action) await runStep(runner, { id: `${step.id}a`, kind: step.kind, action, failure: null })
+    if (!shouldStop()) await runStep(runner, step)
+  }
+}
+
+async function runStep(runner: StepRunner, step: Step): Promise<void> {
+  watchdog.refresh()
+  console.log(`${new Date(Date.now() - startedAt).toISOString().slice(11, 19)} ${describeStep(step)}`)
+  const { outcome, violations, notes, acknowledgedWrites } = await runner.run(step)
+  const details = [
+    `${outcome.status} ${outcome.detail}`,
+    ...notes,
+    ...violations.map(({ invariant, detail }) => `VIOLATION ${invariant}: ${detail}`),
+  ]
+  for (const line of details) console.log(`           ${line}`)
+  counts[violations.length === 0 ? 'passed' : 'failed'] += 1
+  outcomes.push(outcome.status)
+  writes += acknowledgedWrites
+}
+
+function printSummary(): void {
+  const tally = [...Map.groupBy(outcomes, (status) => status)].map(
+    ([status, all]) => `${all.length} ${status}`,
+  )
+  console.log(`\n${writes} acknowledged writes. Actions: ${tally.join(', ') || 'none'}.`)
+  const replay = [
+    `--seed ${seed} --steps ${Math.max(lastStep, 1)}`,
+    ...(only === undefined ? [] : [`--only ${only.join(',')}`]),
+    ...(options['keep-going'] ? ['--keep-going'] : []),
+    ...(options.app === undefined ? [] : [`--app ${app}`]),
+  ]
+  console.log(`Replay: npm run test:chaos -- ${replay.join(' ')}\n${closingLine(counts)}`)
+}
+
+function saveLog(): void {
+  const folder = join(root, 'test-results')
+  const file = join(folder, `chaos-${seed}-${process.pid}.log`)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(file, swarmdeck.log())
+  console.log(`\nSwarmdeck's log: ${file}`)
+}
+
+function abort(reason: string): never {
+  counts.failed += 1
+  return fail(`The run cannot continue. ${reason}`)
+}
+
+function fail(message: string, code = 1): never {
+  console.error(message)
+  process.exit(code)
+}
+
+function readOptions() {
+  const text = { type: 'string' } as const
+  const flag = { type: 'boolean', default: false } as const
+  const schema = z.object({
+    seed: z.coerce.number().int().nonnegative().default(randomInt(1_000_000)),
+    minutes: z.coerce.number().positive().optional(),
+    steps: z.coerce.number().int().positive().optional(),
+    only: z
+      .string()
+      .transform((list) => list.split(','))
+      .pipe(z.array(z.enum(actionKindNames)))
+      .optional(),
+    app: z.string().optional(),
+    list: z.boolean(),
+    'keep-going': z.boolean(),
+  })
+  try {
+    const accepted = {
+      seed: text,
+      minutes: text,
+      steps: text,
+      only: text,
+      app: text,
+      list: flag,
+      'keep-going': flag,
+    }
+    return schema.parse(parseArgs({ options: accepted }).values)
+  } catch (error) {
+    return fail(error instanceof z.ZodError ? z.prettifyError(error) : String(error), 2)
+  }
+}
