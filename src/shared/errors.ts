@@ -116,6 +116,9 @@ export const hints = {
   'registry.unreachable': 'Check the registry’s address and that this machine reaches it.',
   'volume.inUse': 'Stop what uses it first; the volume’s page lists it.',
   'volume.mountFailed': 'Check the server, the export, its permissions and the firewall between.',
+  'data.atRisk':
+    'Keep the service with its data. If you mean to leave the data behind, confirm that (acceptDataLoss: true).',
+  'data.leftBehind': 'Add a constraint that returns the service to the node with its data.',
   'object.inUse': 'Remove it from the services that use it first, or rotate it.',
   'object.name': 'Choose another name: this one is taken.',
 

@@ -116,3 +116,31 @@ it('tells who holds the room that is missing', () => {
     does: { changes: [{ field: 'reservations.memoryBytes', from: 3 * gib, to: gib }] },
   })
 })
+
+describe('a service with a local volume on a lost node', () => {
+  const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
+  const db = sampleService({ name: 'db', running: 0, constraints: ['node.hostname==node2'], data })
+  const remediesOf = (service: typeof db, ...others: ReturnType<typeof node>[]) =>
+    placementTable(service, [node('node1'), ...others], [], new Map()).remedies
+
+  it.each([
+    ['down', [node('node2', { state: 'down' })]],
+    ['removed', []],
+  ])('is offered a restore first if the node is %s', (_, others) => {
+    const remedies = remediesOf(db, ...others)
+    expect(remedies[0]?.button.does).toEqual({ open: 'restore', name: 'db' })
+    expect(remedies.at(-1)).toMatchObject({
+      button: { does: { kind: 'service.edit' } },
+      detail: expect.stringContaining('empty db'),
+    })
+  })
+
+  it('is not offered a restore if the node is only drained, or if it has no volume', () => {
+    const stateless = { ...db, data: sampleService().data }
+    const remedies = [
+      ...remediesOf(db, node('node2', { availability: 'drain' })),
+      ...remediesOf(stateless, node('node2', { state: 'down' })),
+    ]
+    expect(remedies.map(({ button }) => button.does)).not.toContainEqual({ open: 'restore', name: 'db' })
+  })
+})

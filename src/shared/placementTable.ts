@@ -1,6 +1,6 @@
 // Why a service's tasks find no node: every node against every rule, nearest first, and what would help. Pure.
 import { byName } from './byName.ts'
-import { labelKeyOf } from './constraintMatch.ts'
+import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
 import type { ActionInput } from './actions/index.ts'
 import type { SwarmNode } from './model/node.ts'
 import type { Service } from './model/service.ts'
@@ -36,7 +36,7 @@ export interface PlacementRemedy {
     readonly label: string
     /** What it does, or the object where that is done. */
     readonly does:
-      ActionInput | { readonly open: 'node' | 'service' | 'logs' | 'edit'; readonly name: string }
+      ActionInput | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
   }
 }
 
@@ -145,6 +145,24 @@ function remedies(
   })
   const found: PlacementRemedy[] = []
 
+  const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
+  const hasData = mode.kind === 'replicated' && volumes.length > 0
+  const startsEmpty = hasData
+    ? ` It then starts with an empty ${volumes.join(', ')}, unless its data is on that node.`
+    : ''
+  const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
+  const isNodeLost =
+    allowed.length === 0
+      ? service.constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each))
+      : allowed.every(({ node }) => node.state === 'down')
+  if (hasData && isNodeLost) {
+    found.push({
+      title: 'Restore its data on another node',
+      detail: `${volumes.join(', ')} stays on the node where it ran. A restore loads a backup on another node and moves the service there.`,
+      button: { label: 'Restore on another node…', does: { open: 'restore', name } },
+    })
+  }
+
   const idle = first('inactive')?.node
   if (idle !== undefined) {
     found.push({
@@ -163,7 +181,7 @@ function remedies(
     const { node } = bare
     found.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
-      detail: 'Only if that is true of the machine: other services may rely on the label.',
+      detail: `Only if that is true of the machine: other services may rely on the label.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
@@ -242,7 +260,7 @@ function remedies(
     const rest = candidates.filter((each) => only(each)?.constraint === constraint).length
     found.push({
       title: 'Remove the constraint',
-      detail: `Without ${constraint}, ${rest === 1 ? `${unmet.node.hostname} fits` : `${rest} nodes fit`}. `,
+      detail: `Without ${constraint}, ${rest === 1 ? `${unmet.node.hostname} fits` : `${rest} nodes fit`}.${startsEmpty}`,
       button: {
         label: 'Remove constraint…',
         does: edit({

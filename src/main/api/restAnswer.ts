@@ -29,6 +29,8 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'rest.methodNotAllowed': 405,
   'engine.conflict': 409,
   'volume.inUse': 409,
+  'data.atRisk': 409,
+  'data.leftBehind': 409,
   'object.inUse': 409,
   'object.name': 409,
   'registry.refused': 400,

@@ -64,6 +64,12 @@ const deploy = (body: Readonly<Record<string, unknown>>, ended?: Partial<Operati
 const compose = 'services: {web: {image: nginx}}'
 
 describe('POST /api/swarm/deploy-stack', () => {
+  it('passes acceptDataLoss on, and reports a missing one as a conflict', async () => {
+    const { calls } = await deploy({ name: 'shop', compose, acceptDataLoss: true })
+    expect(calls[2]?.input).toMatchObject({ action: { kind: 'stack.deploy', acceptDataLoss: true } })
+    expect(statusOf('data.atRisk')).toBe(409)
+  })
+
   it('plans, deploys that plan, and answers how it ended', async () => {
     const { answer, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
     expect(calls.map(({ method }) => method)).toEqual([

@@ -3,6 +3,7 @@
 import { homedir } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
+import { acceptDataLoss } from '../../shared/actions/describe.ts'
 import { action } from '../../shared/actions/index.ts'
 import { isAbsoluteLocalPath } from '../../shared/localPath.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -52,6 +53,7 @@ const deployBody = z.object({
   prune: z.boolean().default(false),
   resolveImage: resolveImage.default('always'),
   dryRun: z.boolean().default(false),
+  acceptDataLoss,
   /** Seconds within which it has to run; left out: the answer comes after 30 s in any case. */
   wait: z.number().min(0).max(3600).optional(),
 })
@@ -102,7 +104,10 @@ export const stackRoutes: readonly Route[] = [
       )
       if (wish.dryRun) return data(plan)
       const begun = await client.actions.run(
-        { connectionId, action: { kind: 'stack.deploy', stack, plan: plan.id } },
+        {
+          connectionId,
+          action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: wish.acceptDataLoss },
+        },
         { signal },
       )
       const shown = (operation: Operation) => ({ ...operation, plan })

@@ -42,8 +42,8 @@ async function isGone(
 }
 
 /** `?force`, `?force=true` and `?force=1` say yes; what is neither yes nor no is refused at its field. */
-function forceOf(query: URLSearchParams): unknown {
-  const given = query.get('force')
+function flagOf(query: URLSearchParams, name: string): unknown {
+  const given = query.get(name)
   if (given === null || given === 'false' || given === '0') return false
   return given === '' || given === 'true' || given === '1' ? true : given
 }
@@ -89,7 +89,12 @@ export const swarmRoutes: readonly Route[] = [
     path: '/api/swarm/nodes/:node',
     run: async (request) => {
       try {
-        return data(await act(request, 'node.remove', { force: forceOf(request.query) }, 120))
+        const { query } = request
+        const flags = {
+          force: flagOf(query, 'force'),
+          acceptDataLoss: flagOf(query, 'acceptDataLoss') || undefined,
+        }
+        return data(await act(request, 'node.remove', flags, 120))
       } catch (error) {
         // Somebody else may have removed it first: that is as asked.
         if (error instanceof NotDone && (await isGone(request, error.operation))) return data(error.data)

@@ -7,6 +7,7 @@ import { changeService, movedMeanwhile } from '../services/changeService.ts'
 import { listed } from '../actions/consequence.ts'
 import { readService, replicasOf } from '../live/rawService.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
+import type { PinJournal } from '../storage/nodePin.ts'
 import type { ScaleUp } from './drainPlan.ts'
 import { followAll } from './followAll.ts'
 
@@ -14,6 +15,8 @@ import { followAll } from './followAll.ts'
 export interface NotedTasks {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
+  /** Keeps stopped services on their nodes. */
+  readonly pins?: PinJournal | undefined
 }
 
 export interface SecondTasks {

@@ -4,21 +4,23 @@ import type { Clusters } from '../live/clusters.ts'
 import type { Operations } from './operations.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import type { ActionTools } from '../actions/accepted.ts'
-import { engineFor, previewAction } from '../actions/registry.ts'
+import { engineFor } from '../actions/registry.ts'
+import type { DataGuard } from './dataGuard.ts'
 
 interface Parts {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly audit: AuditLog
+  readonly guard: Pick<DataGuard, 'preview'>
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
 }
 
-export function actionsHandlers({ clusters, operations, audit, tools }: Parts): Handlers['actions'] {
+export function actionsHandlers({ clusters, operations, audit, guard, tools }: Parts): Handlers['actions'] {
   return {
     preview: async ({ connectionId, action }, { signal, caller }) => {
       const engine = await engineFor(action, () => clusters.engine(connectionId, signal))
       const { name } = clusters.connection(connectionId)
-      return previewAction(action, { engine, tools: tools({ id: connectionId, name }, caller), signal })
+      return guard.preview(action, { engine, tools: tools({ id: connectionId, name }, caller), signal })
     },
     run: ({ connectionId, action }, { caller }) => operations.run(connectionId, action, caller),
     detach: async ({ operationId }) => operations.detach(operationId),

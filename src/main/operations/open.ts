@@ -4,9 +4,13 @@ import type { Caller } from '../../shared/contract/index.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Core } from '../live/core.ts'
 import type { NotedTasks } from '../nodes/secondTasks.ts'
+import type { SpecChange } from '../services/dataRisk.ts'
 import { tellCutOff } from './cutOff.ts'
+import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
+import { releasePins } from './pinRelease.ts'
+import { pinStore } from '../storage/pinStore.ts'
 import { putBackSecondTasks } from './putBack.ts'
 import { secondTaskBook } from './secondTaskBook.ts'
 import { unfinishedBook, type Unfinished } from './unfinishedBook.ts'
@@ -18,6 +22,8 @@ declare module '../actions/accepted.ts' {
      * drain adds, what a migration stops.
      */
     readonly secondTasks: NotedTasks
+    /** For an action that knows its changes only once it runs. Errors: `data.atRisk`. */
+    readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   }
 }
 
@@ -36,7 +42,15 @@ export function openOperations(
   const { log } = deps
   const book = secondTaskBook(store.database)
   const unfinished = unfinishedBook(store.database)
-  const operations = new Operations({ clusters, audit, log, tools, unfinished, work })
+  const locations = pinStore(store.database)
+  const pins = releasePins({
+    store: locations,
+    clusters,
+    log,
+    isChanging: (id, service): boolean => operations.isChanging(id, service),
+  })
+  const guard = dataGuard({ store: locations, journal: pins.journal, state: (id) => clusters.picture(id) })
+  const operations = new Operations({ clusters, audit, log, tools, unfinished, work, guard })
   const left = unfinished.left()
   cutOff(left)
   const stopTelling = tellCutOff({ left, clusters, operations })
@@ -47,17 +61,18 @@ export function openOperations(
       secondTasks: {
         note: (task: Parameters<NotedTasks['note']>[0]) => book.note(id, task),
         forget: (serviceId: string) => book.forget(id, serviceId),
+        pins: pins.journal(id),
       },
     }),
     find: (id: string) => {
       const found = operations.find(id)
       return found && { connectionId: found.connectionId, parts: partsOf([found.action]) }
     },
-    handlers: { actions: actionsHandlers({ clusters, operations, audit, tools: previewTools }) },
+    handlers: { actions: actionsHandlers({ clusters, operations, audit, guard, tools: previewTools }) },
     close: () => {
       stopPuttingBack()
       stopTelling()
-      return operations.close()
+      return [...operations.close(), ...pins.close()]
     },
   }
 }

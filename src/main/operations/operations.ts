@@ -16,9 +16,10 @@ import { shuttingDown, type WorkTracker } from '../runningWork.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import type { Accepted, ActionTools, Follow, StepSighting } from '../actions/accepted.ts'
 import type { Sighting } from '../actions/sighting.ts'
-import { engineFor, runAction } from '../actions/registry.ts'
+import { engineFor } from '../actions/registry.ts'
 import { begun } from './begun.ts'
 import { emptiesNode } from './cutOff.ts'
+import type { DataGuard } from './dataGuard.ts'
 import { follow, type Followed } from '../actions/follow.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
@@ -41,6 +42,7 @@ interface Parts {
   /** Where operations of several steps stand while they are taken, for the next program should this one be killed. */
   readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
   readonly work: WorkTracker
+  readonly guard: Pick<DataGuard, 'run'>
 }
 
 /**
@@ -126,7 +128,7 @@ export class Operations {
       const engine = await engineFor(action, () => clusters.engine(connectionId, connecting))
       work.signal.throwIfAborted()
       const available = tools({ id: connectionId, name }, caller)
-      accepted = await runAction(action, {
+      accepted = await this.#parts.guard.run(action, {
         engine,
         tools: { ...available, secondTasks: scaled.recording(available.secondTasks) },
         signal,
@@ -283,7 +285,8 @@ export class Operations {
         const next = sighting.state === 'superseded' ? await this.#nextOn(id) : null
         const detail =
           next === null ? sighting.detail : `Replaced by the next change from here: ${next.title}`
-        this.#see(id, connectionId, next === null ? sighting : { ...sighting, detail, log: [detail] })
+        const seen = next === null ? sighting : { ...sighting, detail, log: [detail] }
+        this.#see(id, connectionId, await this.#verify(connectionId, accepted, seen, signal))
       }
       this.#refresh(connectionId, accepted)
     } catch (error) {
@@ -314,7 +317,7 @@ export class Operations {
     try {
       let at = ''
       for await (const sighting of run(surroundings, signal)) {
-        this.#see(id, connectionId, sighting)
+        this.#see(id, connectionId, await this.#verify(connectionId, accepted, sighting, signal))
         const now = sighting.steps.map((step) => step.state).join()
         if (now !== at && sighting.state === 'running' && !signal.aborted) note()
         at = now
@@ -345,6 +348,29 @@ export class Operations {
       this.#list.see(id, { state: 'failed', progress, detail: said.message, log: [said.message] }, said)
     }
     this.#refresh(connectionId, accepted)
+  }
+
+  /** Throws if a change that converged fails its check. Any other result keeps its state and gains the message. */
+  async #verify<Seen extends Sighting | StepSighting>(
+    connectionId: string,
+    { verify }: Accepted,
+    seen: Seen,
+    signal: AbortSignal,
+  ): Promise<Seen> {
+    if (verify === undefined || seen.state === 'running' || seen.state === 'superseded') return seen
+    const { clusters } = this.#parts
+    const tools = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      state: () => clusters.get(connectionId).feed.state,
+    }
+    try {
+      await verify(seen.state === 'converged', tools, signal)
+      return seen
+    } catch (error) {
+      if (seen.state === 'converged' || !(error instanceof AppError)) throw error
+      const detail = `${seen.detail}. ${error.message.replace(/\.$/, '')}`
+      return { ...seen, detail, log: [...seen.log, error.message] }
+    }
   }
 
   /** Once a deploy has converged, its last line says where its ports answer. */

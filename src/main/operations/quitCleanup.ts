@@ -23,6 +23,7 @@ export class ScaledServices {
   /** Records every entry that goes into the crash journal. */
   recording(journal: NotedTasks): NotedTasks {
     return {
+      pins: journal.pins,
       note: (service) => {
         journal.note(service)
         this.restarted.delete(service.id)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { SetupChoices } from '../../shared/model/setup.ts'
+import { runAction } from '../actions/registry.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { localDeps } from '../engine/hosts/hostFixture.ts'
 import { openHost } from '../engine/hosts/openHost.ts'
@@ -65,6 +66,7 @@ export async function openProgram(
     tools: (connection, caller) => toolsWith({ connection, caller, setup: (id) => setups.session(id) }),
     unfinished: { note: onStep, forget: () => {} },
     work: new WorkTracker(),
+    guard: { run: runAction },
   })
   let isEnded = false
   return {

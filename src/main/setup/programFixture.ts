@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import type { Operation, OperationStep } from '../../shared/model/operation.ts'
 import type { Setup, SetupChoices } from '../../shared/model/setup.ts'
+import { runAction } from '../actions/registry.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { localDeps } from '../engine/hosts/hostFixture.ts'
 import { fakeNodeLinks } from '../engine/nodeLinks/fakeNodeLinks.ts'
@@ -195,6 +196,7 @@ async function openFakeProgram(
     tools: (connection, by) => toolsWith({ connection, caller: by, setup: (id) => setups.session(id) }),
     unfinished: unfinishedBook(store.database),
     work: new WorkTracker(),
+    guard: { run: runAction },
   })
   return {
     setups,

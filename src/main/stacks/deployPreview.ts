@@ -21,6 +21,7 @@ export async function deployPreview(
     title: `Deploy ${plan.stack}?`,
     intro: 'What the plan says is done in order; each service is followed until it runs as asked.',
     consequences: planConsequences(plan),
+    dataRisks: plan.dataRisks,
     commands: plan.commands,
     confirm: `Deploy ${plan.stack}`,
     destructive: isRemoving,

@@ -6,6 +6,7 @@ import { deploying } from './deploySteps.ts'
 import { refuseIfChanged } from './applyService.ts'
 import type { HeldPlan } from './heldPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from './liveStack.ts'
+import { specChanges } from './planServices.ts'
 import { recorded } from './recorded.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Accepted, ActionTools } from '../actions/accepted.ts'
@@ -35,6 +36,7 @@ export async function deployHeld(
   if (plan.blocked) throw blocked(held)
   const live = await readLiveSwarm(engine, signal)
   refuseIfMoved(held, live)
+  await tools.guardData?.(specChanges(held.services, plan.items))
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))

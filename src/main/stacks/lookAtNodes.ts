@@ -45,13 +45,15 @@ export interface NodeWish {
   readonly volumes: ReadonlySet<string>
   /** As in `80/tcp`. */
   readonly ports: ReadonlySet<string>
+  /** Only these nodes; all if omitted. */
+  readonly nodeIds?: readonly string[] | undefined
 }
 
 /** GET /containers/json of every node that is ready, and GET /volumes where the stack has any. Never fails. */
 export async function lookAtNodes(
   state: ClusterState,
   stack: string,
-  { volumes: names, ports }: NodeWish,
+  { volumes: names, ports, nodeIds }: NodeWish,
   nodeHost: ActionTools['nodeHost'],
   signal: AbortSignal,
 ): Promise<SeenNodes> {
@@ -60,7 +62,9 @@ export async function lookAtNodes(
   if (names.size === 0 && ports.size === 0) return { volumes, holders }
   const patience = AbortSignal.timeout(names.size === 0 ? shortPatienceMs : patienceMs)
   const limit = AbortSignal.any([signal, patience])
-  const nodes = [...state.nodes.values()].filter((node) => node.state === 'ready')
+  const nodes = [...state.nodes.values()].filter(
+    (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
+  )
   const asking = each(nodes, atOnce, async ({ id }) => {
     try {
       const engine = await (await nodeHost(id, limit)).engine(limit)

@@ -16,6 +16,7 @@ import type { ImageUse } from '../store/imageUses.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { keyIn } from './declaredPlaces.ts'
 import { findHeldPorts } from './findHeldPorts.ts'
+import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
 import {
   findBinds,
   findDrift,
@@ -28,6 +29,7 @@ import {
   findNames,
   findSharedNames,
 } from './findOthers.ts'
+import { assessData, mayAffectData, type AssessmentDeps } from '../services/assessData.ts'
 import { findPlaces, findStartFirst } from '../services/findPlaces.ts'
 import { chosenPorts, findPorts, publishedPorts } from '../services/findPorts.ts'
 import type { HeldPlan } from './heldPlans.ts'
@@ -38,7 +40,7 @@ import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
 import { planNetworks } from './networkItems.ts'
 import { planObjects } from './objectItems.ts'
-import { engineForm, goneItem, planServices } from './planServices.ts'
+import { engineForm, goneItem, planServices, specChanges } from './planServices.ts'
 import { findPortCircles } from './portHandover.ts'
 import { withPresentReplicas, type ScaledByLoad } from './presentReplicas.ts'
 import type { KeptRevision } from './revisionTable.ts'
@@ -82,6 +84,7 @@ export interface PlanParts {
   /** What only the nodes know; see `lookAtNodes`. */
   readonly nodes: (wish: NodeWish) => Promise<SeenNodes>
   readonly scaledByLoad: ScaledByLoad
+  readonly lastLocation: AssessmentDeps['lastLocation']
 }
 
 /** Errors: `compose.invalid` for what only converting finds, those of the engine. */
@@ -92,7 +95,8 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
   const live = await withTasksUnderWay(engine, await readLiveSwarm(engine, signal), stack, signal)
   const then = goesBackTo === undefined ? new Map() : imagesThen(goesBackTo, live, parts.uses())
   const scaled = withPresentReplicas(withImages(asWritten, then), live.services, parts.scaledByLoad)
-  const { requests } = scaled
+  const passwords = checkSharePasswords(scaled.requests, source.env)
+  const { requests } = passwords
   const resolves = (name: string) => (then.has(name) ? 'always' : resolveImage)
   const standing = standingDeploys(history, live, stack, parts.scaledByLoad)
   const liveByName = new Map(live.services.map((each) => [each.name, each]))
@@ -176,6 +180,8 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     ...findImages(wanted, lookedUp),
     ...findLateChecks(wanted, nodes),
     ...findSharedNames(wanted, stack, live),
+    ...passwords.findings,
+    ...findHiddenDatabaseMounts(wanted),
     ...mounted.findings,
     ...(goesBackTo === undefined ? [] : findMovedTags(goesBackTo, requests.services, services.digests)),
     ...volumes.findings,
@@ -189,6 +195,13 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
       prune,
     ),
   ]
+  const assessed = await assessData(
+    specChanges(wanted, services.items).filter(mayAffectData),
+    { engine, nodes: state.nodes, lastLocation: parts.lastLocation, readVolumes: async () => seen.volumes },
+    signal,
+  )
+  // The finding `plan.dataStays` covers services that only may move.
+  const dataRisks = assessed.flatMap(({ risks }) => risks).filter((risk) => risk.needsConfirmation)
   const items = [
     ...networks.items,
     ...secrets.items,
@@ -205,6 +218,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
       items,
       findings: bySeverity(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
+      ...(dataRisks.length > 0 && { dataRisks }),
       prune,
       resolveImage,
       commands: [commandOf(wish)],

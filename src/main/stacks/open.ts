@@ -1,6 +1,7 @@
 // Stacks: their files, plans and revisions.
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Core } from '../live/core.ts'
+import { pinStore } from '../storage/pinStore.ts'
 import type { ShareProfiles } from '../storage/shareProfiles.ts'
 import { imageUses } from '../store/imageUses.ts'
 import { owners } from '../store/secrets.ts'
@@ -47,6 +48,7 @@ export function openStacks(
     marks: keptMarks(store.secrets),
     images: imageUses(store.database),
     scaledByLoad,
+    lastLocation: pinStore(store.database).location,
     git,
     nodes: (id, stack, wish, signal) =>
       lookAtNodes(

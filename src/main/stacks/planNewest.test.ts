@@ -82,6 +82,7 @@ it('a config keeps the name that it was given here, until it holds something els
       marks: keptMarks(secrets),
       images: { of: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
+      lastLocation: () => null,
       scaledByLoad: () => new Set<string>(),
       git: { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } },
     },

@@ -6,6 +6,7 @@ import { imageOf, looksUpImage, serviceRequest } from '../compose/convert/update
 import type { Json, StackRequests } from '../compose/stackRequests.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { canonical, restartsTasks, type NetworkNames } from '../services/canonical.ts'
+import type { SpecChange } from '../services/dataRisk.ts'
 import { digestsOf, fieldDiff, type FieldDigests } from '../services/fieldDiff.ts'
 import { nodesFor } from '../services/findPlaces.ts'
 import type { WantedService } from './heldPlans.ts'
@@ -63,6 +64,16 @@ export function planServices(
     wanted: planned.map(({ wanted }) => wanted),
     digests: Object.fromEntries(planned.map(({ change, wanted }) => [wanted.name, change.digests])),
   }
+}
+
+/** The updates of a plan, for the check that no service is separated from its data. */
+export function specChanges(wanted: readonly WantedService[], items: readonly PlanItem[]): SpecChange[] {
+  const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
+  return wanted.flatMap(({ name, spec, live, changes }) =>
+    live === null || !changes
+      ? []
+      : [{ id: live.id, name, before: live.spec, after: spec, restarts: restarting.has(name) }],
+  )
 }
 
 /** As the engine gives it. */

@@ -65,6 +65,7 @@ export async function planSource(
       history,
       uses: () => stacks.images.of(state.info?.swarmId ?? ''),
       scaledByLoad: stacks.scaledByLoad(ask.connectionId),
+      lastLocation: (serviceId) => stacks.lastLocation(ask.connectionId, serviceId),
       nodes: (wish) => stacks.nodes(ask.connectionId, ask.stack, wish, signal),
     },
     {

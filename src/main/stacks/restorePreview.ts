@@ -21,6 +21,7 @@ export async function restorePreview(
     title: `Go back to revision ${number} of ${action.stack}?`,
     intro: `Its files of then are deployed again; that becomes a new revision.${kept.document.secretFiles.length > 0 ? ' Services get the secrets that the files name, with what those hold now.' : ''}`,
     consequences: planConsequences(held.plan),
+    dataRisks: held.plan.dataRisks,
     commands: held.plan.commands,
     confirm: `Go back to revision ${number}`,
     destructive: held.plan.items.some(({ verb }) => verb === 'remove'),

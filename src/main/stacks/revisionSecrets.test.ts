@@ -63,6 +63,7 @@ async function stackOn(live: Live = {}) {
         (live.used ?? []).map((image) => ({ service: 'shop_web', image, seenAt: '2026-01-01T00:00:00Z' })),
     },
     nodes: async () => ({ volumes: new Map(), holders: new Map() }),
+    lastLocation: () => null,
     scaledByLoad: () => new Set<string>(),
     git: { env: {} },
   }

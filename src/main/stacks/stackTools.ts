@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { Secrets } from '../store/secrets.ts'
 import { owners } from '../store/secrets.ts'
 import type { ImageUses } from '../store/imageUses.ts'
+import type { LastLocation } from '../services/assessData.ts'
 import type { GitDeps } from './files/cloneGit.ts'
 import type { HeldPlans } from './heldPlans.ts'
 import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
@@ -18,6 +19,7 @@ export interface StackTools {
   readonly images: Pick<ImageUses, 'of'>
   /** Services whose replicas a rule keeps within their load. */
   readonly scaledByLoad: (connectionId: string) => ScaledByLoad
+  readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
   /** For the repositories that stacks come from. */
   readonly git: GitDeps
   /** What only the nodes know of the volumes and ports of a stack; never fails. */

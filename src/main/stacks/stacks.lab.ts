@@ -36,7 +36,7 @@ ${more.port === undefined ? '' : `    ports: [{ target: 80, published: ${more.po
     secrets: [{ source: key, target: key, uid: '0', gid: '0', mode: 292 }]
     configs: [{ source: motd, target: /etc/motd }]
     volumes:
-      - { type: volume, source: data, target: /data }
+      - { type: volume, source: data, target: /data, read_only: true }
     healthcheck:
       test: [CMD, ls]
       interval: 5s

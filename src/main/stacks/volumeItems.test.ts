@@ -197,3 +197,28 @@ describe('a volume that the files no longer have', () => {
     expect(plan({ live: [before], staying: [before], seen })).toEqual({ items: [], findings: [] })
   })
 })
+
+describe('an external share that only some nodes know', () => {
+  const nfs = { driver: 'local', type: 'nfs', o: 'addr=10.0.0.5', device: ':/media' }
+  const findingsFor = (seen: SeenVolumes) =>
+    planVolumes({ stack: 'shop', wanted: [service(spec('media', {}))], staying: [], live: [], seen, nodes })
+      .findings
+
+  it('is a warning that offers to create it on the other nodes', () => {
+    const { driver, ...options } = nfs
+    expect(findingsFor(having('media', nfs, 'node1'))).toMatchObject([
+      {
+        code: 'plan.shareMissing',
+        newVolume: { name: 'media', nodes: ['id-node2', 'id-node10'], driver, options },
+      },
+    ])
+    expect(findingsFor(having('media', nfs, 'node1', 'node2', 'node10'))).toEqual([])
+  })
+
+  it('is not offered with a masked password', () => {
+    const cifs = { driver: 'local', type: 'cifs', o: 'username=ana,password=secret', device: '//files/media' }
+    const [finding] = findingsFor(having('media', cifs, 'node1'))
+    expect(finding?.code).toBe('plan.shareMissing')
+    expect(finding?.newVolume).toBeUndefined()
+  })
+})

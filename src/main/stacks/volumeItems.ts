@@ -2,6 +2,7 @@
 // under the name is used as it is, whatever the file says of its options.
 import { byName } from '../../shared/byName.ts'
 import { volumeKind } from '../../shared/shareOptions.ts'
+import { passwordsIn } from '../../shared/volumeOptions.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../shared/model/stack.ts'
 import { listed } from '../actions/consequence.ts'
@@ -109,6 +110,7 @@ function itemOf(volume: WantedVolume, { wanted, seen, nodes }: VolumeScene): One
   )
   const isCreated = asked !== null && begins && has.length === 0 && (unread.length === 0 || !ranBefore)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
+  const share = asked === null ? has.find(isShare) : undefined
   const fields = isCreated
     ? Object.entries(asked).map(([option, after]) => ({
         name: option === 'driver' ? option : `driver_opts.${option}`,
@@ -124,11 +126,19 @@ function itemOf(volume: WantedVolume, { wanted, seen, nodes }: VolumeScene): One
       verb: isCreated ? 'create' : 'leave',
       fields,
       fieldCount: asked === null ? 0 : Object.keys(asked).length,
-      note: noteOf(places, isCreated, kind),
+      note: share === undefined ? noteOf(places, isCreated, kind) : shareNote(places),
       volume: { asked: asked === null ? null : { ...asked }, nodes: places },
     },
     findings: [
       ...differing(name, places),
+      ...(share === undefined
+        ? []
+        : findMissingShare(
+            volume,
+            share,
+            places,
+            nodes.filter(({ id }) => fit.has(id)),
+          )),
       ...(asked === null && has.length === 0 && unread.length === 0 && places.length > 0
         ? [missing(name, services)]
         : []),
@@ -207,6 +217,47 @@ function differing(name: string, places: readonly Place[]): PlanFinding[] {
       item: name,
       kind: 'volume',
       place: null,
+    },
+  ]
+}
+
+const isShare = ({ options }: Place): boolean =>
+  ['nfs', 'cifs'].includes(volumeKind(options['driver'] ?? 'local', options))
+
+function shareNote(places: readonly Place[]): string {
+  const names = (some: readonly Place[]): string => listed(some.map(({ hostname }) => hostname))
+  const absent = places.filter(({ state }) => state === 'absent')
+  const rest = absent.length === 0 ? '' : `; a task on ${names(absent)} gets an empty local volume`
+  return `A share on ${names(places.filter(isShare))}${rest}`
+}
+
+/** An external volume carries no options, so a node that does not know the share creates a local volume of that name. */
+function findMissingShare(
+  { name, services }: WantedVolume,
+  share: Place,
+  places: readonly Place[],
+  fitting: readonly SwarmNode[],
+): PlanFinding[] {
+  const withoutShare = (state: Place['state']): SwarmNode[] =>
+    fitting.filter(({ hostname }) =>
+      places.some((place) => place.hostname === hostname && place.state === state && !isShare(place)),
+    )
+  const [absent, local] = [withoutShare('absent'), withoutShare('there')]
+  if (absent.length + local.length === 0) return []
+  const names = (some: readonly SwarmNode[]): string => listed(some.map(({ hostname }) => hostname))
+  const { driver = 'local', ...options } = share.options
+  // A password is masked here, so such a volume cannot be copied.
+  const canCreate = absent.length > 0 && passwordsIn(options).length === 0
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.shareMissing',
+      message: `The external volume ${name} is a share on ${share.hostname}, but on ${names([...absent, ...local])}, ${listed(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
+      hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
+      item: name,
+      kind: 'volume',
+      place: null,
+      ...(canCreate && { newVolume: { name, nodes: absent.map(({ id }) => id), driver, options } }),
     },
   ]
 }

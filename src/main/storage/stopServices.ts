@@ -1,13 +1,31 @@
-// Stops services while their volume is copied, and starts them again whatever happens.
+// The one way to stop a service for a while and start it again. It comes back on the nodes that hold its data.
 import { AppError } from '../../shared/errors.ts'
+import { pause } from '../../shared/pause.ts'
 import type { StepTools } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
 import { followService } from '../actions/followService.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
 import type { Engine } from '../engine/engine.ts'
-import { readService, replicasOf, type RawSpec } from '../live/rawService.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../live/rawService.ts'
 import type { NotedTasks } from '../nodes/secondTasks.ts'
 import { changeService } from '../services/changeService.ts'
+import { locateData, readMountedTasks } from '../services/dataLocation.ts'
+import { leftDataBehind, nodeNames } from '../services/dataRisk.ts'
+import { specFacts } from '../services/specFacts.ts'
+import {
+  addPin,
+  checkPin,
+  pinService,
+  removePin,
+  removePinCommand,
+  type Pin,
+  type PinJournal,
+} from './nodePin.ts'
+
+const POLL_INTERVAL_MS = 500
+const START_TIMEOUT_MS = 180_000
+/** A first health check can take minutes, so a task that has been starting for this long counts as started. */
+const STARTING_GRACE_MS = 10_000
 
 export interface StoppedService {
   readonly id: string
@@ -16,13 +34,22 @@ export interface StoppedService {
   readonly replicas: number
 }
 
-/** @param noted what the next program starts again where this one ends in the middle */
+/**
+ * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
+ * @param noted the journal from which the next start finishes the job after a crash
+ */
 export function stopping({ id, name, replicas }: StoppedService, noted: NotedTasks): Step {
   return {
     title: `Stop ${name}`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const stop = async (engine: Engine, until: AbortSignal): Promise<void> => {
-        await changeService(engine, id, { apply: ({ Spec }) => scaledTo(Spec, 0) }, until)
+        const apply = async (service: RawService): Promise<RawSpec> => {
+          const { pins } = noted
+          const dataNodes = pins && (await findDataNodes(engine, service, until))
+          const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
+          return scaledTo(spec, 0)
+        }
+        await changeService(engine, id, { apply }, until)
       }
       // Before it is asked for: from then on it may be so.
       noted.note({ id, name, from: replicas, to: 0 })
@@ -35,33 +62,134 @@ export function stopping({ id, name, replicas }: StoppedService, noted: NotedTas
   }
 }
 
-/** Whatever ended the rest: what was stopped for the copy and not moved runs again, as it was. */
+/** Pins a service that is updated without being stopped. `startingAgain` removes the pin. */
+export function holding({ id, name }: Pick<StoppedService, 'id' | 'name'>, { pins }: NotedTasks): Step {
+  return {
+    title: `Keep ${name} on its node`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      const held = yield* insist(tools, signal, async (engine, until) => {
+        const dataNodes = pins && (await findDataNodes(engine, await readService(engine, id, until), until))
+        if (!dataNodes || dataNodes.length === 0) return null
+        const { nodes } = tools.state()
+        await pinService(engine, id, dataNodes, { nodes, journal: pins }, until)
+        return nodeNames(dataNodes, nodes)
+      })
+      if (held === null) return { state: 'stopped' }
+      return held.value === null
+        ? { state: 'skipped', detail: 'Not needed' }
+        : { state: 'done', detail: `It stays on ${held.value}` }
+    },
+  }
+}
+
+/** @returns no nodes if the service has no local data, and null if there is no running state to return to */
+async function findDataNodes(
+  engine: Engine,
+  { ID: id, Spec: spec }: RawService,
+  signal: AbortSignal,
+): Promise<readonly string[] | null> {
+  if ((replicasOf(spec) ?? 0) === 0) return null
+  const tasks = await readMountedTasks(engine, { service: [id] }, signal)
+  const { localVolumes, hostPaths } = specFacts(spec)
+  if (localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
+  return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
+}
+
+/** Runs however the other steps ended. Errors: those of `returnToNode`, after every service was tried. */
 export function startingAgain(stops: readonly StoppedService[], noted: NotedTasks): Step {
   return {
     title: 'Start what was stopped',
     always: true,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const again: string[] = []
-      for (const { id, name, replicas } of stops) {
-        const start = async (engine: Engine, until: AbortSignal): Promise<void> => {
-          const { Spec } = await readService(engine, id, until)
-          if (replicasOf(Spec) !== 0) return
-          await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, until)
-          again.push(name)
+      const errors: unknown[] = []
+      try {
+        for (const { id, name, replicas } of stops) {
+          const start = async (engine: Engine, until: AbortSignal): Promise<void> => {
+            const { Spec } = await readService(engine, id, until)
+            if (replicasOf(Spec) !== 0) return
+            await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, until)
+            again.push(name)
+          }
+          try {
+            if ((yield* insist(tools, signal, start)) === null) return { state: 'stopped' }
+          } catch (error) {
+            // Someone removed it meanwhile; the others are started all the same.
+            if (!(error instanceof AppError) || error.code !== 'engine.notFound') {
+              errors.push(error)
+              continue
+            }
+          }
+          noted.forget(id)
         }
-        try {
-          if ((yield* insist(tools, signal, start)) === null) return { state: 'stopped' }
-        } catch (error) {
-          // Someone removed it meanwhile; the others are started all the same.
-          if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        for (const { id } of stops) {
+          try {
+            if (noted.pins) yield* returnToNode(id, noted.pins, tools, signal)
+          } catch (error) {
+            errors.push(error)
+          }
         }
-        noted.forget(id)
+      } finally {
+        for (const { id } of stops) noted.pins?.releaseLater(id)
       }
+      if (errors.length > 0) throw errors[0]
       return again.length === 0
         ? { state: 'skipped', detail: 'Everything runs' }
         : { state: 'done', detail: `${listed(again)} ${again.length === 1 ? 'runs' : 'run'} again` }
     },
   }
+}
+
+/**
+ * Waits until a pinned service runs on its nodes, then removes the pin. If it does not start, the pin stays, because it would
+ * start with an empty volume without it. Errors: `data.leftBehind` if it runs elsewhere, `operation.failed` if it does not start.
+ */
+export async function* returnToNode(
+  serviceId: string,
+  pins: PinJournal,
+  tools: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, void> {
+  const pin = pins.get(serviceId)
+  if (pin === null) return
+  const deadline = Date.now() + START_TIMEOUT_MS
+  let startingSince: number | null = null
+  let reason = 'the cluster did not respond'
+  yield { detail: `Waiting until ${pin.name} runs` }
+  while (Date.now() < deadline) {
+    const { nodes } = tools.state()
+    const checked = yield* insist(tools, signal, (engine, until) => checkPin(engine, pin, nodes, until))
+    if (checked === null) break
+    const status = checked.value
+    if (status.state === 'stopped') return
+    if (status.state === 'blocked') throw notStarted(pin, status.reason, tools)
+    if (status.state === 'waiting') {
+      reason = status.reason
+      startingSince = null
+    } else if (
+      status.state === 'starting' &&
+      Date.now() - (startingSince ??= Date.now()) < STARTING_GRACE_MS
+    ) {
+      reason = 'its tasks are still starting'
+    } else {
+      yield* insist(tools, signal, (engine, until) => removePin(engine, pin, pins, until))
+      if (status.state === 'elsewhere') throw leftDataBehind(pin.name, pin.nodes, status.nodes, nodes)
+      return
+    }
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  throw notStarted(pin, reason, tools)
+}
+
+function notStarted(pin: Pin, reason: string, tools: StepTools): AppError {
+  const message = `${pin.name} is not running again: ${reason}.`
+  if (pin.constraints.length === 0)
+    return new AppError('operation.failed', message, {
+      hint: `Open ${pin.name} to see the state of its tasks.`,
+    })
+  return new AppError('operation.failed', message, {
+    hint: `A temporary constraint keeps it with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until it runs. To let it start elsewhere without that data, run: ${removePinCommand(pin)}`,
+  })
 }
 
 export const scaledTo = (spec: RawSpec, replicas: number | null): RawSpec =>

@@ -319,6 +319,18 @@ const steps: readonly string[] = [
     UNIQUE (connection_id, repository)
   ) STRICT;
   `,
+  // Where a service last ran, and the temporary constraints that keep it there; both JSON.
+  `
+  CREATE TABLE service_locations (
+    connection_id TEXT NOT NULL REFERENCES connections (id) ON DELETE CASCADE,
+    service_id TEXT NOT NULL,
+    location TEXT NOT NULL,
+    pin TEXT,
+    program TEXT NOT NULL,
+    at TEXT NOT NULL,
+    PRIMARY KEY (connection_id, service_id)
+  ) STRICT;
+  `,
 ]
 
 /** The version this release writes. */

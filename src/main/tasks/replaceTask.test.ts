@@ -44,7 +44,7 @@ test('kills where a task that ends well would not be replaced, and refuses where
 })
 
 test('warns of data that stays on the node', () => {
-  const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
+  const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
   const { consequences } = previewReplacement(scene(serviceOf('web', { restart: 'any', data })), 'web.1')
   expect(consequences).toContainEqual(
     expect.objectContaining({ tone: 'warn', text: 'The new task finds its data only on node1.' }),

@@ -76,9 +76,11 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
   const { service, task, node, grace, delay, maxAttempts } = chosen
   const others = liveTasks(scene.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
-  const { localVolumes, hostPaths } = service.data
+  const { localVolumes, hostPaths, written } = service.data
   const mayMove = !isGlobal && fittingNodes(scene.nodes.values(), service.constraints).length > 1
-  const bound = mayMove ? [...localVolumes, ...hostPaths] : []
+  // The data guard keeps a task with a local volume on its node.
+  const staysPut = localVolumes.some((volume) => written.includes(volume))
+  const bound = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
   const startsFirst = specFacts(scene.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
@@ -94,7 +96,7 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
       consequence(
         'busy',
         `Swarm starts a new task ${delay === 0 ? 'at once' : `after ${delay} s`}.`,
-        isGlobal ? `On ${node} again.` : 'On any node that fits.',
+        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any node that fits.',
       ),
       others.length === 0
         ? consequence(

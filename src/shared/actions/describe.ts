@@ -87,6 +87,9 @@ export function describeAction<Schema extends AnyAction>(
 /** A service, node or other thing by id or name. */
 export const reference = z.string().trim().min(1).max(256)
 
+/** Confirms that a service may be separated from its data. Without it, such an action is refused with `data.atRisk`. */
+export const acceptDataLoss = z.boolean().optional()
+
 /** Words for what is done to one thing. */
 export const on =
   (kind: TargetKind) =>

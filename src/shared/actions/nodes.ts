@@ -5,7 +5,7 @@ import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../model/serviceSpec.ts'
 import { usualVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../shellQuote.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onNode = on('node')
 const role = z.enum(['manager', 'worker'])
@@ -21,6 +21,7 @@ export const setAvailability = describeAction(
     node: reference,
     availability,
     from: availability.optional(),
+    acceptDataLoss,
   }),
   {
     repeats: true,
@@ -50,7 +51,13 @@ export const setAvailability = describeAction(
 )
 
 export const labelNode = describeAction(
-  z.object({ kind: z.literal('node.labels'), node: reference, labels, from: labels.optional() }),
+  z.object({
+    kind: z.literal('node.labels'),
+    node: reference,
+    labels,
+    from: labels.optional(),
+    acceptDataLoss,
+  }),
   {
     verb: () => 'Change labels of',
     words: ({ node }) => onNode(node, `Labelling ${node}`, 'change its labels'),
@@ -74,6 +81,7 @@ export const changeRole = describeAction(
     role,
     from: role.optional(),
     force: z.boolean().default(false),
+    acceptDataLoss,
   }),
   {
     offers: [
@@ -116,6 +124,7 @@ export const drainNode = describeAction(
     from: availability.optional(),
     scaleUpFirst: z.boolean().default(false),
     together,
+    acceptDataLoss,
   }),
   {
     repeats: true,
@@ -149,6 +158,7 @@ export const removeNode = describeAction(
     together,
     /** What it was when this began, found out by main: one that is cut off after the demotion is told by it. */
     was: role.optional(),
+    acceptDataLoss,
   }),
   {
     role: 'admin',
@@ -170,7 +180,11 @@ export const removeNode = describeAction(
 
 /** Restarts these services, one after the other, so that their tasks are placed anew and spread. */
 export const rebalance = describeAction(
-  z.object({ kind: z.literal('cluster.rebalance'), services: z.array(reference).min(1).max(500) }),
+  z.object({
+    kind: z.literal('cluster.rebalance'),
+    services: z.array(reference).min(1).max(500),
+    acceptDataLoss,
+  }),
   {
     repeats: true,
     verb: () => 'Rebalance',

@@ -7,7 +7,7 @@ import { shellLine } from '../shellQuote.ts'
 import { isSameValue } from '../serviceSettings.ts'
 import { settingFlags } from '../settingFlags.ts'
 import { parts, stackLabel } from '../stackParts.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onService = on('service')
 
@@ -22,6 +22,7 @@ export const scaleService = describeAction(
     /** What the user saw when asking; if it is another by now, the action is refused with `engine.conflict`. */
     from: replicaCount.optional(),
     stackFile,
+    acceptDataLoss,
   }),
   {
     repeats: true,
@@ -66,6 +67,7 @@ export const changeImage = describeAction(
     newest: z.enum(['patch', 'minor']).optional(),
     /** Images that `newest` passes over: a rule keeps those here that were rolled back. */
     except: z.array(imageReference).max(1000).optional(),
+    acceptDataLoss,
   }),
   {
     repeats: true,
@@ -116,6 +118,7 @@ export const editService = describeAction(
     /** Send registry credentials instead of keeping the one the service has. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
+    acceptDataLoss,
   }),
   {
     parts: ({ service, changes }) => (changes.some(movesToOtherStack) ? null : parts('service', service)),
@@ -143,7 +146,7 @@ export const editService = describeAction(
 )
 
 export const restartService = describeAction(
-  z.object({ kind: z.literal('service.restart'), service: reference }),
+  z.object({ kind: z.literal('service.restart'), service: reference, acceptDataLoss }),
   {
     repeats: true,
     offers: [
@@ -162,7 +165,7 @@ export const restartService = describeAction(
 )
 
 export const rollBackService = describeAction(
-  z.object({ kind: z.literal('service.rollback'), service: reference }),
+  z.object({ kind: z.literal('service.rollback'), service: reference, acceptDataLoss }),
   {
     offers: [
       {

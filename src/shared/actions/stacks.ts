@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { stackName } from '../model/stack.ts'
 import { shellLine } from '../shellQuote.ts'
 import { parts } from '../stackParts.ts'
-import { describeAction, on } from './describe.ts'
+import { acceptDataLoss, describeAction, on } from './describe.ts'
 
 const onStack = on('stack')
 const onProject = on('project')
@@ -14,7 +14,7 @@ const deployLine = ({ stack }: { readonly stack: string }): string[] => [
 
 /** Does what that plan says (stacks.plan). Errors: `stack.planGone`, `engine.conflict`. */
 export const deployStack = describeAction(
-  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: heldPlan }),
+  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: heldPlan, acceptDataLoss }),
   {
     parts: ({ stack }) => parts('stack', stack),
     verb: () => 'Deploy',
@@ -28,7 +28,7 @@ export const deployStack = describeAction(
  * plan has errors or removes something, `git.*`, `compose.invalid`.
  */
 export const deployNewest = describeAction(
-  z.object({ kind: z.literal('stack.deployNewest'), stack: stackName }),
+  z.object({ kind: z.literal('stack.deployNewest'), stack: stackName, acceptDataLoss }),
   {
     repeats: true,
     parts: ({ stack }) => parts('stack', stack),
@@ -45,6 +45,7 @@ export const restoreStack = describeAction(
     stack: stackName,
     revision: z.string().min(1),
     plan: heldPlan.optional(),
+    acceptDataLoss,
   }),
   {
     parts: ({ stack }) => parts('stack', stack),

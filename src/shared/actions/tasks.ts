@@ -1,7 +1,7 @@
 // What changes single tasks.
 import { z } from 'zod'
 import { parts } from '../stackParts.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 export const replaceTask = describeAction(
   z.object({
@@ -9,6 +9,7 @@ export const replaceTask = describeAction(
     service: reference,
     /** By id, or by name as in `shop_api.3`: the one that runs there. */
     task: reference,
+    acceptDataLoss,
   }),
   {
     parts: ({ service }) => parts('service', service),

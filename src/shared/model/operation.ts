@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { targetKind } from '../actions/describe.ts'
 import { action } from '../actions/index.ts'
 import { appErrorData } from '../errors.ts'
+import { dataRisk } from './dataRisk.ts'
 import { planField } from './stack.ts'
 
 /** One thing that will happen, or that stays as it is. */
@@ -57,6 +58,8 @@ export const actionPreview = z.object({
   stackFile: z.object({ path: z.string(), now: z.string(), after: z.string() }).optional(),
   /** What would go wrong if nobody watches, and the action that prevents it. */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
+  /** Services that would or may be separated from their data. */
+  dataRisks: z.array(dataRisk).optional(),
   asOf: z.iso.datetime(),
 })
 export type ActionPreview = z.infer<typeof actionPreview>

@@ -1,5 +1,6 @@
 // A stack as files, as a plan, and as what was deployed before.
 import { z } from 'zod'
+import { dataRisk } from './dataRisk.ts'
 import { templateAnswers } from './template.ts'
 
 /** What `docker stack deploy` takes as a stack's name. */
@@ -248,6 +249,15 @@ export const planFinding = z.object({
   place: composePlace.nullable(),
   /** Written into the files, this settles it. */
   newName: newObjectName.optional(),
+  /** Creating this volume settles it. */
+  newVolume: z
+    .object({
+      name: z.string(),
+      nodes: z.array(z.string()),
+      driver: z.string(),
+      options: z.record(z.string(), z.string()),
+    })
+    .optional(),
 })
 export type PlanFinding = z.infer<typeof planFinding>
 
@@ -261,6 +271,8 @@ export const stackPlan = z.object({
   findings: z.array(planFinding),
   /** True where an error among the findings forbids deploying. */
   blocked: z.boolean(),
+  /** Services that the deploy would separate from their data. It then needs `acceptDataLoss`. */
+  dataRisks: z.array(dataRisk).optional(),
   prune: z.boolean(),
   resolveImage,
   /** The docker command line(s) that would do the same. */

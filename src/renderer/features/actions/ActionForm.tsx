@@ -15,6 +15,7 @@ import { useLater } from '../automation/useLater.tsx'
 import type { WhenTyped } from '../automation/useWhen.ts'
 import { WhenChoice } from '../automation/WhenFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionWords.ts'
+import { DataRiskNotice, unlessDataRisk, useDataConsent } from './DataRiskNotice.tsx'
 import { Unattended } from './Unattended.tsx'
 import { useDialogBlock } from './useBlocked.ts'
 import { StackFileChoice } from './StackFileChoice.tsx'
@@ -47,6 +48,10 @@ export interface ActionFormProps {
   readonly afterRefusal?: (refusal: AppErrorData) => ReactNode
   /** Whether `children` hold the field to focus; they do where left out. */
   readonly hasField?: boolean
+  /** The actions of a rule, if they differ from those that are previewed and run now. */
+  readonly ruleActions?: readonly [ActionInput, ...ActionInput[]]
+  /** Reports whether the form creates a rule. Must be stable. */
+  readonly onLater?: (isLater: boolean) => void
 }
 
 export interface SeenSoFar {
@@ -93,6 +98,8 @@ export function ActionForm(props: ActionFormProps) {
   // What asks for a name to be typed wants somebody there.
   const mayBeLater = mayRepeatAll && (preview?.typedName ?? null) === null
   const isLater = mayBeLater && kind !== 'now'
+  const { onLater } = props
+  useEffect(() => onLater?.(isLater), [onLater, isLater])
   // How many there will be is not known yet.
   const isByLoad = isLater && kind === 'load'
   const title = isByLoad
@@ -105,7 +112,8 @@ export function ActionForm(props: ActionFormProps) {
   }, [title])
 
   const isComing = settling || !isCurrent
-  const refusal = run.error ?? later.error ?? error
+  const consent = useDataConsent(preview?.dataRisks, run.error)
+  const refusal = unlessDataRisk(run.error) ?? later.error ?? error
   const lookAgain = () => {
     run.reset()
     onLookAgain?.()
@@ -121,8 +129,8 @@ export function ActionForm(props: ActionFormProps) {
       onClose={onClose}
       onConfirm={(typed) => {
         const sent = preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
-        if (isLater) later.save(preview?.confirm ?? props.confirm, sent)
-        else run.run(sent.map((each) => withTypedName(each, typed)))
+        if (isLater) later.save(preview?.confirm ?? props.confirm, props.ruleActions ?? sent)
+        else run.run(sent.map((each) => consent.apply(withTypedName(each, typed))))
       }}
       intro={preview?.intro}
       changed={preview?.settings?.changed ?? []}
@@ -135,7 +143,11 @@ export function ActionForm(props: ActionFormProps) {
       busy={run.busy || later.busy}
       blocked={blocked}
       waiting={
-        held || isComing || preview === null || error !== null || (isLater && later.read.when === null)
+        held ||
+        isComing ||
+        preview === null ||
+        error !== null ||
+        (isLater ? later.read.when === null : consent.isMissing)
       }
       coming={asked && !held && isComing && (settling || error === null)}
       error={refusal}
@@ -152,6 +164,7 @@ export function ActionForm(props: ActionFormProps) {
       fields={isFieldsFirst && content}
     >
       {!isFieldsFirst && content}
+      <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
       {mayBeLater && (preview !== null || !asked) && (
         <WhenChoice
           read={later.read}
@@ -173,15 +186,21 @@ export function ActionForm(props: ActionFormProps) {
   )
 }
 
+const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
+  'service.scale',
+  'service.image',
+  'backup.restore',
+  'volume.migrate',
+  'volume.mount',
+])
+
 /** Asks for the change in the file of the service's stack, too, where an action can. */
 const withStackFile = (
   [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
   stackFile: boolean,
 ): readonly [ActionInput, ...ActionInput[]] => {
   const asked = (each: ActionInput): ActionInput =>
-    each.kind === 'service.scale' || each.kind === 'service.image' || each.kind === 'backup.restore'
-      ? { ...each, stackFile }
-      : each
+    CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each
   return [asked(first), ...rest.map(asked)]
 }
 

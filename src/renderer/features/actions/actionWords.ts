@@ -78,7 +78,8 @@ export function mergePreviews(
     confirm: groupVerb(actions),
     destructive: previews.some((preview) => preview.destructive),
     typedName: previews.some((preview) => preview.typedName !== null) ? groupName(actions) : null,
-    note: first.note,
+    note: previews.some((preview) => preview.note === null) ? null : first.note,
+    dataRisks: previews.flatMap((preview) => preview.dataRisks ?? []),
     unattended: previews.flatMap((preview) => preview.unattended ?? []),
     ...(places.length === 0 ? {} : { places }),
     ...(files.length > 0 && {

@@ -276,3 +276,44 @@ describe('changing the image', () => {
     expect(await screen.findByText(/An image reads/)).toBeVisible()
   })
 })
+
+describe('an action that leaves data behind', () => {
+  const restart = { kind: 'service.restart', service: 'db' } as const
+  const risk = { service: 'db', volumes: ['data'], needsConfirmation: true, text: 'db moves.', detail: '' }
+  const confirm = () => screen.findByRole('button', { name: 'Restart' })
+  const consent = () => screen.findByRole('checkbox', { name: /without the current data/ })
+
+  it('is sent only after the checkbox is selected', async () => {
+    const { run } = open([restart], { preview: () => preview({ confirm: 'Restart', dataRisks: [risk] }) })
+    expect(await confirm()).toBeDisabled()
+    await userEvent.click(await consent())
+    await userEvent.click(await confirm())
+    expect(run.mock.calls.map(([{ action }]) => action)).toEqual([{ ...restart, acceptDataLoss: true }])
+  })
+
+  it('offers the checkbox after a refusal that the preview did not foresee', async () => {
+    const refusal = new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks: [risk] } })
+    const { run } = open([restart], {
+      preview: () => preview({ confirm: 'Restart' }),
+      run: () => Promise.reject(refusal),
+    })
+    await userEvent.click(await confirm())
+    await userEvent.click(await consent())
+    await userEvent.click(await confirm())
+    expect(run.mock.calls.map(([{ action }]) => action)).toEqual([
+      restart,
+      { ...restart, acceptDataLoss: true },
+    ])
+  })
+
+  it('needs no confirmation if the service only may move, and offers to pin it', async () => {
+    const pin = { node: 'node2', from: [], to: ['node.hostname==node2'] }
+    const dataRisks = [{ ...risk, needsConfirmation: false, pin }]
+    const { run } = open([restart], { preview: () => preview({ confirm: 'Restart', dataRisks }) })
+    expect(await confirm()).toBeEnabled()
+    await userEvent.click(screen.getByRole('button', { name: 'Pin db to node2' }))
+    expect(run.mock.calls.map(([{ action }]) => action)).toMatchObject([
+      { kind: 'service.edit', service: 'db', changes: [{ field: 'constraints', to: pin.to }] },
+    ])
+  })
+})

@@ -131,6 +131,7 @@ type Place = Extract<PlacementRemedy['button']['does'], { readonly open: string 
 
 function placeOf(connectionId: string, { open, name }: Place): string {
   if (open === 'node') return address.node(connectionId, name)
+  if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
   return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
 }

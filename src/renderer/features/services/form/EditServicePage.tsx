@@ -27,6 +27,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import { RaiseInstead } from '../../databases/RaiseInstead.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
+import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
 import { unasked } from '../../actions/unasked.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
@@ -142,6 +143,8 @@ function Editor({ service, live, names }: EditorProps) {
     void navigate(page)
   })
   const known = changes.length === 0 ? null : preview
+  const consent = useDataConsent(known?.dataRisks, changes.length === 0 ? null : run.error)
+  const refusal = unlessDataRisk(run.error) ?? error
   const blocked = useBlocked()
   const reason =
     blocked ??
@@ -149,11 +152,13 @@ function Editor({ service, live, names }: EditorProps) {
       ? 'Choose a value where somebody else changed the same setting'
       : changes.length === 0 && !isWrong
         ? 'Nothing is changed yet'
-        : null)
+        : consent.isMissing
+          ? 'Confirm that the service continues without its current data'
+          : null)
   const submit = form.onSubmit(
     () => {
       if (reason !== null || run.busy || action.kind !== 'service.edit') return
-      run.run([{ ...action, stackFile: changesFile && known?.stackFile !== undefined }])
+      run.run([consent.apply({ ...action, stackFile: changesFile && known?.stackFile !== undefined })])
     },
     (errors) => focusFirst(form, errors),
   )
@@ -268,10 +273,11 @@ function Editor({ service, live, names }: EditorProps) {
         )}
       </div>
       <footer className={classes.footer}>
-        {(run.error ?? error) !== null && (
+        <DataRiskNotice connectionId={connection.id} consent={consent} />
+        {refusal !== null && (
           <ErrorNotice
             title={`${service.name} cannot be updated.`}
-            error={run.error ?? error ?? errorData(null)}
+            error={refusal}
             action={error !== null && <RaiseInstead connectionId={connection.id} refusal={error} />}
           />
         )}

@@ -6,6 +6,7 @@ import { useClusterSelect } from '../../../api/cluster.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { Status } from '../../../ui/status.ts'
+import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
@@ -52,6 +53,11 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
               )}
             </div>
             <CreateMissing finding={finding} />
+            {finding.newVolume !== undefined && (
+              <ActionButton action={{ kind: 'volume.create', ...finding.newVolume }} size="xs">
+                Create volume…
+              </ActionButton>
+            )}
             {finding.place !== null && onShow !== undefined && (
               <ShowButton place={finding.place} onShow={onShow} />
             )}

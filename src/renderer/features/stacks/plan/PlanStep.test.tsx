@@ -222,3 +222,21 @@ describe('a plan', () => {
     )
   })
 })
+
+describe('a plan that leaves data behind', () => {
+  it('is deployed only after the checkbox is selected', async () => {
+    const dataRisks = [
+      { service: 'shop_db', volumes: ['db'], needsConfirmation: true, text: 'It moves.', detail: '' },
+    ]
+    const run = vi.fn(() => operation())
+    draw({ ...planned({ dataRisks }), 'actions.run': run })
+    const consent = await screen.findByRole('checkbox', { name: /without the current data/ })
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(run).not.toHaveBeenCalled()
+    await userEvent.click(consent)
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(run.mock.calls.flat().at(0)).toMatchObject({
+      action: { kind: 'stack.deploy', acceptDataLoss: true },
+    })
+  })
+})

@@ -22,6 +22,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
+import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
 import { FollowChoice, isBranch, useFollow } from '../FollowBranch.tsx'
 import { sourceKey } from '../sourceKey.ts'
 import classes from './Plan.module.css'
@@ -70,6 +71,8 @@ export function PlanStep(props: PlanStepProps) {
   })
   const files =
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
+  const consent = useDataConsent(plan?.dataRisks, run.error)
+  const refusal = unlessDataRisk(run.error)
   const blocked = useBlocked()
   const planAgain = () => {
     run.reset()
@@ -77,7 +80,8 @@ export function PlanStep(props: PlanStepProps) {
   }
   const reason =
     blocked ??
-    (plan?.blocked === true ? 'An error among the findings forbids deploying; settle it first' : null)
+    (plan?.blocked === true ? 'An error among the findings forbids deploying; settle it first' : null) ??
+    (consent.isMissing ? 'Confirm that the services continue without their current data' : null)
   return (
     <div className={classes.page} data-fill>
       {renderHead(
@@ -96,10 +100,11 @@ export function PlanStep(props: PlanStepProps) {
         <PlanBody plan={plan} files={files} {...(onShow === undefined ? {} : { onShow })} />
       )}
       <footer className={classes.foot}>
-        {run.error !== null && (
+        <DataRiskNotice connectionId={connectionId} consent={consent} />
+        {refusal !== null && (
           <ErrorNotice
             title={`${stack} was not deployed.`}
-            error={run.error}
+            error={refusal}
             action={
               <Button size="xs" variant="default" onClick={planAgain}>
                 Plan again
@@ -143,9 +148,11 @@ export function PlanStep(props: PlanStepProps) {
               onClick={() => {
                 if (plan === null) return
                 run.run([
-                  'revision' in planned
-                    ? { kind: 'stack.restore', stack, revision: planned.revision, plan: plan.id }
-                    : { kind: 'stack.deploy', stack, plan: plan.id },
+                  consent.apply(
+                    'revision' in planned
+                      ? { kind: 'stack.restore', stack, revision: planned.revision, plan: plan.id }
+                      : { kind: 'stack.deploy', stack, plan: plan.id },
+                  ),
                 ])
               }}
             >

@@ -1,0 +1,178 @@
+// Translates an action into the changes it makes to services with volumes, and has those assessed.
+import type { Action, ActionOf } from '../../shared/actions/index.ts'
+import { meetsConstraints } from '../../shared/constraintMatch.ts'
+import type { SwarmNode } from '../../shared/model/node.ts'
+import type { Service } from '../../shared/model/service.ts'
+import type { Asked } from '../actions/define.ts'
+import type { ClusterState } from '../live/clusterState.ts'
+import { patiently } from '../live/leaderless.ts'
+import { getNode, listNodes } from '../live/nodes.ts'
+import { imageOf, rawService, readService, type RawService, type RawSpec } from '../live/rawService.ts'
+import { rawServices } from '../live/rawServices.ts'
+import { readNode } from '../nodes/rawNode.ts'
+import { mergedLabels } from '../nodes/updateNode.ts'
+import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from '../services/assessData.ts'
+import { canonical, restartsTasks } from '../services/canonical.ts'
+import { readMountedTasks } from '../services/dataLocation.ts'
+import { findMove, maxTasksPerNode, replicaCount, type SpecChange } from '../services/dataRisk.ts'
+import { editedSpec } from '../services/edit.ts'
+import { namesFor } from '../services/specNames.ts'
+import { scaledTo } from '../storage/stopServices.ts'
+
+type Nodes = ReadonlyMap<string, SwarmNode>
+type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 'node.labels' | 'node.role'>
+type ServiceAction = ActionOf<
+  'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
+>
+
+interface Context extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
+  readonly state: ClusterState | null
+}
+
+export interface AssessedAction {
+  readonly assessments: readonly Assessment[]
+  readonly nodes: Nodes
+}
+
+const nothing: AssessedAction = { assessments: [], nodes: new Map() }
+
+export async function assessAction(action: Action, context: Context): Promise<AssessedAction> {
+  if (isServiceAction(action)) return assessChanges(await findServiceChanges(action, context), context)
+  if (isNodeAction(action)) return assessNodeChange(action, context)
+  if (action.kind !== 'cluster.rebalance') return nothing
+  const chosen = (await findServicesWithData(context)).filter(({ id, name }) =>
+    action.services.some((each) => each === id || each === name),
+  )
+  return assessChanges(await readUnchanged(chosen, true, context), context)
+}
+
+const isServiceAction = (action: Action): action is ServiceAction =>
+  /^(?:service\.(?:scale|image|edit|restart|rollback)|task\.replace)$/.test(action.kind)
+const isNodeAction = (action: Action): action is NodeAction =>
+  action.kind === 'node.availability'
+    ? action.availability === 'drain'
+    : /^node\.(?:drain|remove|labels|role)$/.test(action.kind)
+
+export async function assessChanges(all: readonly SpecChange[], context: Context): Promise<AssessedAction> {
+  const changes = all.filter(mayAffectData)
+  if (changes.length === 0) return nothing
+  const nodes = await readNodes(context)
+  const deps = depsFor(context, nodes)
+  const assessments = await assessData(changes, deps, context.signal)
+  // A pin would leave tasks pending if the nodes with the data cannot hold them all.
+  const unpinnable = assessments.filter(
+    ({ change: { isPinned, after }, location }) =>
+      isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,
+  )
+  const unpinned = unpinnable.map(({ change }) => ({ ...change, isPinned: false }))
+  const rest = assessments.filter((each) => !unpinnable.includes(each))
+  return { assessments: [...rest, ...(await assessData(unpinned, deps, context.signal))], nodes }
+}
+
+async function findServiceChanges(action: ServiceAction, context: Context): Promise<SpecChange[]> {
+  const { engine, state, signal } = context
+  const known =
+    state?.services.get(action.service) ??
+    [...(state?.services.values() ?? [])].find(({ name }) => name === action.service)
+  if (known?.data.written.length === 0) return []
+  const service = await readService(engine, action.service, signal)
+  const { Spec: before, PreviousSpec: previous } = service
+  if (action.kind === 'service.restart' || action.kind === 'task.replace')
+    return [{ ...unchanged(service, true), isPinned: true }]
+  if (action.kind === 'service.scale')
+    return [{ ...unchanged(service, false), after: scaledTo(before, action.replicas), isPinned: true }]
+  if (action.kind === 'service.image')
+    return [unchanged(service, action.newest !== undefined || action.image !== imageOf(before))]
+  const after: RawSpec =
+    action.kind === 'service.edit'
+      ? editedSpec(before, action.changes, await namesFor(engine, action.changes, signal))
+      : (previous ?? before)
+  const restarts = restartsTasks(canonical(before, new Map()), canonical(after, new Map()))
+  return [{ ...unchanged(service, restarts), after }]
+}
+
+const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecChange => ({
+  id,
+  name: spec.Name,
+  before: spec,
+  after: spec,
+  restarts,
+})
+
+async function assessNodeChange(action: NodeAction, context: Context): Promise<AssessedAction> {
+  const { engine, signal } = context
+  const withData = await findServicesWithData(context)
+  if (withData.length === 0) return nothing
+  const before = await readNodes(context)
+  const node = await getNode(engine, action.node, signal)
+  const changed = await changeNode(action, node, context)
+  // Nodes that are emptied at the same time take no tasks. Their own actions report their own services.
+  const together = new Set('together' in action ? action.together : [])
+  const others = new Map(
+    [...before].map(([id, each]) => {
+      const isClosed = id !== node.id && (together.has(id) || together.has(each.hostname))
+      return [id, isClosed ? { ...each, availability: 'pause' as const } : each]
+    }),
+  )
+  const nodes = new Map(others).set(node.id, changed)
+  const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
+  const here = new Set(tasks.map(({ serviceId }) => serviceId))
+  const affected = withData.filter(
+    ({ id, constraints }) =>
+      here.has(id) || meetsConstraints(node, constraints) !== meetsConstraints(changed, constraints),
+  )
+  const changes = await readUnchanged(affected, false, context)
+  const assessments = (await assessData(changes, depsFor(context, nodes), signal)).filter(
+    // A risk that exists without this change is not its doing.
+    ({ change, location, volumes, risks }) => {
+      const earlier = findMove(change, location, volumes, others)
+      return risks.some(({ text }) => text !== earlier?.text)
+    },
+  )
+  return { assessments, nodes }
+}
+
+async function changeNode(
+  action: NodeAction,
+  node: SwarmNode,
+  { engine, signal }: Context,
+): Promise<SwarmNode> {
+  if (action.kind === 'node.role') return { ...node, role: action.role }
+  if (action.kind !== 'node.labels') return { ...node, availability: 'drain' }
+  return { ...node, labels: { ...mergedLabels(await readNode(engine, node.id, signal), action) } }
+}
+
+async function findServicesWithData({ state, tools, signal }: Context): Promise<Service[]> {
+  const { services } = state?.synced === true ? state : await tools.picture(signal)
+  return [...services.values()].filter(
+    ({ mode, data }) =>
+      mode.kind === 'replicated' &&
+      mode.replicas > 0 &&
+      data.localVolumes.some((volume) => data.written.includes(volume)),
+  )
+}
+
+async function readUnchanged(
+  services: readonly Service[],
+  restarts: boolean,
+  { engine, signal }: Context,
+): Promise<SpecChange[]> {
+  if (services.length === 0) return []
+  const ids = services.map(({ id }) => id)
+  return (await rawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
+}
+
+async function readNodes({ engine, signal }: Context): Promise<Nodes> {
+  const nodes = await patiently(() => listNodes(engine, signal), signal)
+  return new Map(nodes.map((node) => [node.id, node]))
+}
+
+const depsFor = ({ engine, tools, signal, lastLocation }: Context, nodes: Nodes): AssessmentDeps => ({
+  engine,
+  nodes,
+  lastLocation,
+  readVolumes: async (names, nodeIds) => {
+    const request = { volumes: new Set(names), ports: new Set<string>(), nodeIds }
+    return (await tools.stacks.nodes(tools.connection.id, '', request, signal)).volumes
+  },
+})

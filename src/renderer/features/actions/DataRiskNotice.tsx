@@ -1,0 +1,114 @@
+// Shows how an action would separate services from their data, and asks for the confirmation that it then needs.
+import { Button, Checkbox, Stack } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { dataRiskDetails, type DataRisk } from '../../../shared/model/dataRisk.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
+import { tellFailure } from '../connections/tellFailure.ts'
+
+export interface DataConsent {
+  readonly risks: readonly DataRisk[]
+  readonly isAccepted: boolean
+  readonly setAccepted: (isAccepted: boolean) => void
+  /** The action must wait for the checkbox. */
+  readonly isMissing: boolean
+  readonly apply: (action: ActionInput) => ActionInput
+}
+
+/** @param refusal of the last attempt, which may name risks that the preview could not know */
+export function useDataConsent(
+  previewed: readonly DataRisk[] | undefined,
+  refusal: AppErrorData | null,
+): DataConsent {
+  const refused = dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []
+  const risks = [...new Map([...(previewed ?? []), ...refused].map((risk) => [risk.text, risk])).values()]
+  const key = risks.flatMap(({ needsConfirmation, text }) => (needsConfirmation ? [text] : [])).join('\n')
+  // The consent is for these risks only.
+  const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
+  const isAccepted = key !== '' && acceptedKey === key
+  return {
+    risks,
+    isAccepted,
+    setAccepted: (accepted) => setAcceptedKey(accepted ? key : null),
+    isMissing: key !== '' && !isAccepted,
+    apply: (action) => (isAccepted ? Object.assign({ acceptDataLoss: true }, action) : action),
+  }
+}
+
+/** The notice already shows a `data.atRisk` refusal. */
+export const unlessDataRisk = (error: AppErrorData | null): AppErrorData | null =>
+  error?.code === 'data.atRisk' ? null : error
+
+interface DataRiskNoticeProps {
+  readonly connectionId: string
+  readonly consent: DataConsent
+  /** The action is saved as a rule, which cannot confirm anything. */
+  readonly isRule?: boolean
+}
+
+export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRiskNoticeProps) {
+  const { risks, isAccepted, setAccepted, isMissing } = consent
+  if (risks.length === 0) return null
+  const needsConfirmation = isAccepted || isMissing
+  const pinnable = risks.filter(({ pin }) => pin !== undefined)
+  return (
+    <AttentionNotice
+      tone="warn"
+      title={needsConfirmation ? 'This leaves data behind' : 'This may leave data behind'}
+      actions={
+        pinnable.length === 0
+          ? undefined
+          : pinnable.map((risk) => <PinButton key={risk.service} connectionId={connectionId} risk={risk} />)
+      }
+    >
+      <Stack gap={6}>
+        {risks.map(({ text, detail }) => (
+          <p key={text}>
+            <b>{text}</b> {detail}
+          </p>
+        ))}
+        {isRule && <p>A rule stops with an error as long as this risk exists.</p>}
+        {!isRule && needsConfirmation && (
+          <Checkbox
+            label="Continue without the current data"
+            checked={isAccepted}
+            onChange={(event) => setAccepted(event.currentTarget.checked)}
+          />
+        )}
+      </Stack>
+    </AttentionNotice>
+  )
+}
+
+function PinButton({ connectionId, risk }: { readonly connectionId: string; readonly risk: DataRisk }) {
+  const client = useClient()
+  const { service, pin } = risk
+  const addConstraint = useMutation({
+    mutationFn: ({ from, to }: NonNullable<DataRisk['pin']>) =>
+      client.actions.run({
+        connectionId,
+        action: {
+          kind: 'service.edit',
+          service,
+          changes: [{ field: 'constraints', from, to }],
+          stackFile: true,
+        },
+      }),
+    onError: tellFailure,
+  })
+  if (pin === undefined) return null
+  return (
+    <Button
+      size="xs"
+      variant="default"
+      loading={addConstraint.isPending}
+      disabled={addConstraint.isSuccess}
+      onClick={() => addConstraint.mutate(pin)}
+    >
+      Pin {service} to {pin.node}
+    </Button>
+  )
+}

@@ -1,0 +1,17 @@
+// A way in which an action would separate a service from its data.
+import { z } from 'zod'
+
+export const dataRisk = z.object({
+  service: z.string(),
+  volumes: z.array(z.string()),
+  /** True: the action is refused without `acceptDataLoss`. False: the service only may move, and a rule stops. */
+  needsConfirmation: z.boolean(),
+  text: z.string(),
+  detail: z.string(),
+  /** The service's constraints now, and with one that keeps it on its node. */
+  pin: z.object({ node: z.string(), from: z.array(z.string()), to: z.array(z.string()) }).optional(),
+})
+export type DataRisk = z.infer<typeof dataRisk>
+
+/** The details of a `data.atRisk` error. */
+export const dataRiskDetails = z.object({ dataRisks: z.array(dataRisk) })
