@@ -1,4 +1,4 @@
-// Tracks the backups that Swarmdeck lists: who made each one, whether its file is intact, and what it restores to.
+// Tracks the backups that Swarmdeck lists as good: who made each one, whether its file is intact, and what it restores to.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -22,12 +22,18 @@ export interface Backup {
   readonly writes: ReadonlySet<string> | null
 }
 
-/** Only fields that every released version has. */
+/** Lenient, so that it also reads the responses of older versions. */
 const listing = z.array(
   z.object({
     name: z.string(),
     state: z.string(),
-    copies: z.array(z.object({ path: z.string(), tested: z.object({ passed: z.boolean() }).nullish() })),
+    copies: z.array(
+      z.object({
+        path: z.string(),
+        fileProblem: z.unknown().optional(),
+        tested: z.object({ passed: z.boolean() }).nullish(),
+      }),
+    ),
   }),
 )
 const manifest = z.object({
@@ -57,7 +63,10 @@ export class BackupLedger {
   /** Restores each new backup once. For the others, an unchanged checksum shows that they still restore. */
   async refresh(owner: string | null): Promise<Violation[]> {
     const copies = (await listBackups(this.#swarmdeck)).flatMap((row) => row.copies)
-    const paths = new Set(copies.filter(({ tested }) => tested?.passed !== false).map(({ path }) => path))
+    const good = copies.filter(
+      ({ fileProblem, tested }) => fileProblem === undefined && tested?.passed !== false,
+    )
+    const paths = new Set(good.map(({ path }) => path))
     const violations: Violation[] = []
     const backups = await Promise.all(
       [...paths].map(async (path) => {

@@ -127,10 +127,10 @@ export function checkPruning(
   const gone = before.filter(({ path }) => !after.some((backup) => backup.path === path))
   return gone.flatMap(({ path, workload, owner, createdAt }): Violation[] => {
     const violation = (why: string): Violation[] => [
-      { invariant: 'backups-survive', detail: `${path} (${owner}) is gone, ${why}` },
+      { invariant: 'backups-survive', detail: `${path} (${owner}) is gone or marked as bad, ${why}` },
     ]
     if (request === undefined) return violation('although no backup ran')
-    if (owner !== null && owner !== request.owner) return violation(`deleted by the ${request.owner} backup`)
+    if (owner !== null && owner !== request.owner) return violation(`after the ${request.owner} backup`)
     const newer = after.filter(
       (other) => other.workload === workload && other.owner === request.owner && other.createdAt > createdAt,
     )
