@@ -43,3 +43,24 @@ it.each([
   const answer = await askHost(host, 'POST', '/api/automation', { name: 'x', actions, ...part })
   expect(answer).toMatchObject({ status: 400, json: { code: 'input.invalid', field } })
 })
+
+it('PATCH edits what a backup rule does, keeps its id, and validates like a new rule', async () => {
+  const backup = { kind: 'backup.create', sources: [], destination: 'nas', keep: { copies: 7, days: 0 } }
+  const rule = { name: 'Nightly', schedule: 'daily at 3', actions: [backup] }
+  const added = await askHost(host, 'POST', '/api/automation', rule)
+  const { id } = z.object({ id: z.string() }).parse(added.json?.['data'])
+  const patch = (body: object) => askHost(host, 'PATCH', `/api/automation/${id}`, body)
+  const sources = [{ kind: 'volume', volume: 'data', node: 'node2' }]
+  const edited = [{ ...backup, sources, destination: 's3', keep: { copies: 30, days: 2 } }]
+  expect(await patch({ actions: edited })).toMatchObject({ status: 200 })
+  for (const body of [
+    {},
+    { actions: [] },
+    { actions: [{ ...backup, keep: { copies: 0 } }] },
+    { actions: [{ kind: 'service.remove', service: 'web' }] },
+  ])
+    expect(await patch(body)).toMatchObject({ status: 400, json: { code: 'input.invalid' } })
+  const listed = await askHost(host, 'GET', '/api/automation')
+  expect(listed.json?.['data']).toMatchObject([{ id, name: 'Nightly', on: true, actions: edited }])
+  await askHost(host, 'DELETE', `/api/automation/${id}`)
+})

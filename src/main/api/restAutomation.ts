@@ -21,7 +21,14 @@ const draft = z.object({
   actions: z.array(action).min(1),
   overlap: z.enum(['skip', 'wait']).optional(),
 })
-const change = z.object({ on: z.boolean() })
+const change = draft
+  .pick({ name: true, actions: true, overlap: true })
+  .extend({ on: z.boolean() })
+  .partial()
+  .refine((fields) => Object.keys(fields).length > 0, {
+    path: ['on'],
+    message: 'Give at least one of on, name, actions and overlap.',
+  })
 
 export const automationRoutes: readonly Route[] = [
   {

@@ -38,6 +38,7 @@ let folder: string
 let store: Store
 let book: AutomationBook
 let begun: Action[]
+let ruleIds: Array<string | undefined>
 let isLive: boolean
 let stalled: string | null
 let load: Load | 'gone' | null
@@ -57,6 +58,7 @@ beforeEach(async () => {
   const endpoint = { kind: 'local', socket: '/var/run/docker.sock' } as const
   store.connections.insert({ id: 'c1', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
   begun = []
+  ruleIds = []
   isLive = true
   stalled = null
   alerts = alertBook(store.database)
@@ -75,9 +77,10 @@ function program(): Automation {
   return new Automation({
     book,
     track: (_, run) => run(),
-    run: (_, action) =>
+    run: (_, action, { ruleId }) =>
       new Promise((resolve, reject) => {
         begun.push(action)
+        ruleIds.push(ruleId)
         end = (how) => {
           if (how instanceof Error) reject(how)
           else
@@ -124,6 +127,7 @@ describe('a rule on a schedule', () => {
     rules.look(new Date())
     rules.look(new Date())
     expect(begun).toEqual([restart])
+    expect(ruleIds).toEqual([id])
     expect(book.find(id)?.nextAt?.getUTCHours()).toBe(3)
     end({ log: [{ at: '', text: 'web.1 is running' }] })
     await eventually(() => expect(outcomes()).toEqual(['done']))

@@ -152,15 +152,14 @@ export class Automation {
   }
 
   /** @throws AppError `input.invalid` for what may not run by itself */
-  add(draft: AutomationDraft, caller: Caller): AutomationRule {
-    for (const action of draft.actions) refuseUnlessRepeatable(action)
-    if (draft.when.kind === 'commit' && draft.actions.some(({ kind }) => kind !== 'stack.deployNewest'))
-      throw new AppError('input.invalid', 'New commits only deploy the stack that they belong to.', {
-        field: 'actions',
-      })
+  add(draft: AutomationDraft & { readonly id?: string | undefined }, caller: Caller): AutomationRule {
+    validateRule(draft)
+    const { id = randomUUID() } = draft
+    if (this.#parts.book.find(id) !== null)
+      throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = this.#fromNow({
       ...draft,
-      id: randomUUID(),
+      id,
       by: caller.user,
       fromLabels: false,
       problem: null,
@@ -174,6 +173,7 @@ export class Automation {
     const { rule, nextAt } = this.#find(id)
     refuseFromLabels(rule)
     const next = { ...rule, ...to }
+    if (to.actions !== undefined || to.when !== undefined) validateRule(next)
     const isSameTime = rule.on === next.on && isDeepStrictEqual(rule.when, next.when)
     if (isSameTime) this.#parts.book.save(next, nextAt)
     else this.#parts.book.save(this.#fromNow({ ...next, problem: null }), nextTime(next))
@@ -486,7 +486,7 @@ export class Automation {
     let last = ''
     for (const action of actions) {
       try {
-        const operation = await run(connectionId, action, caller, this.#closing.signal)
+        const operation = await run(connectionId, action, { ...caller, ruleId: id }, this.#closing.signal)
         if (operation.state === 'rolledBack') this.#passOver(id, action, operation.action)
         lines.push(operation.title, ...operation.log.map(({ text }) => text))
         last = operation.detail
@@ -558,6 +558,14 @@ function refuseFromLabels({ name, fromLabels }: AutomationRule): void {
 
 const nextTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | null =>
   on && when.kind === 'schedule' ? nextOf(when, new Date()) : null
+
+function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'>): void {
+  for (const action of actions) refuseUnlessRepeatable(action)
+  if (when.kind === 'commit' && actions.some(({ kind }) => kind !== 'stack.deployNewest'))
+    throw new AppError('input.invalid', 'New commits only deploy the stack that they belong to.', {
+      field: 'actions',
+    })
+}
 
 /** Secrets are not kept in a rule. */
 function refuseUnlessRepeatable(action: Action): void {

@@ -62,6 +62,9 @@ export function automationHandlers(
       return rule
     },
     change: async ({ id, to }, { caller }) => {
+      const rule = find(id)
+      if (rule !== undefined && to.actions !== undefined)
+        refuseReadOnly(clusters.connection(rule.connectionId))
       automation.change(id, to)
       const isSwitch = to.on !== undefined && Object.keys(to).length === 1
       recordRuleChange(

@@ -33,7 +33,7 @@ import { tidyJob } from './tidyJob.ts'
 declare module '../actions/accepted.ts' {
   interface ActionTools {
     /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
-    readonly followMove?: (move: DataMove) => readonly string[]
+    readonly followMove: (move: DataMove) => readonly string[]
   }
 }
 

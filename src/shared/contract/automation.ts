@@ -11,18 +11,19 @@ import {
   partsOfRule,
   schedule,
 } from '../model/automation.ts'
-import { needOf } from '../actions/index.ts'
+import { highestRole } from '../access.ts'
+import { needOf, partsOf } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './define.ts'
 import { byIdOf, named, ofNoStack } from './forStacks.ts'
-import { parts } from '../stackParts.ts'
+import { allParts, parts } from '../stackParts.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const ofRule: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
 
 /** Without defaults: what is left out stays as it is. */
 const ruleChange = automationDraft
-  .pick({ name: true, on: true, when: true })
+  .pick({ name: true, on: true, when: true, actions: true })
   .extend({ overlap: automationDraft.shape.overlap.unwrap() })
   .partial()
 
@@ -61,14 +62,26 @@ export const automationContract = {
   ),
   /** Whether services with the label `swarm.autoscaler=true` are scaled by load. Errors: `connection.readOnly` */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
-  /** Errors: `input.invalid` where an action cannot run by itself, `connection.readOnly` */
-  add: command(automationDraft, automationRule, {
-    needs: ({ actions }) => needOf(actions),
+  /**
+   * `id` is for a rule that moves here from another Swarmdeck. It needs an admin, because it claims that rule's backups.
+   * Errors: `input.invalid` if an action cannot run automatically, `engine.conflict` if the id is taken, `connection.readOnly`
+   */
+  add: command(automationDraft.extend({ id: z.uuid().optional() }), automationRule, {
+    needs: ({ id, actions }) => (id === undefined ? needOf(actions) : { role: 'admin', clusters: 'all' }),
     stacks: { about: partsOfRule },
   }),
+  /** The rule keeps its id. Errors: those of `add` */
   change: command(byId.extend({ to: ruleChange }), z.void(), {
-    ...ofRule,
-    stacks: { about: ({ id, to }) => (to.when?.kind === 'alert' ? null : parts('rule', id)) },
+    needs: ({ id, to }, find) => {
+      const current = find('rule', [id])
+      if (to.actions === undefined) return current
+      const next = needOf(to.actions)
+      return { ...current, ...next, role: highestRole([current.role ?? 'operator', next.role ?? 'operator']) }
+    },
+    stacks: {
+      about: ({ id, to }) =>
+        to.when?.kind === 'alert' ? null : allParts([parts('rule', id), partsOf(to.actions ?? [])]),
+    },
   }),
   remove: command(byId, z.void(), { ...ofRule, stacks: byIdOf('rule') }),
   /** Begins at once. Errors: `engine.conflict` while it runs */
