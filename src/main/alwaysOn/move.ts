@@ -9,7 +9,7 @@ import { pause } from '../../shared/pause.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { AlwaysOnMove } from '../../shared/model/alwaysOn.ts'
 import { automationDraft, type AutomationState } from '../../shared/model/automation.ts'
-import type { BackupDestination } from '../../shared/model/backupDestination.ts'
+import type { BackupPlace } from '../../shared/model/backupDestination.ts'
 import type { Connection, SshAuth, SshEndpoint } from '../../shared/model/connection.ts'
 import { counted } from '../actions/consequence.ts'
 import type { Host } from '../engine/hosts/host.ts'
@@ -18,6 +18,7 @@ import { each as several } from '../stacks/several.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
 import type { FarHost } from './farHost.ts'
+import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import {
   moveStacks,
   planStacks,
@@ -49,15 +50,23 @@ const syncedMs = 15_000
 const atOnce = 4
 
 /** Of these destinations, those that the rule uses. */
-const usedBy = ({ actions }: AutomationState, all: readonly BackupDestination[]): BackupDestination[] =>
-  all.filter(({ name }) => actions.some((each) => 'destination' in each && each.destination === name))
+const usedBy = ({ actions }: AutomationState, all: readonly DestinationMatch[]): DestinationMatch[] =>
+  all.filter(({ destination: { name } }) =>
+    actions.some((each) => 'destination' in each && each.destination === name),
+  )
+
+const missingFor = (
+  rules: readonly AutomationState[],
+  all: readonly DestinationMatch[],
+): DestinationMatch[] =>
+  all.filter((each) => each.state === 'missing' && rules.some((rule) => usedBy(rule, [each]).length > 0))
 
 /** The stacks whose newest commit the rule deploys. */
 const followedBy = ({ actions }: AutomationState): string[] =>
   actions.flatMap((each) => (each.kind === 'stack.deployNewest' ? each.stack : []))
 
 /** Whatever their names are. */
-const isSameRule = (one: AutomationState, other: AutomationState): boolean =>
+const isSameRule = (one: Pick<AutomationState, 'when' | 'actions'>, other: AutomationState): boolean =>
   stable([one.when, one.actions]) === stable([other.when, other.actions])
 
 interface Planned {
@@ -68,8 +77,7 @@ interface Planned {
   readonly rulesThere: readonly AutomationState[]
   readonly stacks: PlannedStacks
   readonly followsLabels: boolean
-  /** What these rules need, and the host does not have yet. */
-  readonly destinations: readonly BackupDestination[]
+  readonly destinations: readonly DestinationMatch[]
   /** The same cluster there. */
   readonly there: Connection | undefined
 }
@@ -82,24 +90,27 @@ export async function planMove(
 ): Promise<Planned> {
   const { own, store, linkDeps } = parts
   const { id, name, endpoint, address } = connection
-  const known = there.find(
-    (each) => each.address === address || (each.swarmId !== undefined && each.swarmId === connection.swarmId),
-  )
+  // Addresses repeat between machines. A connection without a swarm id is only a candidate, which the move tests.
+  const known =
+    there.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
+    there.find((each) => endpoint.kind === 'ssh' && each.swarmId === undefined && each.address === address)
   const { rules: all, followsLabels } = await rulesOf(own, id)
-  const theirs = await far.client.backups.destinations({})
-  const lacking = (await own.backups.destinations({})).filter(
-    (ours) => !theirs.some((each) => each.name === ours.name && each.encrypted === ours.encrypted),
+  const ours = await Promise.all(
+    (await own.backups.destinations({})).map(async (destination) => ({
+      destination,
+      resolved: await remotePlace(destination.place, { hops: [] }, parts).catch(() => destination.place),
+    })),
   )
+  const destinations = matchDestinations(ours, await far.client.backups.destinations({}))
   const rulesThere = known === undefined ? [] : (await rulesOf(far.client, known.id)).rules
   const stacks = await planStacks(connection, [...all, ...rulesThere], far, parts)
   const whyStays = (rule: AutomationState): string | null => {
-    const folder = usedBy(rule, lacking).find(({ place }) => place.kind === 'folder')
-    if (folder !== undefined)
-      return `${folder.name} is a folder on this computer. Back up to an SSH host or to S3 instead.`
+    const local = usedBy(rule, destinations).find(({ state }) => state === 'local')
+    if (local !== undefined)
+      return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`
     return followedBy(rule).flatMap((stack) => whyNotFollowed(stack, stacks) ?? [])[0] ?? null
   }
   const rules = all.filter((rule) => !rule.fromLabels && whyStays(rule) === null)
-  const destinations = [...new Set(rules.flatMap((rule) => usedBy(rule, lacking)))]
   const way = endpoint.kind === 'ssh' ? await configuredWay(endpoint, linkDeps) : []
   const secrets = store.secrets.of(id, endpoint)
   const byKey = way.filter(({ hop }) => isByKey(hop.auth))
@@ -129,7 +140,7 @@ export async function planMove(
     stacks: [...stacks.ahead.keys()],
     gitLogins: [...stacks.gitLogins],
     registryLogins: [...stacks.registryLogins],
-    destinations: destinations.map((each) => each.name),
+    destinations: missingFor(rules, destinations).map((each) => each.remoteName),
     passwords: way.some(({ hop }) => hop.auth.kind === 'password') || Boolean(secrets.sudo),
     logins: byKey.map(({ hop }) => `${hop.user}@${hop.host}`),
     obstacle: obstacle(),
@@ -145,30 +156,67 @@ export async function moveCluster(
   parts: MoveParts,
 ): Promise<string[]> {
   const { own, store, caller } = parts
-  const planned = await planMove(connection, far, there, parts)
+  const swarmId = connection.swarmId ?? (await own.connections.test({ id: connection.id })).swarmId
+  if (swarmId === null)
+    throw new AppError('input.invalid', `${connection.name} does not lead to a swarm manager.`, {
+      hint: 'Connect to a manager, then move again.',
+    })
+  const planned = await planMove({ ...connection, swarmId }, far, there, parts)
   if (planned.plan.obstacle !== null) throw new AppError('input.invalid', `${planned.plan.obstacle}.`)
   const signal = AbortSignal.timeout(moveMs)
   const troubles: string[] = []
+  const finish = (text: string): string[] => {
+    store.audit.add({
+      connectionId: connection.id,
+      connectionName: connection.name,
+      who: caller.user,
+      via: caller.via,
+      what: 'alwaysOn.move',
+      target: connection.name,
+      text,
+      command: null,
+      outcome: troubles.length === 0 ? 'done' : 'failed',
+      detail: troubles.join('; '),
+    })
+    return troubles
+  }
+  /** Tests the host's connection, and records a problem unless it leads to this swarm. */
+  const verify = async (target: Parameters<Client['connections']['test']>[0]) => {
+    try {
+      const tested = await trusting(() => far.client.connections.test(target, { signal }), far, parts)
+      if (tested.swarmId === swarmId) return 'same'
+      troubles.push(
+        `From ${far.name}, this address does not lead to a manager of the same swarm, so everything stays here. Use an address that both machines share.`,
+      )
+      return 'other'
+    } catch (error) {
+      troubles.push(`${far.name} does not reach it yet, so its rules stay here: ${saidBy(error)}`)
+      return 'unreachable'
+    }
+  }
   let { there: added } = planned
+  let isVerified = added !== undefined && (await verify({ id: added.id })) === 'same'
   if (added === undefined && connection.endpoint.kind === 'ssh') {
     const { endpoint, name, readOnly } = connection
     const secrets = store.secrets.of(connection.id, endpoint)
     if (planned.plan.logins.length > 0)
       troubles.push(...(await letIn(connection, planned.way, secrets, far, parts, signal)))
     const draft = { name, readOnly, endpoint: farEndpoint(endpoint, planned.way, secrets) }
-    await trusting(() => far.client.connections.test(draft, { signal }), far, parts).catch((error: unknown) =>
-      troubles.push(`${far.name} does not reach it yet: ${saidBy(error)}`),
-    )
-    added = await far.client.connections.add(draft)
-    await trustNodes(added.id, far, parts, signal)
+    const result = await verify(draft)
+    isVerified = result === 'same'
+    // An unreachable connection is saved, so that it can be corrected on the host.
+    if (result !== 'other') added = await far.client.connections.add(draft)
+    if (isVerified && added !== undefined) await trustNodes(added.id, far, parts, signal)
   }
-  if (added === undefined) return troubles
+  if (added === undefined || !isVerified) return finish(`not moved to ${far.name}`)
   const alertRules = await far.client.alerts.rules()
-  const refused: BackupDestination[] = []
-  for (const destination of planned.destinations)
-    await addDestination(destination, far, parts, signal).catch((error: unknown) => {
-      refused.push(destination)
-      troubles.push(`${far.name} cannot use ${destination.name}, so its rules stay here: ${saidBy(error)}`)
+  const refused: DestinationMatch[] = []
+  for (const match of missingFor(planned.rules, planned.destinations))
+    await addDestination(match, far, parts, signal).catch((error: unknown) => {
+      refused.push(match)
+      troubles.push(
+        `${far.name} cannot use ${match.destination.name}, so its rules stay here: ${saidBy(error)}`,
+      )
     })
   const unmoved = await moveStacks(planned.stacks, added.id, far, parts)
   for (const [stack, why] of unmoved) troubles.push(`${stack} and its rules stay here. ${why}`)
@@ -190,8 +238,7 @@ export async function moveCluster(
       const alertRule = (await own.alerts.rules()).rules.find(({ id }) => id === when.rule)
       if (alertRule !== undefined) await far.client.alerts.saveRule({ ...alertRule, channels: [] })
     }
-    if (!planned.rulesThere.some((other) => isSameRule(rule, other)))
-      await far.client.automation.add({ ...automationDraft.parse(rule), connectionId: added.id })
+    await copyRule(rule, added.id, planned, far)
     await own.automation.remove({ id: rule.id })
   }
   if (planned.followsLabels) {
@@ -199,24 +246,44 @@ export async function moveCluster(
     await own.automation.followLabels({ connectionId: connection.id, on: false })
   }
   const { stacks, gitLogins, registryLogins } = planned.plan
-  store.audit.add({
-    connectionId: connection.id,
-    connectionName: connection.name,
-    who: caller.user,
-    via: caller.via,
-    what: 'alwaysOn.move',
-    target: connection.name,
-    text: `moved to ${far.name} with ${counted(moving.length, 'rule')}, ${counted(stacks.length - unmoved.size, 'stack')} and ${counted(gitLogins.length + registryLogins.length, 'login')}`,
-    command: null,
-    outcome: troubles.length === 0 ? 'done' : 'failed',
-    detail: troubles.join('; '),
-  })
-  return troubles
+  return finish(
+    `moved to ${far.name} with ${counted(moving.length, 'rule')}, ${counted(stacks.length - unmoved.size, 'stack')} and ${counted(gitLogins.length + registryLogins.length, 'login')}`,
+  )
+}
+
+/** The rule keeps its id, because its backups are marked with it. */
+async function copyRule(
+  rule: AutomationState,
+  connectionId: string,
+  { destinations, rulesThere }: Planned,
+  { client }: FarHost,
+): Promise<void> {
+  const nameThere = (name: string): string =>
+    destinations.find(({ destination }) => destination.name === name)?.remoteName ?? name
+  const actions = rule.actions.map((each) =>
+    'destination' in each ? { ...each, destination: nameThere(each.destination) } : each,
+  )
+  const draft = automationDraft.parse({ ...rule, actions, connectionId })
+  // An earlier move was interrupted between adding the rule there and removing it here.
+  if (rulesThere.some(({ id }) => id === rule.id)) await client.automation.change({ id: rule.id, to: draft })
+  else if (!rulesThere.some((other) => isSameRule(draft, other) && (other.on || !rule.on)))
+    await client.automation.add({ ...draft, id: rule.id })
+}
+
+/** The location without this computer's SSH aliases and keys. */
+async function remotePlace(
+  place: BackupPlace,
+  secrets: EndpointSecrets,
+  { linkDeps }: MoveParts,
+): Promise<BackupPlace> {
+  if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return place
+  const way = await configuredWay(place.endpoint, linkDeps)
+  return { ...place, endpoint: farEndpoint(place.endpoint, way, secrets) }
 }
 
 /** The host tries it before it keeps it. Its SSH key is not added there: it has to be accepted already. */
 async function addDestination(
-  { name, place, encrypted }: BackupDestination,
+  { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
   far: FarHost,
   parts: MoveParts,
   signal: AbortSignal,
@@ -226,19 +293,10 @@ async function addDestination(
   const passphrase = secrets.one(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'Its passphrase is not known here.')
-  const draft = { name, place, passphrase, isNew: true }
+  const draft = { name: remoteName, place, passphrase, isNew: true }
   const there =
-    place.kind === 'ssh' && place.endpoint.kind === 'ssh'
-      ? {
-          place: {
-            ...place,
-            endpoint: farEndpoint(
-              place.endpoint,
-              await configuredWay(place.endpoint, parts.linkDeps),
-              secrets.of(owner, place.endpoint),
-            ),
-          },
-        }
+    place.kind === 'ssh'
+      ? { place: await remotePlace(place, secrets.of(owner, place.endpoint), parts) }
       : { secretKey: secrets.one(owner) ?? undefined }
   await trusting(() => far.client.backups.saveDestination({ ...draft, ...there }, { signal }), far, parts)
 }
@@ -295,11 +353,10 @@ async function trustKnown(error: unknown, far: FarHost, { linkDeps }: MoveParts)
 }
 
 /** Tries a way from there, one unknown host key after the other. */
-async function trusting(attempt: () => Promise<unknown>, far: FarHost, parts: MoveParts): Promise<void> {
+async function trusting<T>(attempt: () => Promise<T>, far: FarHost, parts: MoveParts): Promise<T> {
   for (;;) {
     try {
-      await attempt()
-      return
+      return await attempt()
     } catch (error) {
       if (!(await trustKnown(error, far, parts))) throw error
     }

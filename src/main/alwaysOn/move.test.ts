@@ -1,0 +1,200 @@
+// Moves rules between two real applications. Only what would need a network is faked: connection tests and destinations.
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { contract, type Client } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import { backupDestination, type BackupDestination } from '../../shared/model/backupDestination.ts'
+import type { Connection } from '../../shared/model/connection.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { keychain, testApp, type TestApp } from '../appFixture.ts'
+import { openCore } from '../live/core.ts'
+import { revisionTable } from '../stacks/revisionTable.ts'
+import { matchDestinations } from './matchDestinations.ts'
+import { moveCluster } from './move.ts'
+
+const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const
+const s3 = (name: string, bucket: string, url = 'https://s3.invalid'): BackupDestination =>
+  backupDestination.parse({ name, encrypted: false, place: { kind: 's3', url, bucket, accessKey: 'key' } })
+const folder = (name: string): BackupDestination => ({
+  name,
+  encrypted: false,
+  place: { kind: 'folder', path: '/mnt/backups' },
+})
+
+interface Side {
+  readonly app: TestApp
+  readonly client: Client
+  readonly connection: Connection
+  readonly destinations: BackupDestination[]
+}
+
+describe('moving a cluster', () => {
+  let here: Side
+  let host: Side
+  let core: Awaited<ReturnType<typeof openCore>>
+  /** The swarm that the host's connection test finds. */
+  let tested: string | AppError
+
+  async function openSide(): Promise<Side> {
+    const app = await testApp()
+    const destinations: BackupDestination[] = []
+    const { backups, connections } = app.handlers
+    const handlers: typeof app.handlers = {
+      ...app.handlers,
+      backups: {
+        ...backups,
+        destinations: async () =>
+          destinations.map((each) => ({ ...each, seenAt: null, problem: null, copies: 0, storedBytes: 0 })),
+        saveDestination: async ({ name, place }) => {
+          destinations.push({ name, place, encrypted: false })
+          return { name, place, encrypted: false }
+        },
+      },
+      connections: {
+        ...connections,
+        test: async () => {
+          if (tested instanceof AppError) throw tested
+          const engine = { engineVersion: '28.0.0', apiVersion: '1.48', nodeName: 'node1' }
+          return { ...engine, via: 'socket', latencyMs: 1, swarm: 'manager', swarmId: tested }
+        },
+      },
+    }
+    const client = localClient(contract, handlers, app.context.caller)
+    const endpoint = { kind: 'local', socket: join(app.home, 'docker.sock') } as const
+    const saved = await client.connections.add({ name: 'prod', endpoint })
+    const connection = { ...saved, address: 'local /var/run/docker.sock', swarmId: 'swarm-a' }
+    return { app, client, connection, destinations }
+  }
+
+  beforeEach(async () => {
+    tested = 'swarm-a'
+    ;[here, host] = await Promise.all([openSide(), openSide()])
+    const { home } = here.app
+    core = await openCore(
+      {
+        host: 'browser',
+        version: '1.2.3',
+        user: 'tester',
+        dataDir: join(home, 'data'),
+        homeDir: home,
+        env: {},
+        platform: process.platform,
+        secrets: keychain,
+        log: () => {},
+      },
+      { recorder: () => null, goneAddress: async () => null },
+    )
+  })
+  afterEach(async () => {
+    await core.close()
+    core.store.close()
+    await Promise.all([here.app.close(), host.app.close()])
+  })
+
+  const move = (remote = host.connection): Promise<string[]> => {
+    const wire = () => Promise.reject(new Error('unused'))
+    const far = {
+      name: 'server',
+      account: 'ops',
+      key: null,
+      pages: '',
+      client: host.client,
+      wire,
+      close() {},
+    }
+    return moveCluster(here.connection, far, [remote], {
+      ...core,
+      own: here.client,
+      caller: here.app.context.caller,
+      stacks: { ...toolsWith({}).stacks, revisions: revisionTable(core.store.database) },
+      keptLogin: () => null,
+    })
+  }
+  const addRule = ({ client, connection }: Side, on = true) =>
+    client.automation.add({
+      connectionId: connection.id,
+      name: 'Nightly',
+      on,
+      when,
+      actions: [{ kind: 'backup.create', sources: [], destination: 'backups' }],
+    })
+  async function rulesOf({ client, connection }: Side) {
+    for await (const { rules } of client.automation.watch({ connectionId: connection.id })) return rules
+    return []
+  }
+
+  it('keeps the id of a rule, and uses the destination with the same location', async () => {
+    here.destinations.push(s3('backups', 'vault'))
+    host.destinations.push(folder('backups'), s3('offsite', 'vault'))
+    const { id } = await addRule(here)
+    expect(await move()).toEqual([])
+    expect(await rulesOf(host)).toMatchObject([{ id, on: true, actions: [{ destination: 'offsite' }] }])
+    expect(await rulesOf(here)).toEqual([])
+    expect(host.destinations).toHaveLength(2)
+  })
+
+  it('adds a destination under a free name if its name points elsewhere on the host', async () => {
+    here.destinations.push(s3('backups', 'vault'))
+    host.destinations.push(folder('backups'))
+    await addRule(here)
+    expect(await move()).toEqual([])
+    expect(host.destinations).toEqual([folder('backups'), s3('backups-2', 'vault')])
+    expect(await rulesOf(host)).toMatchObject([{ actions: [{ destination: 'backups-2' }] }])
+  })
+
+  it('refuses another swarm at the same address', async () => {
+    await addRule(here)
+    await expect(move({ ...host.connection, swarmId: 'swarm-b' })).rejects.toMatchObject({
+      code: 'input.invalid',
+    })
+    expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
+  })
+
+  it.each([
+    ['fails', new AppError('ssh.unreachable', 'No route.')],
+    ['finds another swarm', 'swarm-b'],
+  ])('keeps the rules here if the connection test %s', async (_, result) => {
+    tested = result
+    await addRule(here)
+    expect(await move()).toHaveLength(1)
+    expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
+  })
+
+  it.each([true, false])('leaves exactly one active rule if the host has a twin with on=%s', async (on) => {
+    await addRule(host, on)
+    await addRule(here)
+    expect(await move()).toEqual([])
+    expect((await rulesOf(host)).filter((rule) => rule.on)).toHaveLength(1)
+    expect(await rulesOf(here)).toEqual([])
+  })
+
+  it('completes a move that was interrupted after the rule had been added', async () => {
+    const rule = await addRule(here)
+    await host.client.automation.add({ ...rule, connectionId: host.connection.id, on: false })
+    expect(await move()).toEqual([])
+    expect(await rulesOf(host)).toMatchObject([{ id: rule.id, on: true }])
+  })
+})
+
+describe('matching destinations', () => {
+  const ssh = (host: string, user: string, path: string): BackupDestination =>
+    backupDestination.parse({
+      name: 'vault',
+      encrypted: false,
+      place: { kind: 'ssh', path, endpoint: { kind: 'ssh', host, user, auth: { kind: 'auto' } } },
+    })
+  const loopback = s3('a', 'vault', 'http://127.0.0.1:9000')
+
+  it.each([
+    ['local', folder('a'), folder('a')],
+    ['local', loopback, loopback],
+    ['missing', s3('a', 'vault'), { ...s3('a', 'vault'), encrypted: true }],
+    ['found', ssh('NAS.invalid', 'ann', '/srv/'), ssh('nas.invalid', 'bob', '/srv')],
+    ['missing', ssh('nas.invalid', 'ann', '~'), ssh('nas.invalid', 'bob', '~')],
+  ])('is %s in case %#', (state, destination, remote) => {
+    expect(matchDestinations([{ destination, resolved: destination.place }], [remote])).toMatchObject([
+      { state },
+    ])
+  })
+})
