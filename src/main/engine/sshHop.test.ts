@@ -8,7 +8,7 @@ import { logIn, type HopLogin } from './sshHop.ts'
 const hop: HopLogin = {
   host: '127.0.0.1',
   port: 22,
-  knownAs: { host: '127.0.0.1', port: 22 },
+  knownAs: { host: '127.0.0.1', port: 22, gate: null },
   user: 'ann',
   pinned: null,
   index: 1,

@@ -19,9 +19,11 @@ import classes from './Forwards.module.css'
 
 interface Wish {
   readonly connectionId: string
-  readonly service: Service
+  readonly service: Pick<Service, 'name' | 'ports'>
   /** Those that run. */
   readonly tasks: readonly Task[]
+  /** The container port to preselect. */
+  readonly target?: number
 }
 
 export function openPortDialog(wish: Wish): void {
@@ -49,10 +51,16 @@ const notPort = 'Enter a number from 1 to 65535.'
 const isPortNumber = (text: string): boolean =>
   /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535
 
-function OpenPort({ connectionId, service, tasks, onClose }: Wish & { readonly onClose: () => void }) {
+function OpenPort({
+  connectionId,
+  service,
+  tasks,
+  target,
+  onClose,
+}: Wish & { readonly onClose: () => void }) {
   const client = useClient()
   const [task, setTask] = useState(tasks[0]?.id ?? '')
-  const [typed, setTyped] = useState<string | null>(null)
+  const [typed, setTyped] = useState(target === undefined ? null : String(target))
   const [localPort, setLocalPort] = useState('')
   const [error, setError] = useState<AppErrorData | null>(null)
   const [isBusy, setBusy] = useState(false)
@@ -62,7 +70,7 @@ function OpenPort({ connectionId, service, tasks, onClose }: Wish & { readonly o
     queryFn: ({ signal }) => client.forwards.ports({ connectionId, task }, { signal }),
     retry: false,
   })
-  const published = service.ports.filter(({ protocol }) => protocol === 'tcp').map(({ target }) => target)
+  const published = service.ports.filter(({ protocol }) => protocol === 'tcp').map((each) => each.target)
   const ports = [...new Set([...published, ...(exposed.data ?? [])])].map(String)
   const port = typed ?? ports[0] ?? ''
   const isLocalPort = localPort === '' || isPortNumber(localPort)

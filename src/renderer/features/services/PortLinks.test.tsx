@@ -1,7 +1,9 @@
 // Published ports as links: where a browser can open them, and on which node.
 import { screen } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { connection, node, service } from '../../api/fixtures.ts'
+import { endpoint } from '../../../shared/model/connection.ts'
+import { connection, node, service, task } from '../../api/fixtures.ts'
 import { drawCluster } from '../../testCluster.tsx'
 import { PortLinks } from './PortLinks.tsx'
 
@@ -27,4 +29,28 @@ it('lead to a ready node, which they name; what no browser opens stays text', ()
   drawn.setPicture({ connection: connection() })
   drawn.show(<PortLinks services={[web]} nameOf={({ name }) => name} />)
   expect(screen.getByRole('main')).toHaveTextContent('web node2:8080 to 80/tcp, ingress')
+})
+
+it('offer a port forward if the cluster is behind a jump host', async () => {
+  const web = service({
+    ports: [80, 81].map((target) => ({ published: 8000 + target, target, protocol: 'tcp', mode: 'ingress' })),
+  })
+  const login = { user: 'ann', auth: { kind: 'auto' } }
+  const through = (...hosts: string[]) =>
+    connection({
+      endpoint: endpoint.parse({
+        kind: 'ssh',
+        host: 'node1.invalid',
+        ...login,
+        jump: hosts.map((host) => ({ host, ...login })),
+      }),
+    })
+  const drawn = drawCluster(<PortLinks services={[web]} />, {
+    picture: { connection: through(), nodes: [node()], tasksByService: new Map([[web.id, [task()]]]) },
+    answers: { 'forwards.ports': () => [] },
+  })
+  expect(screen.queryByRole('button', { name: /through SSH/ })).toBeNull()
+  drawn.setPicture({ connection: through('bastion.invalid') })
+  await userEvent.click(screen.getByRole('button', { name: /through SSH: port 81/ }))
+  expect(await screen.findByRole('combobox', { name: 'Port in the container' })).toHaveValue('81')
 })

@@ -1,8 +1,11 @@
 // The published ports of services; those that a browser can open are links to a node.
+import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
 import type { PublishedPort, Service } from '../../../shared/model/service.ts'
 import { portAddress } from '../../../shared/portAddress.ts'
 import { useCluster } from '../../api/cluster.ts'
+import { useBlocked } from '../actions/useBlocked.ts'
+import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { portSentence } from './serviceWords.ts'
 
 export interface PortLinksProps {
@@ -15,16 +18,19 @@ const most = 6
 
 export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
+  const { endpoint } = connection
+  // A node behind a jump host is usually unreachable for the browser.
+  const offersForward = useBlocked() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     // Nobody is at the made-up addresses of a demo.
     const at = (port: PublishedPort) => (connection.demo ? null : portAddress(port, nodes, runsOn))
-    return service.ports.map((port) => ({ service, port, at: at(port) }))
+    return service.ports.map((port) => ({ service, running, port, at: at(port) }))
   })
   return (
     <span>
-      {ports.slice(0, most).map(({ service, port, at }, index) => (
+      {ports.slice(0, most).map(({ service, running, port, at }, index) => (
         <Fragment key={`${service.id} ${port.published}/${port.protocol}/${port.target}`}>
           {index > 0 && ' · '}
           {nameOf !== undefined && `${nameOf(service)} `}
@@ -36,6 +42,27 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
                 {at.node}:{port.published}
               </a>{' '}
               to {port.target}/{port.protocol}, {port.mode}
+              {offersForward && running.length > 0 && (
+                <>
+                  {', '}
+                  <Anchor
+                    component="button"
+                    type="button"
+                    inherit
+                    aria-label={`Open through SSH: port ${port.target} of ${service.name}`}
+                    onClick={() =>
+                      openPortDialog({
+                        connectionId: connection.id,
+                        service,
+                        tasks: running,
+                        target: port.target,
+                      })
+                    }
+                  >
+                    open through SSH…
+                  </Anchor>
+                </>
+              )}
             </>
           )}
         </Fragment>
