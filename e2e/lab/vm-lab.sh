@@ -137,7 +137,8 @@ up() {
   [ -z "$(ip -o -4 addr show to "$LINK.0/24")" ] || fail "the addresses $LINK.x are in use here; choose others with VM_NET="
   ip tuntap add dev "$TAP" mode tap; ip addr add "$LINK.1/24" dev "$TAP"; ip link set "$TAP" up
   # In a process namespace of its own: a kernel that is a process has a process for each of its own, and all go with it.
-  setsid env -u TMPDIR unshare --pid --fork --kill-child --mount-proc \
+  # On one processor: each system call switches between two processes, which is much slower across processors.
+  setsid env -u TMPDIR taskset -c "$(taskset -pc $$ | grep -o '[0-9]*$')" unshare --pid --fork --kill-child --mount-proc \
     linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
     eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
     lab_nodes="${NODES:-3}" lab_address="$LINK.2" </dev/null >"$VM/console.log" 2>&1 &

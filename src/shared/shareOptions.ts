@@ -1,6 +1,7 @@
 // The driver options that mount a share, as the engine’s local driver takes them; and what options say about a share.
 import { assertNever } from './errors.ts'
-import type { Share } from './model/share.ts'
+import { share as shareSchema, type Share } from './model/share.ts'
+import { parseShareAddress } from './parseShareAddress.ts'
 import { maskedOptions, passwordOption } from './volumeOptions.ts'
 
 type Options = Readonly<Record<string, string>>
@@ -76,19 +77,9 @@ export function shareAddress(options: Options): string | null {
   return device.startsWith(':') ? `${mountOption(options, 'addr') ?? ''}${device}` : device
 }
 
-/**
- * The share that an address means, with what the form of a volume proposes for the rest; null where it is none.
- * @param text `server:/path` for NFS; `//server/share` for CIFS as a guest, `//user@server/share` with a login
- */
-export function shareAt(text: string): Share | null {
-  const plain = { readOnly: false, extra: '' } as const
-  const [, host, path] = /^([A-Za-z0-9._-]+|\[[0-9a-fA-F:]+\]):(\/.*)$/.exec(text.trim()) ?? []
-  if (host !== undefined && path !== undefined)
-    return { kind: 'nfs', server: host.replace(/^\[|\]$/g, ''), path, version: '4', retry: 'hard', ...plain }
-  const [, user = '', server, share] = /^\/\/(?:([^/@,]+)@)?([^/@,]+)\/(.+)$/.exec(text.trim()) ?? []
-  if (server === undefined || share === undefined) return null
-  return { kind: 'cifs', server, share, user, domain: '', version: 'auto', ...plain }
-}
+/** The share at an address, with defaults for the other fields. Null if the text is not an address. */
+export const shareAt = (text: string): Share | null =>
+  shareSchema.safeParse(parseShareAddress(text)).data ?? null
 
 /** The variable for the password of a share or volume of that name: each has one, since their passwords differ. */
 export const passwordVariable = (name: string): string =>

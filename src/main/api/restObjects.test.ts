@@ -47,6 +47,14 @@ async function ask(method: string, path: string, body?: unknown) {
   return { status: answer.status, success, data, error, code, field }
 }
 
+it('splits a share’s whole address, and lets other fields override its options', async () => {
+  const nfs = { server: 'nas.test:/srv /mnt nfs vers=4.1,soft 0 0', retry: 'hard' }
+  const { data } = await ask('POST', 'volumes', { name: 'pasted', nfs })
+  expect(data).toMatchObject({
+    action: { options: { device: ':/srv', o: 'addr=nas.test,nfsvers=4.1,rw,hard' } },
+  })
+})
+
 it('the login of a Git server is kept until it is forgotten, and never told', async () => {
   const login = { url: 'https://git.example/shop.git', username: 'mia', token: 'hunter2' }
   const kept = await ask('PUT', '/api/git-login', login)
@@ -98,6 +106,8 @@ describe('bad input', () => {
     ['POST', 'volumes', { name: 'vol', driver_opts: { type: 'nfs' } }, 400, 'input.invalid', 'driver_opts'],
     ['POST', 'volumes', { name: 'vol', nfs, options: {} }, 400, 'input.invalid', 'options'],
     ['POST', 'volumes', { name: 'vol', nfs: { ...nfs, ro: true } }, 400, 'input.invalid', 'nfs.ro'],
+    ['POST', 'volumes/test-nfs', { server: 'smb://nas.test/team' }, 400, 'input.invalid', 'server'],
+    ['POST', 'volumes/test-nfs', { server: 'nas.test:/a', path: '/b' }, 400, 'input.invalid', 'path'],
     ['POST', 'volumes/test-nfs', { ...nfs, node: 'a' }, 400, 'input.invalid', 'node'],
     ['POST', 'volumes/test-nfs', { ...nfs, options: 5 }, 400, 'input.invalid', 'extra'],
     ['GET', 'networks/nobody', undefined, 404, 'engine.notFound', undefined],

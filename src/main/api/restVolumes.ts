@@ -4,6 +4,7 @@ import { AppError } from '../../shared/errors.ts'
 import { action } from '../../shared/actions/index.ts'
 import { cifsShare, nfsShare, sharePassword, type ShareTest } from '../../shared/model/share.ts'
 import type { VolumesReading } from '../../shared/model/volume.ts'
+import { parseShareAddress } from '../../shared/parseShareAddress.ts'
 import { shareOptions } from '../../shared/shareOptions.ts'
 import { ended } from './restEnded.ts'
 import { nodeIds, unreachedOf } from './restNodes.ts'
@@ -29,7 +30,30 @@ const volumeBody = z.object({
 const testBody = nfsShare.omit({ kind: true }).extend({
   image: z.string().trim().min(1).optional(),
   nodes: z.array(z.string()).optional(),
+  createFolder: z.boolean().optional(),
 })
+
+const withServer = z.looseObject({ server: z.string() })
+
+/** `server` may be a whole address. Fields that are given separately take precedence over its options. */
+function splitAddress(kind: 'nfs' | 'cifs', body: unknown): unknown {
+  const given = withServer.safeParse(body).data
+  const parsed = given === undefined ? null : parseShareAddress(given.server)
+  if (given === undefined || parsed === null) return body
+  const { kind: found, ...fields } = parsed
+  const pathField = kind === 'nfs' ? 'path' : 'share'
+  if (found !== kind)
+    throw new AppError(
+      'input.invalid',
+      `This address is for ${found.toUpperCase()}, not ${kind.toUpperCase()}.`,
+      { field: 'server' },
+    )
+  if (given[pathField] !== undefined)
+    throw new AppError('input.invalid', `The address already includes the ${pathField}.`, {
+      field: pathField,
+    })
+  return { ...fields, ...given, server: fields.server }
+}
 
 export const volumeRoutes: readonly Route[] = [
   {
@@ -44,7 +68,11 @@ export const volumeRoutes: readonly Route[] = [
     method: 'POST',
     path: all,
     run: async (request) => {
-      const { nfs, cifs, nodes, options, ...rest } = checked(volumeBody, request.body)
+      const { nfs, cifs, nodes, options, ...rest } = checked(volumeBody, {
+        ...request.body,
+        nfs: splitAddress('nfs', request.body['nfs']),
+        cifs: splitAddress('cifs', request.body['cifs']),
+      })
       const given =
         nfs !== undefined
           ? shareOptions({ kind: 'nfs', ...nfs })
@@ -69,7 +97,7 @@ export const volumeRoutes: readonly Route[] = [
         ...(extra === undefined ? {} : { extra }),
         ...body,
       }
-      const { image, nodes, ...nfs } = checked(testBody, given)
+      const { image, nodes, createFolder, ...nfs } = checked(testBody, splitAddress('nfs', given))
       const { client, signal } = request
       const connectionId = await chosenConnection(request)
       const chosen = image ?? (await client.volumes.image({ connectionId }, { signal })).image
@@ -77,6 +105,7 @@ export const volumeRoutes: readonly Route[] = [
         connectionId,
         share: { kind: 'nfs', ...nfs } as const,
         image: chosen,
+        createFolder,
         ...(nodes === undefined ? {} : { nodes: await nodeIds(request, nodes) }),
       }
       let last: ShareTest | null = null

@@ -1,7 +1,7 @@
 // Why a task failed or was rejected, in plain words: the engine's errors come from many corners, each with texts of its own.
 import type { PublishedPort } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { mountFailure } from './mountInWords.ts'
+import { mountFailure, mountRemedy } from './mountInWords.ts'
 import { withoutDigest } from '../../shared/words.ts'
 
 export interface FailureFacts {
@@ -83,6 +83,7 @@ function startRefused(error: string): string | null {
 const exitCauses: Readonly<Record<string, string>> = {
   126: 'the command cannot be executed',
   127: 'command not found',
+  132: 'illegal instruction',
   134: 'aborted',
   137: 'killed',
   139: 'segmentation fault',
@@ -131,11 +132,14 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
     return 'Create the folder on every node that may run it, or use a volume.'
   }
   if (/logging driver/i.test(error)) return 'Check the address and options of the log driver.'
+  if (/non-zero exit \(132\)/.test(error)) {
+    return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
+  }
   if (/non-zero exit \(137\)/.test(error)) {
     return 'It may have used more memory than its limit or its node has. Its last log lines may say more.'
   }
   if (/non-zero exit|^$/.test(error)) return 'Its last log lines say why it ended.'
-  return 'Correct this setting and update the service.'
+  return mountRemedy(error) ?? 'Correct this setting and update the service.'
 }
 
 const isPullFailure = (error: string): boolean =>

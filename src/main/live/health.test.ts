@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import { clusterHealth } from './health.ts'
+import { normalizeService } from './records/serviceRecord.ts'
 import { sampleManager, sampleNode, sampleService, sampleState, sampleTask } from './samples.ts'
 
 const kinds = (list: readonly { kind: string }[]): string[] => list.map((each) => each.kind)
@@ -221,4 +222,18 @@ describe('the health of a cluster', () => {
     const apart = sampleState({ services: [named('blue', 'db'), named('green', 'cache')] })
     expect(clusterHealth(apart).ongoing).toEqual([])
   })
+})
+
+it.each([
+  ['/var/lib/postgresql', ['dataNotInVolume']],
+  ['/var/lib/postgresql/data', []],
+])('checks that a database volume at %s holds the data', (Target, kinds) => {
+  const ContainerSpec = { Image: 'postgres:15', Mounts: [{ Type: 'volume', Source: 'db', Target }] }
+  const { database } = normalizeService({
+    ID: 'db',
+    Version: { Index: 1 },
+    Spec: { Name: 'db', TaskTemplate: { ContainerSpec } },
+  })
+  const state = sampleState({ nodes: [sampleManager('m1')], services: [sampleService({ database })] })
+  expect(clusterHealth(state).reasons.map(({ kind }) => kind)).toEqual(kinds)
 })

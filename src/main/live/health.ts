@@ -78,7 +78,11 @@ function judge(state: ClusterState): ClusterHealth {
 }
 
 const judgeServices = remembered((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
-  [...services.values()].flatMap((service) => [...judgeOne(service), ...judgeData(service, nodes)]),
+  [...services.values()].flatMap((service) => [
+    ...judgeOne(service),
+    ...judgeData(service, nodes),
+    ...checkDatabaseMount(service),
+  ]),
 )
 
 function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
@@ -371,6 +375,22 @@ function judgeData({ id, name, data, withoutData }: Service, nodes: ClusterState
       text: `${name} began elsewhere with ${what}`,
       because: `its data is on ${on.join(', ')}`,
       remedy: `Let it run on ${on.join(', ')} again, or restore ${volumes} from a backup. What is written meanwhile stays on the new node.`,
+      link: { kind: 'service', id, name },
+    }),
+  ]
+}
+
+/** A volume that is mounted above the image's own data volume stays empty. */
+function checkDatabaseMount({ id, name, database }: Service): Finding[] {
+  if (!database?.hiddenMount) return []
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'dataNotInVolume',
+      text: `${name} loses its data when its task is replaced`,
+      because: `its data is not in ${database.hiddenMount.source}`,
+      evidence: database.whyNoMount,
+      remedy: `Back up the database, mount the volume at ${database.mountAt}, then restore the backup.`,
       link: { kind: 'service', id, name },
     }),
   ]

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { remedyFor } from './failureInWords.ts'
 import { mountFailure, withoutMountPasswords } from './mountInWords.ts'
 
 const local = (
@@ -11,7 +12,7 @@ const local = (
 describe('why a mount failed', () => {
   it.each([
     ['permission denied', 'denied', '10.0.0.5 does not let this node mount /srv/web'],
-    ['no such file or directory', 'no-such-export', '10.0.0.5 has no export /srv/web'],
+    ['no such file or directory', 'no-such-export', '10.0.0.5 has no export or folder /srv/web'],
     ['connection refused', 'refused', '10.0.0.5 refuses the connection: no NFS server listens there'],
     ['no route to host', 'unreachable', 'this node has no route to 10.0.0.5, or nothing is there'],
     ['connection timed out', 'silent', '10.0.0.5 does not answer: a firewall between, or the machine is off'],
@@ -20,6 +21,14 @@ describe('why a mount failed', () => {
     ['invalid argument', 'wrong-options', 'an option is not valid for this kind of share'],
   ])('says what %s means, and names the volume', (cause, outcome, words) => {
     expect(mountFailure(local(cause))).toEqual({ outcome, cause: words, volume: 'web_data' })
+  })
+
+  it.each([
+    'failed to chmod on /var/lib/docker/volumes/web_data/_data/seed: chmod /var/lib/docker/volumes/web_data/_data/seed: operation not permitted',
+    'failed to copy file info: lchown /var/lib/docker/volumes/web_data/_data: operation not permitted',
+  ])('recognizes root_squash and recommends nocopy: %s', (error) => {
+    expect(mountFailure(error)).toMatchObject({ outcome: 'not-writable', volume: 'web_data' })
+    expect(remedyFor({ error, phase: 'failed', exitCode: null })).toContain('nocopy')
   })
 
   it('takes no option for the cause', () => {
@@ -35,7 +44,7 @@ describe('why a mount failed', () => {
       volume: 'web_data',
     })
     expect(mountFailure(local('no such file or directory', '//files/team', data))?.cause).toBe(
-      'files has no share team',
+      'files has no share or folder team',
     )
   })
 
@@ -53,7 +62,7 @@ describe('why a mount failed', () => {
       'files refuses the login, or its right to Shared Documents',
     )
     expect(mountFailure(local('no such file or directory', ':/srv/my data', 'addr=fd00::5'))?.cause).toBe(
-      'fd00::5 has no export /srv/my data',
+      'fd00::5 has no export or folder /srv/my data',
     )
   })
 

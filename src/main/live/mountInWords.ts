@@ -4,7 +4,7 @@ import { maskedMessage } from '../../shared/volumeOptions.ts'
 
 export interface MountFailure {
   readonly outcome: MountOutcome
-  /** One clause without a capital and without a full stop, as in `the server has no export /srv/web`. */
+  /** One clause without a capital and without a full stop, as in `the server has no export or folder /srv/web`. */
   readonly cause: string
   /** The volume's name, where the engine names it. */
   readonly volume: string | null
@@ -46,7 +46,7 @@ const causes: readonly Cause[] = [
     words: (what, server, kind) =>
       kind === 'other'
         ? `${what} does not exist`
-        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} ${what}`,
+        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${what}`,
   },
   {
     test: /not a directory/i,
@@ -111,10 +111,27 @@ const causes: readonly Cause[] = [
 const mountText =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
+/** Docker copies the image's files into an empty volume, with their owners and modes. */
+const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
+
+/** Null if there is no advice beyond the cause. */
+export function mountRemedy(error: string): string | null {
+  const outcome = mountFailure(error)?.outcome
+  if (outcome === 'not-writable')
+    return 'Mount the volume with nocopy (volume: { nocopy: true } in a stack file), or export the share with no_root_squash.'
+  if (outcome === 'no-such-export')
+    return 'Check the path. If only a folder is missing, test the share under Storage ▸ New volume, which offers to create it.'
+  return null
+}
+
 /** What the engine said in a task’s error, or null where that is about no volume. */
 export function mountFailure(error: string): MountFailure | null {
-  if (!mountText.test(error)) return null
   const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
+  if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
+    const cause = 'the server does not let Docker set the owner of the image’s files in it (root_squash)'
+    return { outcome: 'not-writable', cause, volume }
+  }
+  if (!mountText.test(error)) return null
   const [, device = '', data = ''] =
     /(?:^|: )mount ((?:\/\/|:)?[^\n]*?):\/[^:]*\/volumes\/[^/]+\/_data(?:, (?:flags|data): (.*))?/s.exec(
       error,

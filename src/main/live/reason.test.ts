@@ -1,5 +1,6 @@
 // Why a service is not as asked: engine texts are real ones of Engine 20.10, and of swarmkit's scheduler.
 import { describe, expect, it } from 'vitest'
+import { remedyFor } from './failureInWords.ts'
 import { serviceReason } from './reason.ts'
 import { sampleNode, sampleService, sampleTask } from './samples.ts'
 import { schedulingInWords } from './schedulingInWords.ts'
@@ -122,4 +123,8 @@ describe('the reason of a service', () => {
       engine: null,
     })
   })
+})
+
+it('explains an illegal instruction with missing processor features', () => {
+  expect(remedyFor({ error: 'task: non-zero exit (132)', phase: 'failed', exitCode: 132 })).toContain('AVX')
 })

@@ -31,13 +31,25 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
     state: await clusters.get(connectionId).feed.synced(signal),
     tools: toolsOf(connectionId),
   })
-  const record = (caller: Caller, connectionId: string, share: Share, last: ShareTest | null): void => {
+  const record = (
+    caller: Caller,
+    connectionId: string,
+    share: Share,
+    last: ShareTest | null,
+    createFolder = false,
+  ): void => {
     const { name: connectionName } = clusters.connection(connectionId)
     const target = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
     const entry = { connectionId, connectionName, who: caller.user, via: caller.via, target, command: null }
     const failed = last?.error !== null && last?.error !== undefined
     const outcome = last === null ? 'stopped' : failed ? 'failed' : 'done'
-    const told = { what: 'volume.test', text: 'tested the share on the nodes', detail: last?.detail ?? '' }
+    const told = {
+      what: 'volume.test',
+      text: createFolder
+        ? 'created the folder and tested the share on the nodes'
+        : 'tested the share on the nodes',
+      detail: last?.detail ?? '',
+    }
     parts.audit.add({ ...entry, ...told, outcome })
   }
   return {
@@ -58,7 +70,10 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
       const { engine, state } = await scene(connectionId, signal)
       return { image: await smallImage(engine, state, signal) }
     },
-    test: async function* ({ connectionId, share, password, profile, image, nodes }, { signal, caller }) {
+    test: async function* (
+      { connectionId, share, password, profile, image, nodes, createFolder },
+      { signal, caller },
+    ) {
       const { name, readOnly } = clusters.connection(connectionId)
       if (readOnly)
         throw new AppError(
@@ -66,7 +81,7 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
           `${name} is read-only: a test starts containers on its nodes.`,
         )
       const kept = profile === undefined ? null : profiles.password(profile)
-      const given = { share, password: password === '' ? (kept ?? '') : password, image, nodes }
+      const given = { share, password: password === '' ? (kept ?? '') : password, image, nodes, createFolder }
       let last: ShareTest | null = null
       try {
         for await (const each of testShare(await scene(connectionId, signal), given, signal)) {
@@ -74,7 +89,7 @@ export function volumesHandlers(parts: Parts): Handlers['volumes'] {
           yield each
         }
       } finally {
-        record(caller, connectionId, share, last)
+        record(caller, connectionId, share, last, createFolder)
       }
     },
     profiles: async () => profiles.list(),

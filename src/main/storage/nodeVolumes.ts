@@ -35,7 +35,7 @@ const containerRecord = z.object({
   NetworkSettings: z
     .object({ Networks: z.record(z.string(), z.object({ NetworkID: text }).nullable()).nullish() })
     .nullish(),
-  Mounts: list(z.object({ Type: text, Name: text })),
+  Mounts: list(z.object({ Type: text, Name: text, Destination: text })),
   Ports: list(z.object({ PublicPort: whole, Type: text })),
 })
 
@@ -65,6 +65,8 @@ export interface EngineContainer {
   readonly networks: readonly string[]
   /** Names of the volumes that it mounts. */
   readonly volumes: readonly string[]
+  /** Paths in the container, by the name of an anonymous volume. Absent if it has none. */
+  readonly anonymousTargets?: ReadonlyMap<string, string>
   /** Published on the machine itself, as in `80/tcp`. */
   readonly ports: readonly string[]
 }
@@ -81,7 +83,11 @@ export async function engineContainers(
   return listOf(answer, about).map((each) => {
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
+    const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
     return {
+      ...(anonymous.length === 0
+        ? {}
+        : { anonymousTargets: new Map(anonymous.map(({ Name, Destination }) => [Name, Destination])) }),
       id: Id,
       name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
       service: Labels['com.docker.swarm.service.name'] ?? null,
@@ -147,11 +153,12 @@ const parsed = (answer: readonly unknown[]): Array<z.infer<typeof volumeRecord>>
 
 function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<string, NodeVolume['users']> {
   const users = new Map<string, Array<NodeVolume['users'][number]>>()
-  for (const { id, name, service, running, volumes } of containers) {
+  for (const { id, name, service, running, volumes, anonymousTargets } of containers) {
     for (const volume of volumes) {
       const known = users.get(volume) ?? []
       users.set(volume, known)
-      known.push({ container: id, name, service, running })
+      const target = anonymousTargets?.get(volume)
+      known.push({ container: id, name, service, running, ...(target === undefined ? {} : { target }) })
     }
   }
   return users

@@ -109,12 +109,12 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     const { connectionId } = lab
     await eventually(async () => {
       const service = await lab.app.handlers.services.get({ connectionId, service: 'lost' }, lab.context)
-      expect(service.reason?.plain ?? '').toMatch(/volume gone.*no export \/not\/there/)
+      expect(service.reason?.plain ?? '').toMatch(/volume gone.*no export or folder \/not\/there/)
       let last = null
       for await (const each of lab.app.handlers.volumes.read({ connectionId, sizes: false }, lab.context))
         last = each
       const gone = last?.volumes.find(({ name }) => name === 'gone')
-      expect(gone?.failures[0]?.plain).toBe('10.77.0.1 has no export /not/there')
+      expect(gone?.failures[0]?.plain).toBe('10.77.0.1 has no export or folder /not/there')
     }, patience)
   })
 

@@ -1,6 +1,8 @@
 // For tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel has NFS and IPVS: the application on its swarm.
 import { execFileSync } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
+import type { AppDeps } from '../deps.ts'
 import { eventually } from '../live/lab/eventually.ts'
 import { appAt, type LabApp } from '../operations/labApp.ts'
 import { shellLine } from '../../shared/shellQuote.ts'
@@ -23,6 +25,10 @@ export const inVm = (...words: string[]): string =>
       'StrictHostKeyChecking=no',
       '-o',
       'UserKnownHostsFile=/dev/null',
+      // A handshake takes seconds on the emulated machine, so all commands share one connection.
+      ...['ControlMaster=auto', `ControlPath=${join(folder, 'ssh.sock')}`, 'ControlPersist=60'].flatMap(
+        (option) => ['-o', option],
+      ),
       '-i',
       join(folder, 'id_ed25519'),
       `root@${machine}`,
@@ -46,7 +52,7 @@ export const dockerIn = (node: number, ...words: string[]): string =>
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
 /** Over the machine as a jump host, as a swarm behind a bastion is reached. */
-export async function vmApp(): Promise<LabApp> {
+export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
   const lab = await appAt(
     () => ({
@@ -63,6 +69,8 @@ export async function vmApp(): Promise<LabApp> {
         key: keyOf(inVm('cat', `/var/tmp/swarm-lab/node${node}/host_key.pub`)),
       })),
     ],
+    false,
+    deps,
   )
   const { connectionId, context, app } = lab
   // An emulated machine takes its time over a handshake: the links stand before anything is judged.
@@ -76,27 +84,55 @@ export async function vmApp(): Promise<LabApp> {
   return lab
 }
 
-/** What a test made there: services, containers, volumes, networks, and the rule that keeps node2 from the share. */
-export async function sweepVm(): Promise<void> {
-  tryInVm('iptables', '-F', 'INPUT')
-  // A migration copies over nobody's files.
-  tryInVm('rm', '-f', '/srv/nfs/file')
-  inVm('sh', '-c', 'lab.sh exec node1 sh -c "docker service ls -q | xargs -r docker service rm >/dev/null"')
-  await eventually(() => {
-    for (const node of [1, 2, 3]) {
-      // In one go: each login to an emulated machine takes its time.
-      const left = inVm(
-        'lab.sh',
-        'exec',
-        `node${node}`,
-        'sh',
-        '-c',
-        'docker ps -aq | xargs -r docker rm -f >/dev/null; docker volume ls -q | xargs -r docker volume rm >/dev/null; docker network prune -f >/dev/null; docker volume ls -q',
-      )
-      if (left !== '') throw new Error(`node${node} still has ${left}`)
-    }
-  }, patience)
+/** Where `addExport` puts its exports. They are for NFS version 3, because they are outside of the root export. */
+const EXTRA_EXPORTS = '/srv/extra'
+
+/** Exports a new, empty file system of 32 MiB until the next `sweepVm`. @returns its path */
+export function addExport(name: string, options: string): string {
+  const path = `${EXTRA_EXPORTS}/${name}`
+  const fsid = randomInt(100, 1_000_000)
+  inVm(
+    'sh',
+    '-ec',
+    `mkdir -p ${path}; mount -t tmpfs -o size=32m,mode=777 tmpfs ${path}; exportfs -o rw,no_subtree_check,fsid=${fsid},${options} '*:${path}'`,
+  )
+  return path
 }
+
+/** Opens the firewall, and removes the exports and files that a test added. */
+export function resetServers(): void {
+  const script = [
+    'iptables -F INPUT',
+    'exportfs -ra',
+    `for d in ${EXTRA_EXPORTS}/*; do umount -l "$d" && rmdir "$d"; done`,
+    'find /srv/nfs /srv/team -mindepth 1 ! -path /srv/nfs/site ! -path /srv/nfs/site/index.html -delete',
+  ]
+  inVm('sh', '-c', script.join('; '))
+}
+
+/** Starting the docker CLI takes seconds here, so a node that is already clean is recognized by its folders. */
+const SWEEP_NODE = [
+  'cd /var/lib/docker',
+  'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
+  '[ -z "$(ls containers)" ] || docker rm -f $(ls containers) >/dev/null',
+  '[ -z "$(left)" ] || docker volume rm $(left) >/dev/null',
+  'left',
+].join('; ')
+
+/** Removes all that a test may have made. The firewall comes first, because a hung share blocks Docker. */
+export async function sweepVm(): Promise<void> {
+  inVm('iptables', '-F', 'INPUT')
+  onNode(1, 'docker service ls -q | xargs -r docker service rm')
+  await eventually(() => {
+    const left = [1, 2, 3].map((node) => onNode(node, SWEEP_NODE)).join('')
+    if (left !== '') throw new Error(`The nodes still have ${left}`)
+  }, patience)
+  dockerIn(1, 'network', 'prune', '-f')
+  resetServers()
+}
+
+const onNode = (node: number, script: string): string =>
+  inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
 /** How long anything may take there, in milliseconds. */
 export const patience = 480_000

@@ -64,6 +64,7 @@ export const healthReason = z.object({
     'notBackedUp',
     'shareHung',
     'shareFull',
+    'dataNotInVolume',
   ]),
   /** Identifies a finding that has no `link`. For a share, it is the server. */
   subject: z.string().optional(),

@@ -7,7 +7,8 @@ const server = z
   .trim()
   .min(1, 'Enter the server’s name or address.')
   .max(255)
-  .regex(/^[A-Za-z0-9._:-]+$/, 'A server is a name or an address, without slashes, as in 10.0.0.5.')
+  .overwrite((host) => host.replace(/^\[(.*)\]$/, '$1'))
+  .regex(/^[A-Za-z0-9._:-]+$/, 'Enter a host name, an IP address, or a whole address such as nas:/srv/data.')
 /** Further mount options, as `mount -o` takes them. */
 const extra = z
   .string()
@@ -115,6 +116,8 @@ export const shareTestLine = z.object({
   writeBytesPerSecond: z.number().nullable(),
   /** Of one small write through to the server; the median of five. */
   latencyMs: z.number().nullable(),
+  /** Set if root can write to an NFS share, but cannot change owners there. */
+  rootSquash: z.boolean().optional(),
 })
 export type ShareTestLine = z.infer<typeof shareTestLine>
 

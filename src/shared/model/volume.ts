@@ -11,6 +11,8 @@ export const volumeUser = z.object({
   /** The service whose task it is, or null. */
   service: z.string().nullable(),
   running: z.boolean(),
+  /** The path in the container. Only for anonymous volumes. */
+  target: z.string().optional(),
 })
 
 /** One volume on one node. */

@@ -41,7 +41,7 @@ describe('what a share’s test runs', () => {
   it('tells that nothing can be written, with the system’s words', async () => {
     rmSync(folder, { recursive: true })
     const { code, output } = await run(
-      `mkdir -p ${mountPoint}; ${shareScript(nfs).replace('>"$f"', '>/dev/full')}`,
+      `mkdir -p ${mountPoint}; ${shareScript(nfs).replace('of="$f" conv', 'of=/dev/full conv')}`,
     )
     mkdirSync(folder, { recursive: true })
     const result = readShare(output, code)
@@ -60,6 +60,13 @@ describe('what a share’s test runs', () => {
     })
     const quota = "share small dd: error writing '/x': Disk quota exceeded\nshare written"
     expect(readShare(quota, null).outcome).toBe('no-space')
+  })
+
+  it('detects root_squash by a refused chown', async () => {
+    const withChown = async (status: number) =>
+      readShare((await run(`chown() { return ${status}; }\n${shareScript(nfs)}`)).output, 0)
+    expect(await withChown(1)).toMatchObject({ outcome: 'ok', rootSquash: true })
+    expect((await withChown(0)).rootSquash).toBeUndefined()
   })
 
   it('reads the times of both kinds of dd', () => {

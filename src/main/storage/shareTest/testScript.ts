@@ -61,8 +61,9 @@ export function shareScript(share: Share): string {
     `f=${mountPoint}/.swarmdeck-test-$(hostname)-$$`,
     'trap \'rm -f "$f" "$f.1"\' EXIT',
     'w="written by $(hostname) $$"',
-    'if ! said=$( (echo "$w" | cat >"$f") 2>&1); then',
-    '  echo "share said $said"',
+    // NFS reports a full share only when the data is flushed.
+    'if ! said=$(echo "$w" | dd of="$f" conv=fsync 2>&1); then',
+    '  echo "share said $(echo "$said" | grep -v "records [io]")"',
     '  case $said in',
     `    *[Rr]ead-only*) exit ${statuses.readOnly} ;;`,
     `    *[Pp]ermission*|*"not permitted"*) exit ${statuses.denied} ;;`,
@@ -71,6 +72,8 @@ export function shareScript(share: Share): string {
     '  esac',
     'fi',
     `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${statuses.damaged}; }`,
+    // Docker does the same when it copies an image's files into an empty volume.
+    ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
     // Some dd say how long they took; the clock tells it of the others.
     'read t0 x </proc/uptime',
     'for i in 1 2 3 4 5; do dd if=/dev/zero of="$f.1" bs=512 count=1 conv=fsync 2>&1 | sed -n "s/^/share small /p"; done',
@@ -87,6 +90,7 @@ export interface ShareResult {
   readonly said: string | null
   readonly writeBytesPerSecond: number | null
   readonly latencyMs: number | null
+  readonly rootSquash?: boolean
 }
 
 /** @param exitCode null where the task ended well */
@@ -114,6 +118,7 @@ export function readShare(output: string, exitCode: number | null): ShareResult 
     said,
     writeBytesPerSecond: large === undefined ? null : Math.round(writtenBytes / large),
     latencyMs: middle === undefined ? null : Math.round(middle * 10_000) / 10,
+    ...(/^share squashed/m.test(output) ? { rootSquash: true } : {}),
   }
 }
 
@@ -135,6 +140,9 @@ function outcomeOf(exitCode: number): MountOutcome {
       return 'not-writable'
   }
 }
+
+export const ROOT_SQUASH_NOTE =
+  'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with nocopy'
 
 /** The sentence for a node, without its full stop. The test runs as root, whom NFS servers mostly take for nobody. */
 export function outcomeInWords(outcome: MountOutcome, share: Share, cause: string): string {

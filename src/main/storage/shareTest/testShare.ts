@@ -2,7 +2,8 @@
 // happens, it removes what it made and says what it could not remove.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { Share, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
+import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
+import { capital } from '../../../shared/words.ts'
 import { shareOptions } from '../../../shared/shareOptions.ts'
 import type { ActionTools } from '../../actions/accepted.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -10,6 +11,7 @@ import { Slots } from '../../engine/hosts/slots.ts'
 import { toAppError } from '../../engine/toAppError.ts'
 import type { ClusterState } from '../../live/clusterState.ts'
 import { mountFailure, withoutMountPasswords } from '../../live/mountInWords.ts'
+import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../shareTarget.ts'
 import {
   removeRemains,
   createJob,
@@ -27,6 +29,7 @@ import {
   portScript,
   readPort,
   readShare,
+  ROOT_SQUASH_NOTE,
   shareScript,
 } from './testScript.ts'
 import { pause } from '../../../shared/pause.ts'
@@ -42,6 +45,7 @@ export interface ShareTestInput {
   readonly password: string
   readonly image: string
   readonly nodes?: readonly string[] | undefined
+  readonly createFolder?: boolean | undefined
 }
 
 /**
@@ -57,7 +61,7 @@ const oldMs = 10 * 60_000
 /** Yields how it stands after each change; the last one has `ended`. When `signal` aborts it removes the test and returns. */
 export async function* testShare(
   { engine, state, tools, limits = usual }: ShareTestParts,
-  { share, password, image, nodes: chosen }: ShareTestInput,
+  { share, password, image, nodes: chosen, createFolder }: ShareTestInput,
   signal: AbortSignal,
 ): AsyncGenerator<ShareTest> {
   const testId = `swarmdeck-share-test-${randomBytes(6).toString('hex')}`
@@ -100,12 +104,15 @@ export async function* testShare(
     [...lines.values()].filter((line) => line.state !== 'done').map(({ nodeId }) => nodeId)
   let detail = 'Preparing'
   let leftBehind: readonly string[] = []
+  let fix: ShareFix | null = null
+  const target = { options: shareOptions(share, password), image, logins: tools.logins }
   const now = (more: Partial<ShareTest> = {}): ShareTest => ({
     detail,
     ended: false,
     lines: [...lines.values()],
     leftBehind: [...leftBehind],
     error: null,
+    ...(fix === null ? {} : { fix }),
     ...more,
   })
   const job = (part: Pick<TestJob, 'script' | 'volume'> & { readonly suffix: string }): TestJob => ({
@@ -179,6 +186,12 @@ export async function* testShare(
         (nodeId, task) => settle(nodeId, 'not-tried', { engine: task?.message ?? null }),
       )
     }
+    const [reachable] = open()
+    if (createFolder === true && reachable !== undefined && !signal.aborted) {
+      detail = 'Creating the folder'
+      yield now()
+      await checkShareTarget(await tools.nodeHost(reachable, signal), { ...target, createFolder }, signal)
+    }
     if (open().length > 0 && !signal.aborted) {
       detail = 'Mounting, writing and reading'
       const mounting = job({
@@ -186,7 +199,7 @@ export async function* testShare(
         script: shareScript(share),
         volume: {
           name: testId,
-          options: shareOptions(share, password),
+          options: target.options,
           target: mountPoint,
           readOnly: share.readOnly,
         },
@@ -202,6 +215,14 @@ export async function* testShare(
           }),
       )
     }
+    const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
+    if (notFound[0] !== undefined && !signal.aborted) {
+      detail = 'Checking why the path was not found'
+      yield now()
+      fix = await findFix(notFound[0].nodeId)
+      if (fix !== null)
+        for (const { nodeId } of notFound) set(nodeId, { plain: capital(describeShareFix(fix)) })
+    }
     detail = endInWords([...lines.values()])
   } catch (error) {
     failed = toAppError(error, 'the share’s test')
@@ -216,14 +237,26 @@ export async function* testShare(
     ...(failed === null ? {} : { detail: failed.message.replace(/\.$/, '') }),
   })
 
+  async function findFix(nodeId: string): Promise<ShareFix | null> {
+    try {
+      const host = await tools.nodeHost(nodeId, signal)
+      if (host.simulated !== undefined) return null
+      return await findShareFix(containerRunner(host, target, signal), target.options)
+    } catch {
+      // The test's result is valid without a suggestion, and needs no connection to the node.
+      return null
+    }
+  }
+
   async function settleMount(task: JobTask): Promise<void> {
     if (
       task.state === 'complete' ||
       (task.exitCode !== null && task.exitCode > 0 && mountFailure(task.error) === null)
     ) {
       const result = readShare(await taskOutput(engine, task.id, signal), task.exitCode)
-      const { outcome, said, writeBytesPerSecond, latencyMs } = result
-      settle(task.nodeId, outcome, { engine: said, writeBytesPerSecond, latencyMs })
+      const { outcome, said, writeBytesPerSecond, latencyMs, rootSquash } = result
+      const note = rootSquash === true && outcome === 'ok' ? { rootSquash, plain: ROOT_SQUASH_NOTE } : {}
+      settle(task.nodeId, outcome, { engine: said, writeBytesPerSecond, latencyMs, ...note })
       return
     }
     const failure = mountFailure(task.error)

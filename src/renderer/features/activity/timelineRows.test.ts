@@ -76,3 +76,11 @@ test('a deploy from here holds its events, and not those of others', () => {
     ['deployed', 2],
   ])
 })
+
+test('a service that is removed right after its creation is shown as removed', () => {
+  const events = [
+    event(1, 'web', { action: 'remove', text: 'removed' }),
+    event(0, 'web', { action: 'create', text: 'created' }),
+  ]
+  expect(told(events)).toEqual([['web removed', 2]])
+})

@@ -82,7 +82,8 @@ function summary(first: SwarmEvent, events: readonly SwarmEvent[], stacks: Reado
   const objects = [...Map.groupBy(events, ({ type, actorId }) => `${type} ${actorId}`).values()]
   const id = `row ${first.id}`
   if (objects.length === 1) {
-    const what = first.text.replace(/^update started(?:, )?/, '')
+    const isRemoved = last.action === 'remove' || last.action === 'destroy'
+    const what = isRemoved ? '' : first.text.replace(/^update started(?:, )?/, '')
     return {
       ...last,
       id,

@@ -15,6 +15,7 @@ export const findingWords: Partial<Record<Finding, string>> = {
   crashLooping: 'a service is crash looping',
   serviceDegraded: 'a service runs too few replicas',
   dataLeft: 'a service runs without its data',
+  dataNotInVolume: 'a database’s data is not in its volume',
   updatePaused: 'an update stopped',
   diskFull: 'a disk is nearly full',
   shareHung: 'a share is not responding',

@@ -17,6 +17,8 @@ export interface NodesMissingProps {
   readonly onRetry: () => void
 }
 
+const isShareHang = (error: NodeReading['error']): boolean => error?.code === 'volume.mountFailed'
+
 /** Nothing where every node answered. */
 export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissingProps) {
   const missing = nodes.filter(({ state }) => state === 'failed')
@@ -29,14 +31,18 @@ export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissin
       <div className={classes.missingWords}>
         <b>
           {missing.length} of {formatPlural(nodes.length, 'node')} could not be asked; their {what} are not
-          shown.
+          shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
         </b>
         {!isFolded && (
           <ul>
             {missing.map(({ nodeId, hostname, error }) => (
               <li key={nodeId}>
                 <b>{hostname}</b>: {error?.message}{' '}
-                <Link to={address.node(connectionId, nodeId, 'machine')}>Mend the link</Link>
+                {isShareHang(error) ? (
+                  error?.hint
+                ) : (
+                  <Link to={address.node(connectionId, nodeId, 'machine')}>Mend the link</Link>
+                )}
               </li>
             ))}
           </ul>
@@ -48,7 +54,9 @@ export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissin
             {open ? 'Hide why' : 'Show why'}
           </Button>
         )}
-        <ConnectNodesButton connectionId={connectionId} size="xs" onClosed={onRetry} />
+        {!missing.every(({ error }) => isShareHang(error)) && (
+          <ConnectNodesButton connectionId={connectionId} size="xs" onClosed={onRetry} />
+        )}
         <Button size="xs" variant="default" onClick={onRetry}>
           Read again
         </Button>

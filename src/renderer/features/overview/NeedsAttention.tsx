@@ -18,7 +18,7 @@ import { capital } from '../../../shared/words.ts'
 
 const shown = 5
 
-const idOf = ({ kind, link }: HealthReason): string => `${kind} ${link?.id ?? ''}`
+const idOf = ({ kind, link, subject }: HealthReason): string => `${kind} ${link?.id ?? subject ?? ''}`
 
 export function NeedsAttention({ picture }: { readonly picture: ClusterPicture }) {
   const { connection, health } = picture
@@ -84,6 +84,11 @@ function Item({ finding, picture }: ItemProps) {
       {finding.kind === 'notBackedUp' && (
         <Button component={Link} to={address.backups(picture.connection.id)} variant="default" size="xs">
           Show backups
+        </Button>
+      )}
+      {(finding.kind === 'shareHung' || finding.kind === 'shareFull') && (
+        <Button component={Link} to={address.storage(picture.connection.id)} variant="default" size="xs">
+          Show storage
         </Button>
       )}
       {link?.kind === 'node' && action !== null && (

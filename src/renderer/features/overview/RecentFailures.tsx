@@ -47,6 +47,7 @@ export function RecentFailures({ picture, events }: RecentFailuresProps) {
           {items.slice(0, shown).map(({ event, isSolved }) => {
             const { type, actorId, actorName, text, at } = event
             const isNode = type === 'node'
+            const exists = (isNode ? nodesById : servicesById).has(actorId)
             // Of a series, the first line says how often, the second how it ended last.
             const [what = text, last] = text.split(', last: ')
             const name = actorName || nodesById.get(actorId)?.hostname || actorId
@@ -60,10 +61,10 @@ export function RecentFailures({ picture, events }: RecentFailuresProps) {
                   <div className={classes.itemWhy}>
                     <RelativeTime at={at} suffix="ago" />
                     {last !== undefined && `: ${last}`}
-                    {isSolved && ', well again'}
+                    {isSolved && (exists ? ', recovered' : ', removed')}
                   </div>
                 </div>
-                {(isNode ? nodesById : servicesById).has(actorId) && (
+                {exists && (
                   <Button
                     component={Link}
                     to={

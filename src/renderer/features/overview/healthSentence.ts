@@ -40,7 +40,9 @@ export function healthSentence(
     say(': ')
     sayReason(parts, first)
   } else if (first !== undefined) {
-    const objects = [...Map.groupBy([first, ...others], ({ link, kind }) => link?.id ?? kind).values()]
+    const objects = [
+      ...Map.groupBy([first, ...others], ({ link, kind, subject }) => link?.id ?? subject ?? kind).values(),
+    ]
     const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, mostNames)
     const left = objects.length - shown.length
     for (const [index, reason] of shown.entries()) {
@@ -96,7 +98,11 @@ export const toneOf = ({ severity, kind }: HealthReason): Tone =>
   severity === 'critical' ? 'bad' : (calm[kind] ?? 'warn')
 
 /** What the first clause counts, in this order. */
-const counted: readonly (readonly [HealthReason['kind'], 'service' | 'node' | 'manager', string])[] = [
+const counted: readonly (readonly [
+  HealthReason['kind'],
+  'service' | 'node' | 'manager' | 'file server',
+  string,
+])[] = [
   ['serviceDown', 'service', 'down'],
   ['crashLooping', 'service', 'crash looping'],
   ['serviceDegraded', 'service', 'degraded'],
@@ -107,6 +113,9 @@ const counted: readonly (readonly [HealthReason['kind'], 'service' | 'node' | 'm
   ['managerUnreachable', 'manager', 'out of reach'],
   ['addressGone', 'manager', 'at an old address'],
   ['networkBroken', 'node', 'losing packets'],
+  ['shareHung', 'file server', 'not responding'],
+  ['shareFull', 'file server', 'low on space'],
+  ['dataNotInVolume', 'service', 'without a data volume'],
   ['outOfMemory', 'service', 'out of memory'],
   ['memoryNearLimit', 'service', 'short of memory'],
   ['throttled', 'service', 'short of CPU'],
@@ -162,6 +171,7 @@ function sayReason(parts: SentencePart[], reason: HealthReason): void {
 /** Engine words about a machine stand in brackets; causes in plain words follow `because`. */
 function causeOf({ kind, because }: HealthReason): string {
   if (because === null) return ''
+  if (kind === 'shareHung' || kind === 'shareFull') return ` (${causeClause(because)})`
   if (kind === 'nodeDown' || kind === 'managerUnreachable') return ` (${because})`
   // How often it crashed changes with every look.
   const clause = causeClause(

@@ -146,6 +146,7 @@ export function NewVolumePage() {
               password={form.password}
               profile={profile?.id}
               run={run}
+              onChange={change}
             />
           )}
           <UseVolume
@@ -240,9 +241,10 @@ interface ShareTrialProps {
   readonly password: string
   readonly profile: string | undefined
   readonly run: ShareTestRun
+  readonly onChange: (part: Partial<ShareForm>) => void
 }
 
-function ShareTrial({ connectionId, kind, share, password, profile, run }: ShareTrialProps) {
+function ShareTrial({ connectionId, kind, share, password, profile, run, onChange }: ShareTrialProps) {
   const client = useClient()
   const blocked = useBlocked()
   const [typedImage, setImage] = useState<string | null>(null)
@@ -250,6 +252,16 @@ function ShareTrial({ connectionId, kind, share, password, profile, run }: Share
   const image = typedImage ?? found.data?.image ?? ''
   const test = run.tried?.kind === kind ? run.test : null
   const missing = share === null ? 'The share is not described yet' : image === '' ? 'Enter an image' : null
+  // A fix applies only to the share that was tested.
+  const fix =
+    test?.ended === true && JSON.stringify(run.tried) === JSON.stringify(share) ? test.fix : undefined
+  const applyFix = () => {
+    if (share === null) return
+    if (share.kind === 'nfs' && fix?.kind === 'use-nfs3') {
+      onChange({ nfsVersion: '3' })
+      run.begin({ share: { ...share, version: '3' }, password, profile, image })
+    } else run.begin({ share, password, profile, image, createFolder: true })
+  }
   return (
     <Panel
       title="Try it on every node"
@@ -296,6 +308,13 @@ function ShareTrial({ connectionId, kind, share, password, profile, run }: Share
           <p role="status" className={classes.words}>
             {run.stopped ? 'Stopped; what it made is being removed' : test.detail}.
           </p>
+        )}
+        {fix !== undefined && (
+          <div>
+            <Button size="xs" onClick={applyFix}>
+              {fix.kind === 'use-nfs3' ? 'Use version 3' : `Create the folder ${fix.folder}`} and test again
+            </Button>
+          </div>
         )}
         {run.error !== null && run.tried?.kind === kind && (
           <ErrorNotice error={run.error} title="The test could not begin." />

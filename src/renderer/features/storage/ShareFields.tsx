@@ -6,7 +6,7 @@ import { cifsVersions, nfsVersions, type ExportList } from '../../../shared/mode
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { emptyShare, type ShareForm } from './shareForm.ts'
+import { emptyShare, fieldsFromAddress, type ShareForm } from './shareForm.ts'
 import classes from './Storage.module.css'
 
 export interface ShareFieldsProps {
@@ -27,9 +27,23 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
     autoComplete: 'off',
     spellCheck: false,
   })
+  // A typed address is split only when the field loses focus, because `nas:/` is already a whole address.
+  const typedAddress = fieldsFromAddress(form.server)
   return (
     <div className={classes.form}>
-      <TextInput label="Server" placeholder="10.0.0.5" {...text('server')} />
+      <TextInput
+        label="Server"
+        description={String.raw`Or paste a whole address: nas:/srv/data, \\nas\team, a URL or an fstab line.`}
+        placeholder="10.0.0.5"
+        {...text('server')}
+        {...(typedAddress === null ? {} : { error: undefined, onBlur: () => onChange(typedAddress) })}
+        onPaste={(event) => {
+          const fields = fieldsFromAddress(event.clipboardData.getData('text'))
+          if (fields === null) return
+          event.preventDefault()
+          onChange(fields)
+        }}
+      />
       {form.kind === 'nfs' ? (
         <>
           <Exports connectionId={connectionId} server={form.server} onChoose={(path) => onChange({ path })}>

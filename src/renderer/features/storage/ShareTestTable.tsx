@@ -16,7 +16,7 @@ const words: Readonly<Record<MountOutcome, StatusAndWord>> = {
   ok: { status: 'ok', word: 'Works' },
   'read-only': { status: 'warn', word: 'Read only' },
   denied: { status: 'bad', word: 'Denied' },
-  'no-such-export': { status: 'bad', word: 'No such export' },
+  'no-such-export': { status: 'bad', word: 'Not found' },
   'no-such-server': { status: 'bad', word: 'Unknown server' },
   refused: { status: 'bad', word: 'Refused' },
   unreachable: { status: 'bad', word: 'No route' },
@@ -90,7 +90,7 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
 function Result({ line, stopped }: { readonly line: ShareTestLine; readonly stopped: boolean }) {
   if (line.outcome !== null) {
     const { status, word } = words[line.outcome]
-    return <StatusWord status={status}>{word}</StatusWord>
+    return <StatusWord status={line.rootSquash === true ? 'warn' : status}>{word}</StatusWord>
   }
   if (stopped) return <StatusWord status="idle">Stopped</StatusWord>
   return (

@@ -26,6 +26,7 @@ import { StorageTabs } from './StorageTabs.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { VolumePane } from './VolumePage.tsx'
 import {
+  freeSpaceLabel,
   kindWord,
   sizeBytes,
   sizeWords,
@@ -45,7 +46,7 @@ const facets: readonly Facet<Volume>[] = [
     label: 'Status',
     kind: 'menu',
     of: (volume) => volumeStatus(volume).word,
-    order: ['Mount fails', 'Differs', 'Drifted', 'In use', 'Mounted', 'Not seen', 'Unused'],
+    order: ['Mount fails', 'Low space', 'Differs', 'Drifted', 'In use', 'Mounted', 'Not seen', 'Unused'],
   },
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ kind }) => kindWord(kind) },
 ]
@@ -55,7 +56,8 @@ export function StoragePage() {
   const isWhole = useOwnStacks() === null
   const [sizes, setSizes] = useState(false)
   const { reading, isReading, error, again } = useVolumes(connectionId, sizes)
-  const columns = useMemo(() => volumeColumns(connectionId, sizes), [connectionId, sizes])
+  const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
+  const columns = useMemo(() => volumeColumns(connectionId, sizes, hasSpace), [connectionId, sizes, hasSpace])
   const reason = useCallback((volume: Volume) => {
     const text = volumeTrouble(volume)
     return text === null ? null : { status: volumeStatus(volume).status, text }
@@ -169,7 +171,17 @@ const nodesWords = (on: Volume['on']): string =>
 
 // The columns of the table of volumes.
 
-function volumeColumns(connectionId: string, sized: boolean): readonly Column<Volume>[] {
+const spaceColumn: Column<Volume> = {
+  id: 'space',
+  label: 'Share space',
+  width: 160,
+  align: 'right',
+  priority: 3,
+  sortBy: ({ space }) => space?.freeBytes ?? null,
+  cell: (volume) => freeSpaceLabel(volume) ?? <Dash label="not a mounted share" />,
+}
+
+function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean): readonly Column<Volume>[] {
   return [
     {
       id: 'status',
@@ -271,5 +283,6 @@ function volumeColumns(connectionId: string, sized: boolean): readonly Column<Vo
       sortBy: sizeBytes,
       cell: (volume) => sizeWords(volume) ?? <Dash label="not counted" />,
     },
+    ...(hasSpace ? [spaceColumn] : []),
   ]
 }

@@ -7,7 +7,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { differWords } from './volumeWords.ts'
+import { differWords, freeSpaceLabel } from './volumeWords.ts'
 import classes from './Storage.module.css'
 
 export interface VolumeOnNodesProps {
@@ -29,7 +29,7 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
   return (
     <Panel
       title="On nodes"
-      count={differs.length === 0 ? on.length : differWords(differs)}
+      count={differs.length === 0 ? (freeSpaceLabel(volume) ?? on.length) : differWords(differs)}
       flush
       action={
         on.length > 0 && (

@@ -1,5 +1,6 @@
 // The form of a share, as typed, and what it says once read. Pure.
 import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/share.ts'
+import { parseShareAddress } from '../../../shared/parseShareAddress.ts'
 
 export interface ShareForm {
   readonly kind: 'nfs' | 'cifs' | 'local'
@@ -35,6 +36,15 @@ export const formOf = (share: Share): ShareForm =>
   share.kind === 'nfs'
     ? { ...emptyShare, ...share, nfsVersion: share.version }
     : { ...emptyShare, ...share, cifsVersion: share.version }
+
+/** The fields that a whole address fills in. Null if the text is not one. */
+export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
+  const parsed = parseShareAddress(text)
+  if (parsed === null) return null
+  const { version, ...fields } = parsed
+  if (version === undefined) return fields
+  return fields.kind === 'nfs' ? { ...fields, nfsVersion: version } : { ...fields, cifsVersion: version }
+}
 
 export type ReadShare =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }

@@ -223,6 +223,43 @@ describe('a new volume', () => {
     expect(screen.getByRole('textbox', { name: 'User' })).toHaveValue('web')
   })
 
+  it('splits a pasted or typed address into the fields', async () => {
+    drawCluster(<NewVolumePage />, { answers })
+    const field = (name: string) => screen.getByRole('textbox', { name })
+    await userEvent.click(field('Server'))
+    await userEvent.paste('//files/team /mnt cifs username=web,uid=1000,_netdev 0 0\r\n')
+    for (const [name, value] of Object.entries({
+      Server: 'files',
+      Share: 'team',
+      User: 'web',
+      'Further options': 'uid=1000',
+    }))
+      expect(field(name)).toHaveValue(value)
+    await userEvent.type(field('Server'), ':/a')
+    await userEvent.tab()
+    expect(field('Server')).toHaveValue('files')
+    expect(field('Export')).toHaveValue('/a')
+  })
+
+  it.each([
+    [{ kind: 'use-nfs3' }, { share: { version: '3' } }],
+    [{ kind: 'create-folder', parent: '10.0.0.5:/srv', folder: 'site' }, { createFolder: true }],
+  ])('tests again with the suggested fix %j', async (fix, input) => {
+    const inputs: unknown[] = []
+    const answer = (given: unknown) => {
+      inputs.push(given)
+      return [{ ...test, fix }]
+    }
+    drawCluster(<NewVolumePage />, { answers: { ...answers, 'volumes.test': answer } })
+    await screen.findByDisplayValue('busybox:1.36')
+    await userEvent.click(screen.getByRole('textbox', { name: 'Server' }))
+    await userEvent.paste('10.0.0.5:/srv/site')
+    await userEvent.click(screen.getByRole('button', { name: 'Test on every node' }))
+    await userEvent.click(await screen.findByRole('button', { name: /and test again/ }))
+    await waitFor(() => expect(inputs).toMatchObject([{ share: { version: '4' } }, input]))
+    expect(inputs[0]).not.toHaveProperty('createFolder')
+  })
+
   it('is not tried through a read-only connection', async () => {
     drawCluster(<NewVolumePage />, { answers, picture: { connection: connection({ readOnly: true }) } })
     await describeShare()

@@ -18,6 +18,7 @@ export interface ShareTestRun {
     readonly password: string
     readonly profile: string | undefined
     readonly image: string
+    readonly createFolder?: boolean
   }) => void
   readonly stop: () => void
 }
@@ -31,12 +32,19 @@ export function useShareTest(connectionId: string): ShareTestRun {
   const control = useRef<AbortController | null>(null)
   useEffect(() => () => control.current?.abort(), [])
   const begin = useCallback<ShareTestRun['begin']>(
-    ({ share, password, profile, image }) => {
+    ({ share, password, profile, image, createFolder }) => {
       control.current?.abort()
       const mine = new AbortController()
       control.current = mine
       setHeld({ ...idle, tried: share, running: true })
-      const input = { connectionId, share, password, image, ...(profile === undefined ? {} : { profile }) }
+      const input = {
+        connectionId,
+        share,
+        password,
+        image,
+        ...(profile === undefined ? {} : { profile }),
+        ...(createFolder === true ? { createFolder } : {}),
+      }
       const lines = client.volumes.test(input, { signal: mine.signal })
       void follow(
         lines,

@@ -1,12 +1,14 @@
 // Volumes in words: how one stands, what it is made of, where it is. Pure.
+import { isNearlyFull } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { capital } from '../../../shared/words.ts'
 
-export function volumeStatus({ failures, differs, drifted, on, services }: Volume): StatusAndWord {
+export function volumeStatus({ failures, differs, drifted, on, services, space }: Volume): StatusAndWord {
   if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
+  if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
   if (drifted.length > 0) return { status: 'warn', word: 'Drifted' }
   if (on.some(({ users }) => users.some(({ running }) => running))) return { status: 'ok', word: 'In use' }
@@ -15,12 +17,14 @@ export function volumeStatus({ failures, differs, drifted, on, services }: Volum
 }
 
 /** Why it is not well, for the second line of its row; null where it is. */
-export function volumeTrouble({ failures, differs, drifted }: Volume): string | null {
+export function volumeTrouble(volume: Volume): string | null {
+  const { failures, differs, drifted, space } = volume
   const [first] = failures
   if (first !== undefined) {
     const on = first.hostname === null ? '' : ` on ${first.hostname}`
     return `${first.service}${on}: ${first.plain}`
   }
+  if (space !== undefined && isNearlyFull(space)) return `The share has ${freeSpaceLabel(volume)}`
   if (differs.length > 0) return capital(`${differWords(differs)} between its nodes`)
   if (drifted.length > 0) {
     const other = drifted.every((key) => key === 'password') ? 'another password' : 'other options'
@@ -69,6 +73,12 @@ export const dataPlaces = (
     }),
   ),
 ]
+
+/** As in `12 GiB of 2 TiB free`. Null unless it is a mounted share. */
+export const freeSpaceLabel = ({ space }: Volume): string | null =>
+  space === undefined
+    ? null
+    : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`
 
 /** `1.2 GiB`, with the number of nodes that told it where not all did; null where none did. */
 export function sizeWords({ on }: Volume): string | null {
