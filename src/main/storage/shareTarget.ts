@@ -96,7 +96,7 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
 /** One clause, in lower case. */
 export const describeShareFix = (fix: ShareFix): string =>
   fix.kind === 'create-folder'
-    ? `the folder ${fix.folder} does not exist in ${fix.parent}`
+    ? `the folder “${fix.folder}” does not exist in ${fix.parent}`
     : 'the server exports this path for NFS version 3 only; version 4 paths start at its root export (fsid=0)'
 
 /** Above its exports, an NFS 4 server shows read-only placeholder folders, in which nothing can be created. */

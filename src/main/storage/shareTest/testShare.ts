@@ -215,20 +215,20 @@ export async function* testShare(
           }),
       )
     }
-    const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
-    if (notFound[0] !== undefined && !signal.aborted) {
-      detail = 'Checking why the path was not found'
-      yield now()
-      fix = await findFix(notFound[0].nodeId)
-      if (fix !== null)
-        for (const { nodeId } of notFound) set(nodeId, { plain: capital(describeShareFix(fix)) })
-    }
     detail = endInWords([...lines.values()])
   } catch (error) {
     failed = toAppError(error, 'the share’s test')
   } finally {
     // Also where nobody reads any more: a generator that is returned from gets as far as here.
     if (made) leftBehind = await clean()
+  }
+  // After the cleanup, because Swarm restarts a job's failed tasks for as long as the job exists.
+  const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
+  if (notFound[0] !== undefined && !signal.aborted) {
+    yield now({ detail: 'Checking why the path was not found' })
+    fix = await findFix(notFound[0].nodeId)
+    if (fix !== null)
+      for (const { nodeId } of notFound) set(nodeId, { plain: capital(describeShareFix(fix)) })
   }
   if (signal.aborted) return
   yield now({

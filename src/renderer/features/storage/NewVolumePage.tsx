@@ -312,7 +312,7 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
         {fix !== undefined && (
           <div>
             <Button size="xs" onClick={applyFix}>
-              {fix.kind === 'use-nfs3' ? 'Use version 3' : `Create the folder ${fix.folder}`} and test again
+              {fix.kind === 'use-nfs3' ? 'Use version 3' : 'Create the folder'} and test again
             </Button>
           </div>
         )}

@@ -10,6 +10,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
@@ -26,7 +27,6 @@ import { StorageTabs } from './StorageTabs.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { VolumePane } from './VolumePage.tsx'
 import {
-  freeSpaceLabel,
   kindWord,
   sizeBytes,
   sizeWords,
@@ -173,12 +173,13 @@ const nodesWords = (on: Volume['on']): string =>
 
 const spaceColumn: Column<Volume> = {
   id: 'space',
-  label: 'Share space',
-  width: 160,
+  label: 'Free',
+  width: 80,
   align: 'right',
   priority: 3,
   sortBy: ({ space }) => space?.freeBytes ?? null,
-  cell: (volume) => freeSpaceLabel(volume) ?? <Dash label="not a mounted share" />,
+  cell: ({ space }) =>
+    space === undefined ? <Dash label="not a mounted share" /> : formatBytes(space.freeBytes ?? 0),
 }
 
 function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean): readonly Column<Volume>[] {
