@@ -3,7 +3,15 @@
 set -e
 value() { eval "v=\${$1:-} f=\${$1_FILE:-}"; [ -n "$v" ] || [ -z "$f" ] || v=$(cat "$f"); printf %s "$v"; }
 as="setpriv --init-groups --reuid"
+# Runs the scripts of a first start. Arguments: the client that reads SQL.
+initialize() {
+  ls /docker-entrypoint-initdb.d >/dev/null
+  for script in /docker-entrypoint-initdb.d/*; do
+    case $script in *.sh) . "$script" ;; *.sql) "$@" <"$script" ;; esac
+  done
+}
 
+case $1 in -* | *.conf) set -- "$LAB_SERVER" "$@" ;; esac
 case $1 in
   postgres)
     mkdir -p "$PGDATA" /run/postgresql; chmod 700 "$PGDATA"; chown -R postgres: "$PGDATA" /run/postgresql
@@ -14,22 +22,27 @@ case $1 in
       $as postgres --regid postgres initdb --username="$user" --pwfile=/run/password -D "$PGDATA" $POSTGRES_INITDB_ARGS >/dev/null
       rm /run/password
       printf '\nhost all all all scram-sha-256\n' >>"$PGDATA/pg_hba.conf"
-      $as postgres --regid postgres pg_ctl -D "$PGDATA" -o "-c listen_addresses=''" -w start >/dev/null
+      options=$(shift; for word; do printf "'%s' " "$word"; done)
+      PGPASSWORD=$(value POSTGRES_PASSWORD); export PGPASSWORD
+      $as postgres --regid postgres pg_ctl -D "$PGDATA" -o "$options -c listen_addresses='' -p ${PGPORT:-5432}" -w start >/dev/null
       [ "$name" = postgres ] || $as postgres --regid postgres psql -qU "$user" -d postgres -c "CREATE DATABASE \"$name\""
-      sleep 1   # as scripts of /docker-entrypoint-initdb.d take a while
+      initialize psql -qU "$user" -d "$name" -p "${PGPORT:-5432}" -v ON_ERROR_STOP=1
+      sleep 1   # the temporary server must not be mistaken for the final one
       $as postgres --regid postgres pg_ctl -D "$PGDATA" -m fast -w stop >/dev/null
+      unset PGPASSWORD
     fi
     # SIGINT is its quick shutdown, and what the official image is stopped with.
     exec $as postgres --regid postgres "$@" -c "listen_addresses=*" ;;
   mariadbd)
-    data=/var/lib/mysql; mkdir -p /run/mysqld; chown -R mysql: "$data" /run/mysqld
+    data=/var/lib/mysql; for word; do case $word in --datadir=*) data=${word#*=} ;; esac; done
+    mkdir -p "$data" /run/mysqld; chown -R mysql: "$data" /run/mysqld
     if [ ! -d "$data/mysql" ]; then
       root=$(value MARIADB_ROOT_PASSWORD); root=${root:-$(value MYSQL_ROOT_PASSWORD)}
       random=${MARIADB_RANDOM_ROOT_PASSWORD:-${MYSQL_RANDOM_ROOT_PASSWORD:-}}
       [ -z "$random" ] || root=$(head -c 16 /dev/urandom | md5sum | head -c 32)
       [ -n "$root" ] || { echo 'MARIADB_ROOT_PASSWORD is not set' >&2; exit 1; }
       mariadb-install-db --user=mysql --datadir="$data" --auth-root-authentication-method=normal --skip-test-db >/dev/null
-      $as mysql --regid mysql mariadbd --datadir="$data" --skip-networking & server=$!
+      $as mysql --regid mysql "$@" --skip-networking & server=$!
       until mariadb -uroot -e 'DO 1' 2>/dev/null; do sleep 0.2; done
       check=$(head -c 16 /dev/urandom | md5sum | head -c 32)
       {
@@ -42,6 +55,8 @@ case $1 in
         echo "CREATE USER root@'%' IDENTIFIED BY '$root'; GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;"
         echo "SET PASSWORD FOR root@localhost = PASSWORD('$root');"
       } | mariadb -uroot
+      name=$(value MARIADB_DATABASE); name=${name:-$(value MYSQL_DATABASE)}
+      initialize env MYSQL_PWD="$root" mariadb -uroot ${name:+"$name"}
       printf '[mariadb-client]\nuser=healthcheck\npassword=%s\n' "$check" >"$data/.my-healthcheck.cnf"
       chown mysql: "$data/.my-healthcheck.cnf"; chmod 600 "$data/.my-healthcheck.cnf"
       kill "$server"; wait "$server" || true

@@ -7,19 +7,20 @@ push_databases() {
   [ "$1" != newer ] || { name=databases-newer postgres=17 mariadb=11.8 redis=8; }
   [ ! -e "$LAB/$name" ] || return 0
   base "$name"; root=$(base_of "$name")
-  cp "$HERE/database-start.sh" "$root/usr/bin/docker-entrypoint.sh"
+  mkdir -p "$root/docker-entrypoint-initdb.d"
   tar -C "$root" -c --exclude='./var/cache/*' --exclude='./var/lib/apt/*' --exclude='./var/lib/mysql/*' --exclude='./var/lib/postgresql/*' \
     --exclude='./usr/share/doc/*' --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' --exclude='libLLVM*' --exclude='llvmjit.so' \
-    --exclude='./dev/*' --exclude='./proc/*' --exclude='./sys/*' . | on node1 docker import - databases >/dev/null
-  push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" '"postgres"'
-  push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' '"mariadbd"'
-  push_database "redis:$redis" /data 'LANG=C.UTF-8' '"redis-server"'
+    --exclude='./dev/*' --exclude='./proc/*' --exclude='./sys/*' --exclude=./usr/bin/docker-entrypoint.sh . \
+    -C "$HERE" --mode=a+rx --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,' database-start.sh | on node1 docker import - databases >/dev/null
+  push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" postgres 'STOPSIGNAL SIGINT'
+  push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' mariadbd
+  push_database "redis:$redis" /data 'LANG=C.UTF-8' redis-server 'WORKDIR /data'
   : >"$LAB/$name"
 }
 
-# $1 name:tag, $2 folder of its data, $3 variables, $4 CMD
+# $1 name:tag, $2 folder of its data, $3 variables, $4 the server, $5 one more Dockerfile line
 push_database() {
-  printf 'FROM databases\nENV %s\nVOLUME %s\nWORKDIR %s\nENTRYPOINT ["docker-entrypoint.sh"]\nCMD [%s]\n' "$3" "$2" "$2" "$4" \
+  printf 'FROM databases\nENV %s LAB_SERVER=%s\nVOLUME %s\n%s\nENTRYPOINT ["docker-entrypoint.sh"]\nCMD ["%s"]\n' "$3" "$4" "$2" "${5:-}" "$4" \
     | on node1 docker build -q -t "$REGISTRY/$1" - >/dev/null 2>&1
   on node1 docker push -q "$REGISTRY/$1" >/dev/null
 }
