@@ -6,6 +6,10 @@ import type { DatabaseKind } from './databaseImages.ts'
 export interface DatabaseTools {
   /** Writes everything to its standard output, compressed by nobody: a pipe would hide that it failed. */
   readonly dump: string
+  /** Ends the dump that has the same `SWARMDECK_DUMP`, and releases its locks in the server. */
+  readonly stop: string
+  /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
+  readonly stallTimeoutMs: number
   /** Whether a dump ends as a whole one does. @param tail its last bytes, at most `tailBytes` */
   readonly isWhole: (tail: Buffer) => boolean
   /** Variables of a new, empty server in a scratch container. */
@@ -14,10 +18,14 @@ export interface DatabaseTools {
   readonly keptEnv: readonly string[]
   /** Whether the same holds for its arguments. */
   readonly keepsArgs: boolean
+  /** Options that a new server needs even if it gets no other arguments. */
+  readonly keptOptions: readonly string[]
+  /** The option that moves the data folder. */
+  readonly folderOption: string | null
   /** Succeeds once the server is up for good: images start one for the set-up first, which takes no connections over TCP. */
   readonly ready: string
-  /** Where the server takes a dump from when it starts; null where `load` reads it. */
-  readonly file: string | null
+  /** The server reads the dump from a file when it starts. Otherwise `load` reads it. */
+  readonly loadsFile: boolean
   /** Takes a dump from its standard input, and prints what the server holds then. */
   readonly load: string
 }
@@ -38,6 +46,48 @@ const first = [
 
 const lines = (...all: string[]): string => [first, ...all].join('\n')
 
+const MINUTE_MS = 60_000
+const LOCK_TIMEOUT_MS = MINUTE_MS
+/** The upper limit of MariaDB and MySQL. */
+const MAX_PACKET_BYTES = 2 ** 30
+
+const PID_FILE = '"/dev/shm/$SWARMDECK_DUMP"'
+
+/** Records the process group for `KILL_DUMP`, and prints only the end of the tool's messages, where its error is. */
+const killable = (...script: string[]): string =>
+  lines(
+    `echo $$ 2>/dev/null >${PID_FILE}`,
+    // The shell outlives the tool, so that no zombie is left to the server.
+    'trap : TERM',
+    'dump() {',
+    ...script,
+    '}',
+    '{ errors=$(dump 2>&1 >&3); status=$?; } 3>&1',
+    `rm -f ${PID_FILE}`,
+    'printf %s "$errors" | tail -c 2000 >&2',
+    'exit $status',
+  )
+const KILL_DUMP = `kill -TERM "-$(cat ${PID_FILE})"`
+
+const postgresLogin = [
+  'user=$(first POSTGRES_USER) || user=postgres',
+  'PGPASSWORD=$(first POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_PASSWORD)',
+  'export PGPASSWORD',
+]
+const redisLogin = [
+  '[ -z "$REDIS_PASSWORD_WORD" ] || eval "REDISCLI_AUTH=$REDIS_PASSWORD_WORD"',
+  '[ -n "$REDISCLI_AUTH" ] || REDISCLI_AUTH=$(first REDIS_PASSWORD)',
+  'if [ -n "$REDISCLI_AUTH" ]; then export REDISCLI_AUTH; else unset REDISCLI_AUTH; fi',
+]
+
+/** Prints `name=value` for each setting that names a data file. */
+export const REDIS_FILES_SCRIPT = lines(
+  ...redisLogin,
+  'for name in dir dbfilename appendonly appenddirname appendfilename; do',
+  '  redis-cli -p "${SWARMDECK_PORT:-6379}" config get $name | { read -r key; read -r value; if [ "$key" = $name ]; then echo "$name=$value"; else echo "$key" >&2; fi; }',
+  'done',
+)
+
 /** Of the superuser of a new server. It stays where the dump brings none, so nobody may guess it. */
 const password = randomBytes(18).toString('hex')
 
@@ -51,35 +101,54 @@ const mysqlScratch = `export MYSQL_PWD=${password}`
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
     dump: lines(
-      'user=$(first POSTGRES_USER) || user=postgres',
-      'PGPASSWORD=$(first POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_PASSWORD)',
-      'export PGPASSWORD',
+      ...postgresLogin,
       // A new server is set up with the same superuser: see `forNewServer`.
       'echo "-- Superuser: $user"',
-      'exec pg_dumpall -U "$user"',
+      'export PGAPPNAME="$SWARMDECK_DUMP"',
+      `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
+    // No signals: the server is process 1, and restarts all sessions if it inherits a process that was killed.
+    stop: lines(
+      ...postgresLogin,
+      `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
+      // The dump may be between two databases.
+      'end; sleep 1; end',
+    ),
+    stallTimeoutMs: 30 * MINUTE_MS,
     isWhole: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
     env: [`POSTGRES_PASSWORD=${password}`, `POSTGRESQL_PASSWORD=${password}`, 'POSTGRES_DB=postgres'],
     keptEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
     keepsArgs: true,
+    keptOptions: [],
+    folderOption: null,
     ready: `PGPASSWORD=${password} psql -h 127.0.0.1 -U "$POSTGRES_USER" -d postgres -qc 'SELECT 1'`,
-    file: null,
+    loadsFile: false,
     load: [
-      'ask() { psql -U "$POSTGRES_USER" -qAtX -v ON_ERROR_STOP=1 "$@"; }',
-      'ask -d postgres -o /dev/null || exit',
-      'databases=0 tables=0',
-      `for name in $(ask -d postgres -c "SELECT datname FROM pg_database WHERE datallowconn AND datname <> 'template1'"); do`,
-      `  here=$(ask -d "$name" -c "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')") || exit`,
-      '  [ "$name$here" = postgres0 ] || databases=$((databases + 1)) tables=$((tables + here))',
-      'done',
-      'echo "$databases databases, $tables tables"',
+      'ask() { psql -U "$POSTGRES_USER" -wqAtX -v ON_ERROR_STOP=1 -v VERBOSITY=verbose "$@"; }',
+      // The dump changes the password halfway, so the socket must not ask for one during the load.
+      'if ! ask -d postgres -c "" 2>/dev/null; then',
+      `  hba=$(PGPASSWORD=${password} ask -d postgres -c 'SHOW hba_file') && rules=$(cat "$hba") || exit`,
+      String.raw`  trap 'printf "%s\n" "$rules" >"$hba"' EXIT`,
+      `  echo 'local all all trust' >"$hba" && PGPASSWORD=${password} ask -d postgres -o /dev/null -c 'SELECT pg_reload_conf(), pg_sleep(1)' || exit`,
+      'fi',
+      `ask -d postgres -o /dev/null 2>/tmp/errors || { grep -aE 'ERROR:|FATAL:|error:' /tmp/errors | cut -c 1-300 >&2; exit 1; }`,
+      `names=$(ask -d postgres -c "SELECT datname FROM pg_database WHERE datallowconn AND datname <> 'template1'") || exit`,
+      String.raw`printf '%s\n' "$names" | {`,
+      '  databases=0 tables=0',
+      '  while IFS= read -r name; do',
+      // With -d, a name that contains "=" would be read as a connection string.
+      `    here=$(export PGDATABASE="$name"; ask -c "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')") || exit`,
+      '    [ "$name$here" = postgres0 ] || databases=$((databases + 1)) tables=$((tables + here))',
+      '  done',
+      '  echo "$databases databases, $tables tables"',
+      '}',
     ].join('\n'),
   },
   mysql: {
-    dump: lines(
+    dump: killable(
       ...mysqlPrograms,
       'export MYSQL_PWD',
-      'set -- --single-transaction --quick --routines --events --triggers --default-character-set=utf8mb4',
+      `set -- --single-transaction --quick --routines --events --triggers --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES}`,
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
@@ -95,53 +164,66 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'printf "%s\\n" "$made" "$may" | sed "s/$/;/"',
       'exec "$dump" -u"$user" "$@" --no-tablespaces --databases "$name"',
     ),
+    stop: KILL_DUMP,
+    stallTimeoutMs: 5 * MINUTE_MS,
     isWhole: (tail) => tail.includes('-- Dump completed'),
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
     keptEnv: [],
     keepsArgs: true,
-    ready: [...mysqlPrograms, mysqlScratch, '"$client" -h 127.0.0.1 -uroot -e "DO 1"'].join('\n'),
-    file: null,
+    // MariaDB's image writes the port into the data folder, for its health check.
+    keptOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
+    folderOption: '--datadir',
+    ready: [
+      ...mysqlPrograms,
+      mysqlScratch,
+      '"$client" -h 127.0.0.1 -P "${SWARMDECK_PORT:-3306}" -uroot -e "DO 1"',
+    ].join('\n'),
+    loadsFile: false,
     load: [
       ...mysqlPrograms,
       mysqlScratch,
       // The check of MariaDB's image logs in with the password in this file; the dump brings another one.
-      "check=$(sed -n 's/^password=//p' /var/lib/mysql/.my-healthcheck.cnf 2>/dev/null)",
+      `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
+      `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
       '  cat',
       '  echo "FLUSH PRIVILEGES;"',
       `  [ -z "$check" ] || for host in 127.0.0.1 ::1 localhost; do echo "ALTER USER IF EXISTS healthcheck@'$host' IDENTIFIED BY '$check';"; done`,
       `  echo "SELECT CONCAT(COUNT(DISTINCT table_schema), ' databases, ', COUNT(*), ' tables') FROM information_schema.tables"`,
       `  echo "WHERE table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys');"`,
-      '} | "$client" -uroot -N --default-character-set=utf8mb4',
+      `} | "$client" -uroot -N --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES} 2>/tmp/errors ||`,
+      // The client prints the whole statement before the error.
+      "  { grep -a '^ERROR' /tmp/errors | cut -c 1-300 >&2; exit 1; }",
     ].join('\n'),
   },
   mongodb: {
-    dump: lines(
-      'set -- --archive --quiet',
+    dump: killable(
+      'set -- --archive --port "${SWARMDECK_PORT:-27017}"',
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
       // As an argument it would show in the list of processes.
       'printf "password: \'%s\'\\n" "$password" |',
       '  mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin',
     ),
+    stop: KILL_DUMP,
+    stallTimeoutMs: 30 * MINUTE_MS,
     isWhole: (tail) => tail.subarray(-4).equals(Buffer.alloc(4, 0xff)),
     env: [],
-    keptEnv: [],
+    keptEnv: ['GLIBC_TUNABLES'],
     keepsArgs: false,
+    keptOptions: ['--directoryperdb', '--wiredTigerDirectoryForIndexes'],
+    folderOption: '--dbpath',
     ready: 'mongodump --quiet --db admin --collection none --archive=/dev/null',
-    file: null,
+    loadsFile: false,
     load: [
-      'mongorestore --archive --stopOnError 2>/tmp/restored || { tail -n 5 /tmp/restored >&2; exit 1; }',
+      'mongorestore --archive --stopOnError 2>/tmp/restored || { grep -a Failed: /tmp/restored | cut -c 1-300 >&2; exit 1; }',
       "sed -n 's/.*[^0-9]\\([0-9]* document\\)(s) restored successfully.*/\\1s/p' /tmp/restored",
     ].join('\n'),
   },
   redis: {
-    dump: lines(
-      '[ -z "$REDIS_PASSWORD_WORD" ] || eval "REDISCLI_AUTH=$REDIS_PASSWORD_WORD"',
-      '[ -n "$REDISCLI_AUTH" ] || REDISCLI_AUTH=$(first REDIS_PASSWORD)',
-      'if [ -n "$REDISCLI_AUTH" ]; then export REDISCLI_AUTH; else unset REDISCLI_AUTH; fi',
-      'exec redis-cli --rdb -',
-    ),
+    dump: killable(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
+    stop: KILL_DUMP,
+    stallTimeoutMs: 30 * MINUTE_MS,
     // The end mark, and a checksum of 8 bytes. A server that sends it without a file of its own adds 40 digits, which Redis skips.
     isWhole: (tail) =>
       tail.at(-9) === 0xff ||
@@ -149,8 +231,10 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     env: [],
     keptEnv: [],
     keepsArgs: false,
+    keptOptions: ['--dbfilename', '--appenddirname', '--appendfilename', '--databases'],
+    folderOption: '--dir',
     ready: 'redis-cli ping | grep -q PONG',
-    file: 'dump.rdb',
+    loadsFile: true,
     load: [
       // With `appendonly yes`, Redis starts from that file alone, and empty where there is none.
       'redis-cli config set appendonly yes >/dev/null || exit',

@@ -1,63 +1,102 @@
-// The dump of a database that runs, by its own tools within its container.
-import { z } from 'zod'
+// Dumps a running database with its own tools, in its own container.
+import { randomBytes } from 'node:crypto'
 import { AppError } from '../../shared/errors.ts'
-import { askJson } from '../engine/ask.ts'
 import type { Engine } from '../engine/engine.ts'
-import { execStream } from '../engine/execIn.ts'
-import { list, parseRecord } from '../engine/fields.ts'
-import type { DatabaseKind } from './databaseImages.ts'
+import { execIn, execStream, type ExecResult } from '../engine/execIn.ts'
+import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
+import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
 import { databaseTools, tailBytes } from './databaseTools.ts'
 
+export { checkDataFiles } from './databaseContainer.ts'
+
+const STOP_TIMEOUT_MS = 15_000
+
+interface DumpOptions extends DatabaseContainer {
+  /** Runs the command that streams the dump. */
+  readonly exec?: typeof execStream
+}
+
 /**
- * Throws at its end unless the dump is whole. Errors: `host.commandFailed` with what the tool said, `terminal.noShell`, `link.lost`.
- * @param name of the service, for errors
+ * Throws at the end unless the dump is complete. If it is canceled or no longer read, it also ends in the server.
+ * Errors: `host.commandFailed`, `terminal.noShell`, `link.lost`.
  */
 export async function* dumpDatabase(
   engine: Engine,
-  {
-    container,
-    kind,
-    name,
-  }: { readonly container: string; readonly kind: DatabaseKind; readonly name: string },
+  { container, kind, name, exec = execStream }: DumpOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const { dump, isWhole } = databaseTools[kind]
-  const env = kind === 'redis' ? await redisLogin(engine, container, signal) : []
-  const running = execStream(engine, container, ['sh', '-c', dump], { signal, env })
-  let tail = Buffer.alloc(0)
-  let next = await running.next()
-  while (next.done !== true) {
-    yield next.value
-    tail = Buffer.concat([tail, next.value.subarray(-tailBytes)]).subarray(-tailBytes)
-    next = await running.next()
-  }
-  const { code, stderr } = next.value
-  if (code === 0 && isWhole(tail)) return
-  const said = stderr.trim().split('\n').slice(-3).join('; ')
-  throw new AppError(
-    'host.commandFailed',
-    `The dump of ${name} broke off: ${said || (code === null ? 'its program was lost' : `status ${code}`)}.`,
+  const tools = databaseTools[kind]
+  const { clientEnv } = await inspectServer(engine, { container, kind }, signal)
+  const env = [...clientEnv, `SWARMDECK_DUMP=swarmdeck-dump-${randomBytes(6).toString('hex')}`]
+  const dump = superviseDump(
     {
-      hint: /denied|authentication|NOAUTH|password/i.test(said)
-        ? 'The login in the variables of its service is refused. Correct it there, or set the service label swarmdeck.backup=volume to copy its files instead.'
-        : 'Look into the log of the service, then back it up again.',
+      name,
+      stallTimeoutMs: tools.stallTimeoutMs,
+      start: (until) => exec(engine, container, ['sh', '-c', tools.dump], { signal: until, env }),
+      stop: () =>
+        execIn(engine, container, ['sh', '-c', tools.stop], {
+          signal: AbortSignal.timeout(STOP_TIMEOUT_MS),
+          env,
+        }),
     },
+    signal,
+  )
+  const { code, stderr, tail } = yield* dump
+  if (code === 0 && tools.isWhole(tail)) return
+  throw databaseError(
+    `The dump of ${name} ${code === 0 ? 'is incomplete' : 'failed'}`,
+    { code, output: stderr },
+    `Check the log of the service and try again, or ${COPY_FILES_HINT}.`,
   )
 }
 
-const withCommand = z.object({
-  Config: z.object({ Entrypoint: list(z.string()), Cmd: list(z.string()) }),
-})
+export interface DumpProcess {
+  readonly name: string
+  readonly stallTimeoutMs: number
+  readonly start: (signal: AbortSignal) => ReturnType<typeof execStream>
+  readonly stop: () => Promise<unknown>
+}
 
-/** Its password is most often an argument of the server, which hides it from the list of processes. */
-async function redisLogin(engine: Engine, container: string, signal: AbortSignal): Promise<string[]> {
-  const about = 'a container'
-  const raw = await askJson(engine, { path: `/containers/${container}/json`, about }, signal)
-  const { Config: config } = parseRecord(withCommand, raw, about)
-  const words = [...config.Entrypoint, ...config.Cmd]
-  const at = words.indexOf('--requirepass')
-  if (at !== -1) return [`REDISCLI_AUTH=${words[at + 1] ?? ''}`]
-  // In the text of a shell, as in `sh -c 'redis-server --requirepass "$(cat /run/secrets/redis)"'`: its shell finds it again.
-  const written = /--requirepass[ =]+("[^"]*"|'[^']*'|\S+)/.exec(words.join(' '))?.[1]
-  return written === undefined ? [] : [`REDIS_PASSWORD_WORD=${written}`]
+/** Calls `stop` unless the process exits on its own, because Docker leaves it running when its client disconnects. */
+export async function* superviseDump(
+  { name, stallTimeoutMs, start, stop }: DumpProcess,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, Omit<ExecResult, 'stdout'> & { readonly tail: Buffer }> {
+  let stopping: Promise<unknown> | undefined
+  const stopOnce = (): void => {
+    stopping ??= stop().catch(() => {
+      // The container or the connection is gone, and the dump's own error reports that.
+    })
+  }
+  const stalled = new AbortController()
+  const running = start(AbortSignal.any([signal, stalled.signal]))
+  const read = async () => {
+    const timer = setTimeout(() => stalled.abort(), stallTimeoutMs)
+    try {
+      return await running.next()
+    } catch (error) {
+      if (!stalled.signal.aborted) throw error
+      const message = `The dump of ${name} sent no data for ${stallTimeoutMs / 60_000} minutes, probably because it waits for a lock.`
+      throw new AppError('host.commandFailed', message, { hint: LOCK_HINT })
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+  let hasExited = false
+  signal.addEventListener('abort', stopOnce, { once: true })
+  try {
+    let tail = Buffer.alloc(0)
+    let next = await read()
+    while (next.done !== true) {
+      yield next.value
+      tail = Buffer.concat([tail, next.value.subarray(-tailBytes)]).subarray(-tailBytes)
+      next = await read()
+    }
+    hasExited = next.value.code !== null
+    return { ...next.value, tail }
+  } finally {
+    signal.removeEventListener('abort', stopOnce)
+    if (!hasExited) stopOnce()
+    await Promise.allSettled([stopping, running.return({ code: null, stderr: '' })])
+  }
 }

@@ -27,7 +27,7 @@ export const copyDatabase = (
     try {
       await tidyScratch(engine, signal)
       const dump = reading.count(dumpDatabase(engine, { container, kind: server.kind, name }, until))
-      return await (databaseTools[server.kind].file === null ? load(dump, 0) : withSize(dump, load))
+      return await (databaseTools[server.kind].loadsFile ? withSize(dump, load) : load(dump, 0))
     } finally {
       ended.abort()
     }

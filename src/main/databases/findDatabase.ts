@@ -7,6 +7,7 @@ import type { Task } from '../../shared/model/task.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Asked } from '../actions/define.ts'
 import { readTasks } from '../actions/readTasks.ts'
+import { databaseError } from '../backups/databaseErrors.ts'
 import type { Engine } from '../engine/engine.ts'
 import { execIn } from '../engine/execIn.ts'
 import type { ClusterState } from '../live/clusterState.ts'
@@ -130,6 +131,5 @@ export async function runIn(
 ): Promise<string> {
   const { code, stdout, stderr } = await execIn(engine, container, ['sh', '-c', script], { signal })
   if (code === 0) return stdout.toString()
-  const said = stderr.trim().split('\n').slice(-3).join('; ')
-  throw new AppError('host.commandFailed', `${failure}: ${said || `status ${code ?? 'unknown'}`}.`)
+  throw databaseError(failure, { code, output: stderr }, 'Check the log of the service, then try again.')
 }
