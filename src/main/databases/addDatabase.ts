@@ -27,6 +27,7 @@ import { databaseDraft } from './databaseSpec.ts'
 import { inSteps, untilRunning } from './databaseSteps.ts'
 import { engineOn, freeVolumeName, nodeWith, refuseLost } from './findDatabase.ts'
 import { freeDisk } from '../backups/roomOn.ts'
+import { nodeWarnings } from './nodeRequirements.ts'
 import { removingNetwork, removingSecret, removingService, removingVolume } from './removeParts.ts'
 
 type AddDatabase = ActionOf<'database.add'>
@@ -164,6 +165,7 @@ export const add = defineAction<'database.add'>({
               `${majorInWords(wish.engine, image)} starts on ${node.hostname} with the data of the earlier ${name}.`,
               `It uses the volume ${volume} and its password again. For an empty database, choose another name.`,
             ),
+        ...(await nodeWarnings(wish.engine, image, node, asked)),
         ...(free < littleRoom
           ? [consequence('warn', `${node.hostname} has only ${preciseBytes(free)} free.`)]
           : []),

@@ -13,11 +13,13 @@ import type { SwarmNode } from '../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../shared/model/serviceSpec.ts'
 import { labelsOf, variablesOf, withContainer, withEnv } from '../apps/appSpec.ts'
 import { healthCheckOf, paceOf } from '../apps/healthCheck.ts'
-import { backupLabel, isInDump } from '../backups/databaseImages.ts'
+import { backupLabel, databaseStorage } from '../backups/databaseImages.ts'
 import type { RawSpec } from '../live/rawService.ts'
 import { servers } from './servers.ts'
 
 const second = 1e9
+/** PostgreSQL's parallel queries need more than Docker's 64 MiB, and a service has no `shm_size`. */
+const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 ** 20 }
 
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
   servers[engine].layout(majorOf(engine, image) ?? '')
@@ -52,7 +54,10 @@ export function databaseDraft(
     args: server.args?.(file) ?? [],
     env: Object.entries({ ...server.env(file), ...layout.env }).map(([key, value]) => ({ name: key, value })),
     labels: { ...databaseLabel(record), [backupLabel]: server.kind },
-    mounts: [{ type: 'volume', source: volume, target: layout.folder }],
+    mounts: [
+      { type: 'volume', source: volume, target: layout.folder },
+      ...(record.engine === 'postgres' ? [SHARED_MEMORY] : []),
+    ],
     networks: [name],
     constraints: [placedOn(node, nodes)],
     update: {
@@ -88,9 +93,10 @@ const mounts = z
 const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
 
 /** From the spec, since a restore or a migration may have changed it. Null where its data lies in no volume. */
-export const volumeOf = (spec: RawSpec, engine: DatabaseEngine): string | null =>
-  mountsOf(spec).find(({ Type, Target }) => Type === 'volume' && isInDump(servers[engine].kind, Target))
-    ?.Source ?? null
+export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {
+  const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: servers[engine].kind } })?.mount
+  return mount?.type === 'volume' ? mount.source : null
+}
 
 export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => ({
   ...spec,

@@ -111,6 +111,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         `CREATE TABLE writes (token text); CREATE ROLE report LOGIN PASSWORD 'other'; GRANT SELECT ON items TO report`,
       )
       filled = content()
+      expect(inTask(service, 'df', '-m', '--output=size', '/dev/shm')).toMatch(/\b256$/)
 
       const place = { kind: 'folder', path: folder } as const
       await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
@@ -219,7 +220,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     })
   })
 
-  it('raises MariaDB with its content and its login', async () => {
+  it('raises MariaDB with its content and its login', { tags: 'data' }, async () => {
     const service = `${app}-mariadb`
     await done({
       kind: 'database.add',
@@ -248,6 +249,28 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     const filled = sql('SELECT total()')
     await done({ kind: 'database.raise', service, image: image('mariadb:11.8') })
     expect([sql('SELECT LEFT(VERSION(), 4)'), sql('SELECT total()')]).toEqual(['11.8', filled])
+    await done({ kind: 'database.remove', service, withData: true })
+    expect(left()).toEqual([])
+  })
+
+  it('keeps the data of a removed database unless asked to delete it', { tags: 'data' }, async () => {
+    const service = `${app}-redis`
+    const add = {
+      kind: 'database.add',
+      app,
+      engine: 'redis',
+      image: image('redis:7'),
+      node: 'node2',
+    } as const
+    await done(add)
+    const url = variable('REDIS_URL')
+    const redis = (...words: string[]): string =>
+      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...words)
+    redis('set', 'a', '1')
+    await done({ kind: 'database.remove', service })
+    expect(left()).toEqual([`${service}-password`, `${service}-7`])
+    await done(add)
+    expect(redis('get', 'a')).toBe('1')
     await done({ kind: 'database.remove', service, withData: true })
     expect(left()).toEqual([])
   })

@@ -32,6 +32,7 @@ import {
   unplaced,
 } from './findDatabase.ts'
 import { freeDisk } from '../backups/roomOn.ts'
+import { nodeWarnings } from './nodeRequirements.ts'
 import { removingVolume } from './removeParts.ts'
 import { servers } from './servers.ts'
 
@@ -83,6 +84,7 @@ export const raise = defineAction<'database.raise'>({
       title: `Raise ${name} to ${will}?`,
       intro: '',
       consequences: [
+        ...(await nodeWarnings(record.engine, wish.image, node, asked)),
         stops.length === 0
           ? consequence('ok', 'No running service can write to it.')
           : consequence(

@@ -32,11 +32,13 @@ export const immich = ownTemplate({
     image: ghcr.io/immich-app/postgres:14-vectorchord0.4.3-pgvectors0.2.0
     environment:
       POSTGRES_DB: immich
+      POSTGRES_USER: postgres
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
       POSTGRES_INITDB_ARGS: --data-checksums
     secrets: [db_password]
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
 
   redis:
     image: valkey/valkey:8.1.4

@@ -40,6 +40,7 @@ export const miniflux = ownTemplate({
       POSTGRES_PASSWORD: $DB_PASSWORD
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
       test: ['CMD', 'pg_isready', '-U', 'miniflux']
       interval: 10s

@@ -55,6 +55,7 @@ export const nextcloud = ownTemplate({
     secrets: [db_password]
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
       test: ['CMD', 'pg_isready', '-U', 'nextcloud']
       interval: 10s

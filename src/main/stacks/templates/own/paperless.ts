@@ -42,6 +42,7 @@ export const paperless = ownTemplate({
     secrets: [db_password]
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
       test: ['CMD', 'pg_isready', '-U', 'paperless']
       interval: 10s

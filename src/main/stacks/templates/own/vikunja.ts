@@ -40,6 +40,7 @@ export const vikunja = ownTemplate({
     secrets: [db_password]
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
       test: ['CMD', 'pg_isready', '-U', 'vikunja']
       interval: 10s

@@ -37,6 +37,7 @@ export const wikiJs = ownTemplate({
     secrets: [db_password]
     volumes:
       - database:/var/lib/postgresql/data
+      - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
       test: ['CMD', 'pg_isready', '-U', 'wiki']
       interval: 10s
