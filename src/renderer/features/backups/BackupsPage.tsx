@@ -16,12 +16,16 @@ import { NodesMissing } from '../nodes/NodesMissing.tsx'
 import { readingWords } from '../nodes/nodeWords.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
 import storage from '../storage/Storage.module.css'
+import { openAcceptSize } from './AcceptSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
-import { idOf, stateOrder, stateWords } from './backupWords.ts'
+import { hasSizeWarning, idOf, lastGood, stateOrder, stateWords } from './backupWords.ts'
 import { openDestinations } from './DestinationsDialog.tsx'
+import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
+import { UnsupportedMounts } from './UnsupportedMounts.tsx'
 import { useBackUp } from './useBackUp.tsx'
 import { useBackups } from './useBackups.ts'
+import { useRestoreLink } from './useRestoreLink.tsx'
 import classes from './Backups.module.css'
 
 const nameOf = ({ name }: BackedData): string => name
@@ -46,10 +50,10 @@ const facets: readonly Facet<BackedData>[] = [
 const reasonOf = (data: BackedData): RowReason | null =>
   data.why === null ? null : { status: stateWords(data).status, text: data.why }
 
-const menu = {
+const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => ({
   label: ({ name }: BackedData) => `Actions on ${name}`,
-  items: (data: BackedData) => <RowItems data={data} />,
-}
+  items: (data: BackedData) => <RowItems data={data} onAcceptSize={onAcceptSize} />,
+})
 
 export function BackupsPage() {
   const connectionId = useConnectionId()
@@ -57,13 +61,25 @@ export function BackupsPage() {
   const backUp = useBackUp()
   const blocked = useBlocked()
   const restore = useCallback((data: BackedData) => openRestore(connectionId, data), [connectionId])
+  useRestoreLink(connectionId, reading)
+  const acceptSize = useCallback(
+    (data: BackedData) => openAcceptSize(connectionId, data, again),
+    [connectionId, again],
+  )
+  const menu = useMemo(() => rowMenu(acceptSize), [acceptSize])
   const backUpRows = useCallback(
     (rows: readonly BackedData[]) => backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
     [backUp],
   )
   const columns = useMemo(
-    () => backupColumns({ blocked, onBackUp: (data) => backUpRows([data]), onRestore: restore }),
-    [blocked, backUpRows, restore],
+    () =>
+      backupColumns({
+        blocked,
+        onBackUp: (data) => backUpRows([data]),
+        onAcceptSize: acceptSize,
+        onRestore: restore,
+      }),
+    [blocked, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
     (rows: readonly BackedData[]) => {
@@ -141,6 +157,7 @@ export function BackupsPage() {
       {reading !== null && (
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
       )}
+      {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
         <Summary reading={reading} onChoose={() => openDestinations(again, true)} />
       )}
@@ -148,15 +165,19 @@ export function BackupsPage() {
   )
 }
 
-function RowItems({ data }: { readonly data: BackedData }) {
+interface RowItemsProps {
+  readonly data: BackedData
+  readonly onAcceptSize: (data: BackedData) => void
+}
+
+function RowItems({ data, onAcceptSize }: RowItemsProps) {
   const connectionId = useConnectionId()
   const act = useAct()
   const backUp = useBackUp()
   const blocked = useBlocked()
   const { name, state, copies } = data
   const isLocked = blocked !== null || copies.length === 0
-  const named = copies.map(({ destination, path: copy }) => ({ destination, copy, name }))
-  const [newest] = named
+  const [newest] = copies
   return (
     <>
       {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
@@ -171,17 +192,21 @@ function RowItems({ data }: { readonly data: BackedData }) {
       </Menu.Item>
       <Menu.Item
         disabled={isLocked}
-        onClick={() => newest !== undefined && act({ kind: 'backup.test', ...newest })}
+        onClick={() =>
+          newest !== undefined &&
+          act({ kind: 'backup.test', destination: newest.destination, copy: newest.path, name })
+        }
       >
         Test the newest backup…
       </Menu.Item>
+      {hasSizeWarning(data) && (
+        <Menu.Item disabled={isLocked} onClick={() => onAcceptSize(data)}>
+          Accept size…
+        </Menu.Item>
+      )}
       <Menu.Divider />
-      <Menu.Item
-        color="red"
-        disabled={isLocked}
-        onClick={() => act({ kind: 'backup.remove', copies: named })}
-      >
-        Remove all backups…
+      <Menu.Item color="red" disabled={isLocked} onClick={() => openRemoveBackups(connectionId, data)}>
+        Remove backups…
       </Menu.Item>
     </>
   )
@@ -190,7 +215,9 @@ function RowItems({ data }: { readonly data: BackedData }) {
 function Summary({ reading, onChoose }: { readonly reading: BackupsReading; readonly onChoose: () => void }) {
   const { data, destinations } = reading
   const wanted = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
-  const backed = wanted.filter(({ copies, state }) => copies.length > 0 && state !== 'untrusted')
+  const backed = wanted.filter(
+    (each) => lastGood(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
+  )
   const broken = destinations.filter(({ problem }) => problem !== null)
   return (
     <div className={classes.status} role="status">

@@ -50,6 +50,7 @@ interface Typed {
   readonly secretKey: string
   readonly encrypts: boolean
   readonly passphrase: string
+  readonly repeatedPassphrase: string
 }
 
 type TextField = 'path' | 'url' | 'region' | 'bucket' | 'folder' | 'accessKey'
@@ -211,6 +212,16 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       )}
+      {typed.encrypts && (
+        <PasswordInput
+          label="Repeat the passphrase"
+          value={typed.repeatedPassphrase}
+          onChange={(event) => set({ repeatedPassphrase: event.currentTarget.value })}
+          error={errors['repeatedPassphrase']}
+          autoComplete="new-password"
+          visibilityToggleButtonProps={{ 'aria-label': 'Show the repeated passphrase' }}
+        />
+      )}
       {failure !== null && hostKey === null && <ErrorNotice error={failure} title="It was not saved." />}
       {hostKey !== null && (
         <FirstContactDialog
@@ -258,6 +269,7 @@ function typedOf(destination: DestinationState | null): Typed {
     secretKey: '',
     encrypts: false,
     passphrase: '',
+    repeatedPassphrase: '',
   }
 }
 
@@ -280,13 +292,15 @@ function read(
     name,
     place,
     ...(kind === 's3' && secretKey !== '' ? { secretKey } : {}),
-    ...(typed.encrypts || passphrase !== '' ? { passphrase } : {}),
+    ...(typed.encrypts || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
   })
   const errors: Record<string, string> = ssh !== null && 'errors' in ssh ? { ...ssh.errors } : {}
   for (const { path: at, message } of parsed.error?.issues ?? []) {
     const field = placeOf(at.join('.'))
     if (field !== 'ssh') errors[field] ??= message
   }
+  if (typed.encrypts && typed.repeatedPassphrase !== passphrase)
+    errors['repeatedPassphrase'] = 'The passphrases do not match.'
   return parsed.success && Object.keys(errors).length === 0 ? { draft: parsed.data } : { errors }
 }
 

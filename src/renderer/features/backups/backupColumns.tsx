@@ -7,19 +7,25 @@ import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
-import { keptIn, kindWords, lastTest, stateOrder, stateWords } from './backupWords.ts'
+import { keptIn, kindWords, lastGood, lastTest, stateOrder, stateWords } from './backupWords.ts'
 import classes from './Backups.module.css'
 
 interface Deeds {
   /** Why nothing can be done now; null: it can. */
   readonly blocked: string | null
   readonly onBackUp: (data: BackedData) => void
+  readonly onAcceptSize: (data: BackedData) => void
   readonly onRestore: (data: BackedData) => void
 }
 
 const sizeOf = ({ sizeBytes, copies }: BackedData): number | null => copies[0]?.bytes ?? sizeBytes
 
-export const backupColumns = ({ blocked, onBackUp, onRestore }: Deeds): readonly Column<BackedData>[] => [
+export const backupColumns = ({
+  blocked,
+  onBackUp,
+  onAcceptSize,
+  onRestore,
+}: Deeds): readonly Column<BackedData>[] => [
   {
     id: 'state',
     label: 'Status',
@@ -43,8 +49,8 @@ export const backupColumns = ({ blocked, onBackUp, onRestore }: Deeds): readonly
     hideable: false,
     sortBy: ({ name }) => name,
     text: ({ services }) => services.join(' '),
-    cell: ({ name, stack, cluster }) => (
-      <span title={name}>
+    cell: ({ name, stack, cluster, otherSwarmId }) => (
+      <span title={otherSwarmId === undefined ? name : `${name} of the swarm ${otherSwarmId}`}>
         <ObjectName name={name} stack={stack} />
         {cluster !== null && <span className={classes.faint}> of {cluster}</span>}
       </span>
@@ -66,9 +72,11 @@ export const backupColumns = ({ blocked, onBackUp, onRestore }: Deeds): readonly
     width: 90,
     align: 'right',
     highestFirst: true,
-    sortBy: ({ copies }) => copies[0]?.createdAt ?? null,
-    cell: ({ copies: [newest] }) =>
-      newest === undefined ? <Dash label="never" /> : <RelativeTime at={newest.createdAt} suffix="ago" />,
+    sortBy: (data) => lastGood(data)?.createdAt ?? null,
+    cell: (data) => {
+      const good = lastGood(data)
+      return good === undefined ? <Dash label="never" /> : <RelativeTime at={good.createdAt} suffix="ago" />
+    },
   },
   {
     id: 'size',
@@ -122,12 +130,26 @@ export const backupColumns = ({ blocked, onBackUp, onRestore }: Deeds): readonly
     id: 'deeds',
     label: 'Back up and restore',
     unlabelled: true,
-    width: 184,
+    width: 204,
     align: 'right',
     hideable: false,
     cell: (data) => (
       <span className={classes.deeds}>
-        {(data.state === 'none' || data.state === 'outOfDate' || data.state === 'untrusted') && (
+        {data.state === 'undersized' && (
+          <Button
+            size="xs"
+            variant="default"
+            disabled={blocked !== null}
+            aria-label={`Accept size of ${data.name}`}
+            onClick={(event) => {
+              event.stopPropagation()
+              onAcceptSize(data)
+            }}
+          >
+            Accept size…
+          </Button>
+        )}
+        {['none', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (
           <Button
             size="xs"
             variant="default"

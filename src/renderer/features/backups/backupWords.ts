@@ -1,5 +1,5 @@
 // How data and its backups are called.
-import type { DataKind, DataSource } from '../../../shared/model/backup.ts'
+import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary, DestinationState } from '../../../shared/model/backupReading.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
@@ -15,9 +15,28 @@ const states: Readonly<Record<BackedData['state'], StatusAndWord>> = {
   excluded: { status: 'idle', word: 'Excluded' },
   unused: { status: 'idle', word: 'Not in use' },
 }
-export const stateWords = ({ state }: Pick<BackedData, 'state'>): StatusAndWord => states[state]
-/** What needs a look first. */
-export const stateOrder = Object.values(states).map(({ word }) => word)
+const OTHER_SWARM: StatusAndWord = { status: 'idle', word: 'Other swarm' }
+export const stateWords = ({ state, cluster }: Pick<BackedData, 'state' | 'cluster'>): StatusAndWord =>
+  cluster === null ? states[state] : OTHER_SWARM
+/** Most urgent first. */
+export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
+
+/** Null if there is nothing to note about this backup. */
+export function copyStatus(copy: CopySummary): StatusAndWord | null {
+  if (copy.fileProblem !== undefined)
+    return { status: 'bad', word: copy.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
+  if (copy.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
+  if (copy.empty === true) return { status: 'warn', word: 'Empty' }
+  if (copy.undersized === true) return { status: 'warn', word: 'Much smaller' }
+  if (copy.protected === true) return { status: 'ok', word: 'Last full backup' }
+  return copy.tested === undefined ? null : { status: 'ok', word: 'Tested' }
+}
+
+export const lastGood = ({ copies }: BackedData): CopySummary | undefined =>
+  copies.find((copy) => isUsable(copy) && copy.undersized !== true)
+
+export const hasSizeWarning = ({ cluster, copies }: BackedData): boolean =>
+  cluster === null && copies.some(({ undersized }) => undersized === true)
 
 const kinds: Readonly<Record<DataKind, string>> = {
   volume: 'Volume',
@@ -27,22 +46,25 @@ const kinds: Readonly<Record<DataKind, string>> = {
   redis: 'Redis',
 }
 /** As in `Volume on node4` and `PostgreSQL 17`. */
-export function kindWords({ kind, node, image, version }: BackedData): string {
+export function kindWords({ kind, node, image, version, share }: BackedData): string {
+  if (typeof share === 'string') return `Share ${share}`
   if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`
   const name = kind === 'mysql' && image?.includes('mariadb') === true ? 'MariaDB' : kinds[kind]
   const [number] = /^\d+(?:\.\d+)?/.exec(version ?? '') ?? []
   return number === undefined ? name : `${name} ${number}`
 }
 
-export const idOf = ({ cluster, kind, name, node }: BackedData): string =>
-  JSON.stringify([cluster, kind, name, kind === 'volume' ? node : null])
+export const idOf = ({ cluster, otherSwarmId, dataId, name }: BackedData): string =>
+  JSON.stringify([otherSwarmId ?? cluster, dataId, name])
 
 export const keptIn = ({ copies }: BackedData): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
 
 /** The latest test of any of its copies. */
 export const lastTest = ({ copies }: BackedData): CopySummary['tested'] =>
-  copies.flatMap(({ tested }) => tested ?? []).sort((a, b) => b.at.localeCompare(a.at))[0]
+  copies
+    .flatMap(({ tested, earlierTest }) => tested ?? earlierTest ?? [])
+    .sort((a, b) => b.at.localeCompare(a.at))[0]
 
 export function placeWords({ place }: Pick<DestinationState, 'place'>): string {
   if (place.kind === 'folder') return `${place.path} on the machine with Swarmdeck`

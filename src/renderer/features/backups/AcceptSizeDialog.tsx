@@ -1,0 +1,58 @@
+// Confirms that data is meant to be empty or smaller, which lets retention delete its last full backup.
+import { useMutation } from '@tanstack/react-query'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { BackedData } from '../../../shared/model/backupReading.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/followStream.ts'
+import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { formatBytes, formatExact } from '../../ui/format.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+
+export const openAcceptSize = (connectionId: string, data: BackedData, onAccepted: () => void): void =>
+  openDialog(`Accept the size of ${data.name}?`, ({ close }) => (
+    <AcceptSize connectionId={connectionId} data={data} onAccepted={onAccepted} onClose={close} />
+  ))
+
+interface AcceptSizeProps {
+  readonly connectionId: string
+  readonly data: BackedData
+  readonly onAccepted: () => void
+  readonly onClose: () => void
+}
+
+function AcceptSize({ connectionId, data: { dataId, copies }, onAccepted, onClose }: AcceptSizeProps) {
+  const client = useClient()
+  const accept = useMutation({
+    mutationFn: () => client.backups.acceptSize({ connectionId, dataId }),
+    onSuccess: () => {
+      onAccepted()
+      onClose()
+    },
+  })
+  const released = copies
+    .filter((copy) => copy.protected === true && copy.origin !== 'legacy')
+    .map(({ createdAt, bytes, destination }): Consequence => ({
+      tone: 'warn',
+      text: `The full backup of ${formatExact(createdAt)} (${formatBytes(bytes)}) is no longer protected.`,
+      detail: `The next backup may delete it from ${destination}.`,
+    }))
+  return (
+    <ConfirmForm
+      intro="Accept only if the data is meant to be empty or smaller. If data was lost, restore it first."
+      consequences={[
+        ...released,
+        {
+          tone: 'ok',
+          text: 'The alert ends, and later backups are compared with the newest one.',
+          detail: '',
+        },
+      ]}
+      confirm="Accept size"
+      destructive={released.length > 0}
+      busy={accept.isPending}
+      error={accept.error === null ? null : errorData(accept.error)}
+      onConfirm={() => accept.mutate()}
+      onClose={onClose}
+    />
+  )
+}

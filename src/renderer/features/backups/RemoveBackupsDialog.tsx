@@ -1,0 +1,85 @@
+// Lists every backup of one volume or database with its origin and condition, and removes the selected ones.
+import { Button, Checkbox } from '@mantine/core'
+import { useState } from 'react'
+import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import { formatBytes, formatExact, formatPlural } from '../../ui/format.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { StatusWord } from '../../ui/StatusWord.tsx'
+import { useAct } from '../actions/useAct.tsx'
+import { copyStatus } from './backupWords.ts'
+import classes from './Backups.module.css'
+
+const ORIGINS = { rule: 'by a rule', manual: 'manual', legacy: 'earlier version' } as const
+
+export const openRemoveBackups = (connectionId: string, data: BackedData): void =>
+  openDialog(
+    `Remove backups of ${data.name}`,
+    ({ close }) => <RemoveBackups connectionId={connectionId} data={data} onClose={close} />,
+    680,
+  )
+
+interface RemoveBackupsProps {
+  readonly connectionId: string
+  readonly data: BackedData
+  readonly onClose: () => void
+}
+
+function RemoveBackups({ connectionId, data: { name, copies }, onClose }: RemoveBackupsProps) {
+  const act = useAct(connectionId)
+  const [selected, setSelected] = useState<readonly CopySummary[]>([])
+  const remove = (): void => {
+    onClose()
+    act({
+      kind: 'backup.remove',
+      copies: selected.map(({ destination, path }) => ({ destination, copy: path, name })),
+    })
+  }
+  return (
+    <div className={classes.form}>
+      {copies.some(({ origin }) => origin === 'legacy') && (
+        <p className={classes.intro}>
+          Backups made by an earlier version of Swarmdeck are never deleted automatically.
+        </p>
+      )}
+      <div className={classes.copies} role="group" aria-label="Backups">
+        {copies.map((copy) => {
+          const status = copyStatus(copy)
+          const isSelected = selected.includes(copy)
+          return (
+            <label key={`${copy.destination} ${copy.path}`} className={classes.copy}>
+              <input
+                type="checkbox"
+                checked={isSelected}
+                onChange={() =>
+                  setSelected(isSelected ? selected.filter((each) => each !== copy) : [...selected, copy])
+                }
+              />
+              <span className={classes.when}>{formatExact(copy.createdAt)}</span>
+              {status !== null && <StatusWord status={status.status}>{status.word}</StatusWord>}
+              <span>
+                {[copy.origin && ORIGINS[copy.origin], formatBytes(copy.bytes), copy.destination]
+                  .filter(Boolean)
+                  .join(' · ')}
+              </span>
+            </label>
+          )
+        })}
+      </div>
+      <div className={classes.foot}>
+        <span className={classes.note}>
+          <Checkbox
+            label="Select all"
+            checked={selected.length === copies.length}
+            onChange={(event) => setSelected(event.currentTarget.checked ? copies : [])}
+          />
+        </span>
+        <Button variant="default" size="md" onClick={onClose} data-autofocus>
+          Cancel
+        </Button>
+        <Button color="red" size="md" disabled={selected.length === 0} onClick={remove}>
+          Remove {selected.length === 0 ? 'backups' : formatPlural(selected.length, 'backup')}…
+        </Button>
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,47 @@
+// Lists the mounts that no backup can include, so that nothing is skipped silently.
+import { Button } from '@mantine/core'
+import { useState } from 'react'
+import type { UnsupportedMount } from '../../../shared/model/backup.ts'
+import { formatPlural } from '../../ui/format.ts'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import notice from '../nodes/NodesMissing.module.css'
+import classes from './Backups.module.css'
+
+const KINDS: Readonly<Record<UnsupportedMount['kind'], string>> = {
+  bind: 'bind mount',
+  anonymous: 'anonymous volume',
+  cluster: 'cluster volume',
+}
+const MAX_UNFOLDED = 2
+
+export function UnsupportedMounts({ mounts }: { readonly mounts: readonly UnsupportedMount[] }) {
+  const [isOpen, setOpen] = useState(false)
+  if (mounts.length === 0) return null
+  const canFold = mounts.length > MAX_UNFOLDED
+  return (
+    <section className={notice.missing} aria-label="Mounts that cannot be backed up">
+      <StatusGlyph status={mounts.every(({ excluded }) => excluded) ? 'idle' : 'warn'} size={14} />
+      <div className={notice.missingWords}>
+        <b>{formatPlural(mounts.length, 'mount')} cannot be backed up.</b> Use a named volume for data that
+        you need.
+        {(isOpen || !canFold) && (
+          <ul className={classes.mounts} tabIndex={canFold ? 0 : undefined}>
+            {mounts.map(({ service, kind, source, target, excluded }) => (
+              <li key={`${service} ${target}`}>
+                <b>{service}</b>: {KINDS[kind]} {source} at {target}
+                {excluded && ' (excluded by label)'}
+              </li>
+            ))}
+          </ul>
+        )}
+      </div>
+      {canFold && (
+        <div className={notice.missingButtons}>
+          <Button size="xs" variant="subtle" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {isOpen ? 'Hide mounts' : 'Show mounts'}
+          </Button>
+        </div>
+      )}
+    </section>
+  )
+}

@@ -1,0 +1,75 @@
+// Opens the restore dialog for the service in the URL parameter `restore`, which other pages link to.
+import { Button } from '@mantine/core'
+import { useEffect } from 'react'
+import { useSearchParams } from 'react-router'
+import type { BackedData, BackupsReading } from '../../../shared/model/backupReading.ts'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { kindWords } from './backupWords.ts'
+import { openRestore } from './RestoreDialog.tsx'
+import classes from './Backups.module.css'
+
+export function useRestoreLink(connectionId: string, reading: BackupsReading | null): void {
+  const [params, setParams] = useSearchParams()
+  const service = params.get('restore')
+  useEffect(() => {
+    if (service === null || reading?.ended !== true) return
+    const rest = new URLSearchParams(params)
+    rest.delete('restore')
+    setParams(rest, { replace: true })
+    const found = reading.data.filter(
+      ({ cluster, services, copies }) => cluster === null && copies.length > 0 && services.includes(service),
+    )
+    if (found.length === 1 && found[0] !== undefined) openRestore(connectionId, found[0])
+    else
+      openDialog(`Restore ${service}`, ({ close }) => (
+        <DataChoice connectionId={connectionId} service={service} found={found} onClose={close} />
+      ))
+    // The dialog opens once for each link, not for each refresh of the list.
+    // oxlint-disable-next-line react/exhaustive-deps
+  }, [service, reading?.ended])
+}
+
+interface DataChoiceProps {
+  readonly connectionId: string
+  readonly service: string
+  readonly found: readonly BackedData[]
+  readonly onClose: () => void
+}
+
+function DataChoice({ connectionId, service, found, onClose }: DataChoiceProps) {
+  return (
+    <div className={classes.form}>
+      <p className={classes.intro}>
+        {found.length === 0
+          ? `${service} has no backup at any destination. Bring its node back, or add the destination that holds its backups.`
+          : `${service} has backups of several volumes. Restore each one that it needs.`}
+      </p>
+      {found.length > 0 && (
+        <ul className={classes.destinations}>
+          {found.map((data) => (
+            <li key={`${data.dataId} ${data.name}`}>
+              <div className={classes.destination}>
+                <strong>{data.name}</strong>
+                <span>{kindWords(data)}</span>
+              </div>
+              <Button
+                size="xs"
+                variant="default"
+                aria-label={`Restore ${data.name}`}
+                onClick={() => openRestore(connectionId, data)}
+              >
+                Restore…
+              </Button>
+            </li>
+          ))}
+        </ul>
+      )}
+      <div className={classes.foot}>
+        <span className={classes.note} />
+        <Button variant="default" size="md" onClick={onClose} data-autofocus>
+          Close
+        </Button>
+      </div>
+    </div>
+  )
+}
