@@ -75,7 +75,7 @@ export function backedData(
             ? `${node} cannot list its volumes, because a share does not respond.`
             : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
         }
-      : { state: 'unused', why: null }
+      : { state: 'unused', why: isOwn ? (backupProblems(series)[0]?.why ?? null) : null }
     return [
       {
         ...origin,

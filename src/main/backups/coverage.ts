@@ -5,7 +5,7 @@ import type { Service } from '../../shared/model/service.ts'
 import type { ServiceBackups } from '../live/clusterState.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { BackupStore } from './copies.ts'
-import { backupLabel, databaseOf } from './databaseImages.ts'
+import { backupLabel } from './databaseImages.ts'
 import type { DestinationBook } from './destinationBook.ts'
 import { belongsTo } from './identity.ts'
 
@@ -19,13 +19,11 @@ export function coverage(services: Iterable<Service>, copies: readonly Copy[]): 
     if (createdAt > (newest.get(key) ?? '')) newest.set(key, createdAt)
   }
   const found = new Map<string, string | null>()
-  for (const { id, name, image, labels, data } of services) {
+  for (const { id, name, labels, data, database } of services) {
     if (data.localVolumes.length === 0 || labels[backupLabel] === 'false') continue
-    // The dump of a database holds its volume.
-    const keys =
-      databaseOf(image, labels) === null
-        ? data.localVolumes.map((volume) => `volume ${volume}`)
-        : [`database ${name}`]
+    const keys = data.localVolumes.map((volume) =>
+      volume === database?.dumpedVolume ? `database ${name}` : `volume ${volume}`,
+    )
     const times = keys.map((key) => newest.get(key) ?? null)
     found.set(
       id,

@@ -40,6 +40,8 @@ export interface DestinationBook {
   seen(destination: string, folder?: string): SeenCopy[]
   see(destination: string, copies: readonly SeenCopy[]): void
   forget(destination: string, paths: readonly string[]): void
+  /** Changes whenever another process writes to the database. */
+  externalVersion(): number
   /** Calls `listener` after each change; answers how to stop. */
   onChange(listener: () => void): () => void
 }
@@ -69,6 +71,10 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
+    externalVersion: () =>
+      inStore('read the version of the database', () =>
+        Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
+      ),
     list: () =>
       inStore('read the destinations of backups', () =>
         database

@@ -31,7 +31,7 @@ function hiddenPlace(place: BackupPlace): BackupPlace {
 
 export function maskError(error: AppError, { name, place }: BackupDestination): AppError {
   if (place.kind === 'folder' || error.code === 'cancelled') return error
-  const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations.'
+  const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
   // SSH errors also name resolved addresses, jump hosts and key files, which cannot be listed here.
   if (!error.code.startsWith('backup.')) {
     // A command that fails at the destination must not look like a backup that fails to load.

@@ -47,7 +47,8 @@ const KNOWN_CACHE_MS = 30_000
 export function keptCopies({ book, destinations, log, now = () => new Date() }: Parts): BackupStore {
   /** Data that is written now. */
   const underWay = new Set<string>()
-  let cache: { readonly at: number; readonly copies: readonly KeptCopy[] } | null = null
+  let cache: { checkedAt: number; readonly version: number; readonly copies: readonly KeptCopy[] } | null =
+    null
   book.onChange(() => {
     cache = null
   })
@@ -57,8 +58,11 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
       destinations.find(name),
       () => destinations.open(name, signal),
       (error) => {
-        if (!signal.aborted && /^(?:backup\.destination|ssh\.|host\.)/.test(error.code))
-          destinations.note(name, error)
+        if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
+        // The next successful listing clears the note, even if writes still fail.
+        if (destinations.find(name).problem?.message !== error.message)
+          log('warn', 'A destination for backups cannot be used', { destination: name, error: error.message })
+        destinations.note(name, error)
       },
     )
 
@@ -87,9 +91,14 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
   }
 
   const known = (): readonly KeptCopy[] => {
-    if (cache === null || Date.now() - cache.at > KNOWN_CACHE_MS) {
+    if (cache !== null && Date.now() - cache.checkedAt > KNOWN_CACHE_MS) {
+      cache.checkedAt = Date.now()
+      if (cache.version !== book.externalVersion()) cache = null
+    }
+    if (cache === null) {
+      const version = book.externalVersion()
       const copies = book.list().flatMap(({ name }) => book.seen(name).map(toCopy(name)))
-      cache = { at: Date.now(), copies: copies.sort(newestFirst) }
+      cache = { checkedAt: Date.now(), version, copies: copies.sort(newestFirst) }
     }
     return cache.copies
   }
@@ -223,6 +232,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
           book.forget(destination, [manifestPath])
           throw error
         }
+        if (destinations.find(destination).problem !== null) destinations.note(destination, null)
         await removeLeftovers(place, folder, files, signal).catch((error: unknown) =>
           log('warn', 'Files of interrupted backups could not be removed', {
             destination,

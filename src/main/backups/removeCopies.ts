@@ -1,16 +1,56 @@
 // Removes copies at their destinations.
 import type { ActionOf } from '../../shared/actions/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { consequence, counted, listed } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
 import { takeEach } from '../actions/takeEach.ts'
+import { seriesIdOf } from './identity.ts'
+import { protectedBackups } from './retention.ts'
 
 type Wish = ActionOf<'backup.remove'>
 
 const whatIn = ({ copies }: Wish): string =>
   copies.length === 1 ? `1 backup of ${copies[0]?.name ?? ''}` : `${copies.length} backups`
 
-export async function previewRemoval(wish: Wish): Promise<PreviewBody> {
+async function warningsAt(
+  destination: string,
+  { copies }: Wish,
+  { tools, signal }: Asked,
+): Promise<Consequence[]> {
+  const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
+  try {
+    const stored = await tools.copies.list(destination, signal)
+    const lastFull = [...Map.groupBy(stored, seriesIdOf).values()]
+      .flatMap((series) => [...protectedBackups(series)])
+      .filter(({ path }) => paths.has(path))
+    const foreign = stored.filter((copy) => paths.has(copy.path) && !tools.copies.isOwn(copy))
+    return [
+      ...[...new Set(lastFull.map(({ name }) => name))].map((name) =>
+        consequence(
+          'bad',
+          `This includes the last full backup of ${name}.`,
+          'A later backup was empty or much smaller.',
+        ),
+      ),
+      ...(foreign.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `This includes ${counted(foreign.length, 'backup')} of another swarm.`,
+              'That swarm may still need them.',
+            ),
+          ]),
+    ]
+  } catch (error) {
+    if (signal.aborted || !(error instanceof AppError)) throw error
+    return [consequence('bad', `${destination} cannot be used now.`, error.message)]
+  }
+}
+
+export async function previewRemoval(wish: Wish, asked: Asked): Promise<PreviewBody> {
   const what = whatIn(wish)
   const places = [...new Set(wish.copies.map(({ destination }) => destination))]
   const names = [...new Set(wish.copies.map(({ name }) => name))]
@@ -21,8 +61,9 @@ export async function previewRemoval(wish: Wish): Promise<PreviewBody> {
     consequences: [
       consequence(
         'bad',
-        `${counted(wish.copies.length, 'copy', 'copies')} of ${listed(names)} ${wish.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
+        `${counted(wish.copies.length, 'backup')} of ${listed(names)} ${wish.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
       ),
+      ...(await Promise.all(places.map((destination) => warningsAt(destination, wish, asked)))).flat(),
       consequence('ok', 'The data in the cluster stays.'),
     ],
     confirm: `Remove ${what}`,

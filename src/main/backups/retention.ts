@@ -19,9 +19,8 @@ export interface SizeDrop {
 }
 
 export const isDrop = (before: KeptCopy, after: KeptCopy): boolean =>
-  before.empty !== true &&
-  (after.empty === true ||
-    (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES))
+  (after.empty === true && before.empty !== true) ||
+  (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES)
 
 const acceptedAt = (series: Series): string | undefined =>
   series
