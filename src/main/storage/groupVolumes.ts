@@ -22,9 +22,14 @@ export function groupVolumes(
       totalBytes === null ? [] : volumes.map((name) => [name, { space: { totalBytes, freeBytes } }] as const),
     ),
   )
+  const problems = new Map(
+    (state.shares ?? []).flatMap(({ volumes, problem }) =>
+      problem === null ? [] : volumes.map((name) => [name, { shareProblem: problem }] as const),
+    ),
+  )
   return [...new Set([...on.keys(), ...mounts.keys()])]
     .map((name) => group(name, on.get(name) ?? [], mounts.get(name) ?? [], failures.get(name) ?? []))
-    .map((volume) => ({ ...volume, ...spaces.get(volume.name) }))
+    .map((volume) => ({ ...volume, ...spaces.get(volume.name), ...problems.get(volume.name) }))
     .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
 }
 

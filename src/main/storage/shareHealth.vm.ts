@@ -91,7 +91,9 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     expect((await metric('share_up')).sort((a, b) => a - b)).toEqual([0, 1])
     // Docker's volume list blocks once the client's attribute cache has expired.
     await eventually(async () => {
-      expect((await readVolumes())?.nodes.map(({ error }) => error)).toMatchObject([
+      const reading = await readVolumes()
+      expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')
+      expect(reading?.nodes.map(({ error }) => error)).toMatchObject([
         null,
         { code: 'volume.mountFailed', details: { servers: [nfsServer], shares: [`${nfsServer}:${path}`] } },
         null,

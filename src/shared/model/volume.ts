@@ -73,6 +73,8 @@ export const volume = z.object({
   failures: z.array(volumeFailure),
   /** The size and free space of a mounted share, as of its last check. */
   space: mountedShare.pick({ totalBytes: true, freeBytes: true }).optional(),
+  /** Why its share is not responding, as of the last check. */
+  shareProblem: z.string().optional(),
 })
 export type Volume = z.infer<typeof volume>
 

@@ -46,7 +46,17 @@ const facets: readonly Facet<Volume>[] = [
     label: 'Status',
     kind: 'menu',
     of: (volume) => volumeStatus(volume).word,
-    order: ['Mount fails', 'Low space', 'Differs', 'Drifted', 'In use', 'Mounted', 'Not seen', 'Unused'],
+    order: [
+      'No answer',
+      'Mount fails',
+      'Low space',
+      'Differs',
+      'Drifted',
+      'In use',
+      'Mounted',
+      'Not seen',
+      'Unused',
+    ],
   },
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ kind }) => kindWord(kind) },
 ]

@@ -132,6 +132,13 @@ describe('how a volume stands', () => {
     )
   })
 
+  it('and a hung or nearly full share is marked', () => {
+    const statusOf = (part: Partial<Volume>) => volumeStatus(volume({ differs: [], ...part })).status
+    expect(statusOf({ shareProblem: 'port 2049 does not answer' })).toBe('bad')
+    expect(statusOf({ space: { totalBytes: 100, freeBytes: 5 } })).toBe('warn')
+    expect(statusOf({ space: { totalBytes: 100, freeBytes: 50 } })).toBe('idle')
+  })
+
   it('and a migration offers the next name', () => {
     expect(nextName('data')).toBe('data-2')
     expect(nextName('data-2')).toBe('data-3')

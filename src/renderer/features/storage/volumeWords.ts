@@ -6,7 +6,9 @@ import { formatBytes, formatList } from '../../ui/format.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { capital } from '../../../shared/words.ts'
 
-export function volumeStatus({ failures, differs, drifted, on, services, space }: Volume): StatusAndWord {
+export function volumeStatus(volume: Volume): StatusAndWord {
+  const { failures, differs, drifted, on, services, space, shareProblem } = volume
+  if (shareProblem !== undefined) return { status: 'bad', word: 'No answer' }
   if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
   if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
@@ -18,7 +20,8 @@ export function volumeStatus({ failures, differs, drifted, on, services, space }
 
 /** Why it is not well, for the second line of its row; null where it is. */
 export function volumeTrouble(volume: Volume): string | null {
-  const { failures, differs, drifted, space } = volume
+  const { failures, differs, drifted, space, shareProblem } = volume
+  if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
   const [first] = failures
   if (first !== undefined) {
     const on = first.hostname === null ? '' : ` on ${first.hostname}`
