@@ -1,13 +1,7 @@
 // Driver options of volumes. What mounts a CIFS share has the password among its options.
 type Options = Readonly<Record<string, string>>
 
-/**
- * A password among mount options, for `RegExp`: its key as the first group, then the whole of it. `,,` does not end it: the
- * kernel reads a comma there (smb3_fs_context_parse_monolithic in fs/smb/client/fs_context.c).
- */
-export const mountPassword = String.raw`(\bpass(?:word|wd)?\d*=)(?:[^,]|,,)*`
-
-// The options of the kernel's CIFS client (smb3_fs_parameters in the same file), and those that every mount takes.
+// The options of the kernel's CIFS client (smb3_fs_parameters in fs/smb/client/fs_context.c), and those that every mount takes.
 const FLAGS = `ac acl atime auto autotune async bind blocksend brl case cifsacl compress defaults delete dev dfs diratime dirsync domainauto
   dynperm exec fail forcegid forcemand forcemandatorylock forceuid fsc guest handlecache hard idsfromsid ignore_signature ignorecase intr
   lease linux locallease mand mapchars mapposix mfsymlinks modefromsid modesid multichannel multiuser nativesocket _netdev perm

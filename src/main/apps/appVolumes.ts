@@ -40,6 +40,7 @@ export async function findVolumes(
         name,
         target: path,
         readOnly: false,
+        stackFile: false,
         driver: 'local',
         options: {},
         labels: {},

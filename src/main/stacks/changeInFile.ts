@@ -1,9 +1,12 @@
 // A change to a running service, written into the files that its stack was deployed from: their comments, order and form stay.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../shared/errors.ts'
+import { at, listOf, textOf as stringOf } from '../../shared/json.ts'
 import { mayBeSecret } from '../../shared/mayBeSecret.ts'
 import type { StackRevision, StackSource } from '../../shared/model/stack.ts'
 import { pairsIn } from '../../shared/serviceSettings.ts'
+import { passwordVariable } from '../../shared/shareOptions.ts'
+import { passwordsIn } from '../../shared/volumeOptions.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
@@ -42,7 +45,12 @@ export interface FileChange {
   readonly after: string
 }
 
-interface Known extends FileChange {
+interface SourceChange extends FileChange {
+  /** The revision's variables and those that the change adds. They must stay out of previews. */
+  readonly env: Readonly<Record<string, string>>
+}
+
+interface Known extends SourceChange {
   /** Whose files they are. */
   readonly from: KeptRevision
   readonly swarmId: string
@@ -85,9 +93,27 @@ async function knownChange(
   return { ...changedFile(source, live, [before, after]), from, swarmId, networks }
 }
 
+/** The values of the variables that the change writes into the file in place of a share's password. Errors: `stack.fileUnchanged`. */
+function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
+  return Object.fromEntries(
+    listOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
+      const volume = stringOf(at(mount, 'Source'))
+      const variable = passwordVariable(unscoped(stack, volume) ?? volume)
+      const uses = (text: string): number => text.split(`\${${variable}}`).length - 1
+      if (uses(after) === uses(now)) return []
+      const [password] = passwordsIn({
+        o: stringOf(at(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
+      })
+      if (password === undefined || uses(after) > 1)
+        throw unchanged(`The password of ${volume} cannot be stored as the variable ${variable}.`)
+      return [[variable, password.slice(password.indexOf('=') + 1)]]
+    }),
+  )
+}
+
 /** Writes the changed files down as a revision, which ends as the update does. */
 export async function keepChangedFile(
-  { from, swarmId, networks, path, after: text }: Known,
+  { from, swarmId, networks, env, path, after: text }: Known,
   { stacks, caller }: Pick<Asked['tools'], 'stacks' | 'caller'>,
   [before, after]: readonly [RawSpec, RawSpec],
 ): Promise<Required<Pick<Accepted, 'ended'>>> {
@@ -112,6 +138,7 @@ export async function keepChangedFile(
       document: {
         ...document,
         source: { ...document.source, files },
+        variables: Object.keys(env),
         plan: null,
         digests: { ...document.digests, [after.Name]: Object.fromEntries(own) },
         images: { ...document.images, [after.Name]: imageOf(after) },
@@ -120,7 +147,7 @@ export async function keepChangedFile(
         removed: 0,
       },
     },
-    stacks.variables.kept(revision.id, document.variables) ?? {},
+    env,
   )
   await stacks.marks.keep(added.id, stacks.marks.kept(revision.id))
   return { ended: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
@@ -131,7 +158,7 @@ export function changedFile(
   source: StackSource,
   live: LiveStack,
   [before, after]: readonly [RawSpec, RawSpec],
-): FileChange {
+): SourceChange {
   const name = unscoped(live.stack, before.Name) ?? before.Name
   const known = new Map(pairsIn(before, 'env'))
   const secret = pairsIn(after, 'env').find(
@@ -161,8 +188,9 @@ export function changedFile(
       }
     }
     const change = { path, now: text, after: asWritten(text, new YamlFile(path, text).text(), file.text()) }
-    refuseOther(source, change, live, [before, after])
-    return change
+    const env = { ...source.env, ...sharePasswords(live.stack ?? '', after, change) }
+    refuseOther({ ...source, env }, change, live, [before, after])
+    return { ...change, env }
   }
   throw unchanged(`The files of ${live.stack ?? ''} have no service ${name}.`)
 }
@@ -241,11 +269,11 @@ function writePairs(items: unknown[], was: YAMLMap, is: YAMLMap): void {
   for (const key of new Set([...was.items, ...is.items].map((pair) => keyOf(pair.key)))) {
     const [before, after] = [valueOf(was, key), valueOf(is, key)]
     if (isSame(before, after)) continue
-    const at = items.findIndex((item) => textOf(item)?.split('=')[0] === key)
-    const there = items[at]
+    const index = items.findIndex((item) => textOf(item)?.split('=')[0] === key)
+    const there = items[index]
     refuseVariable(key, there)
     if (after === undefined) {
-      if (at !== -1) items.splice(at, 1)
+      if (index !== -1) items.splice(index, 1)
       continue
     }
     const text = `${key}=${textOf(after) ?? ''}`
@@ -271,8 +299,8 @@ function writeItems(
 ): void {
   const added = is.filter((item) => !was.some((each) => isSame(each, item)))
   for (const gone of was.filter((item) => !is.some((each) => isSame(each, item)))) {
-    const at = items.findIndex((item) => isIt(item, gone))
-    if (at !== -1) items.splice(at, 1, ...added.splice(0, 1))
+    const index = items.findIndex((item) => isIt(item, gone))
+    if (index !== -1) items.splice(index, 1, ...added.splice(0, 1))
   }
   items.push(...added)
 }
@@ -304,8 +332,14 @@ function refuseOther(
     files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
   }
   const [now, then] = [source, changed].map((each) => {
-    const asked = askedFor(each, live.stack ?? '')
-    return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
+    try {
+      const asked = askedFor(each, live.stack ?? '')
+      return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
+    } catch (error) {
+      throw error instanceof AppError
+        ? unchanged(`The changed file would be invalid: ${error.message}`)
+        : error
+    }
   })
   const [before, after] = specs.map(fieldsOf)
   const { Name: name } = specs[0]

@@ -18,20 +18,8 @@ export const remove = defineAction<'volume.remove'>({
   run: (wish, { engine, tools, signal }) => removeVolumes(engine, wish, tools, signal),
 })
 
-export const migrate = defineAction<'volume.migrate'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewMigration(engine, await tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => migrateVolume(engine, wish, tools, signal),
-})
+export const migrate = defineAction<'volume.migrate'>({ preview: previewMigration, run: migrateVolume })
 
-export const mount = defineAction<'volume.mount'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewMount(engine, await tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => mountVolume(engine, wish, tools, signal),
-})
+export const mount = defineAction<'volume.mount'>({ preview: previewMount, run: mountVolume })
 
-export const unmount = defineAction<'volume.unmount'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewUnmount(engine, await tools.picture(signal), wish, signal),
-  run: (wish, { engine, signal }) => unmountVolume(engine, wish, signal),
-})
+export const unmount = defineAction<'volume.unmount'>({ preview: previewUnmount, run: unmountVolume })

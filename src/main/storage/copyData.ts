@@ -6,7 +6,8 @@ import { runContainer } from '../images/runContainer.ts'
 import { mountFailure, withoutMountPasswords } from '../live/mountInWords.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import type { Glimpse } from '../actions/steps.ts'
-import { copyCommand, copyFailure } from './copyScript.ts'
+import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
+import type { VolumeWish } from './volumeVerbs.ts'
 
 /** On the containers that copy; one that a killed program left is known by it. */
 export const copyLabel = 'swarmdeck.volume-copy'
@@ -20,13 +21,15 @@ export async function* copyData(
   host: Host,
   what: {
     readonly from: string
-    readonly to: string
+    readonly to: VolumeWish
+    readonly mode: CopyMode
     readonly image: string
     readonly logins: RegistryLogins
   },
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, void> {
-  const { from, to, image } = what
+  const { from, image, mode } = what
+  const { name: to, driver, options } = what.to
   const about = `the copy of ${from}`
   const mount = (Source: string, Target: string, ReadOnly: boolean): object => ({
     Type: 'volume',
@@ -35,23 +38,29 @@ export async function* copyData(
     ReadOnly,
     VolumeOptions: { NoCopy: true },
   })
+  // An anonymous volume is removed with its container, so a check leaves nothing on the node.
+  const anonymous = {
+    Type: 'volume',
+    Target: '/to',
+    VolumeOptions: { NoCopy: true, DriverConfig: { Name: driver, Options: options } },
+  }
   const body = {
     Image: image,
     User: '0',
-    Cmd: copyCommand('/from', '/to', `.swarmdeck-copy-${randomUUID()}`),
+    Cmd: copyCommand('/from', '/to', `.swarmdeck-copy-${randomUUID()}`, mode),
     Entrypoint: [],
     Tty: true,
     Labels: { [copyLabel]: from },
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      Mounts: [mount(from, '/from', true), mount(to, '/to', false)],
+      Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
     },
   }
   const job = { about, what: `Copying ${from} to ${to}`, logins: what.logins }
   try {
     const { status, said } = yield* runContainer(host, body, job, signal)
-    if (status !== 0) throw copyFailure(status, said, what)
+    if (status !== 0) throw copyFailure(status, said, { from, to })
   } catch (error) {
     throw mountError(error, from, to)
   }

@@ -1,6 +1,7 @@
 // The script runs for real, in the shells of this machine, as it runs in a container.
 import { execFile, spawnSync } from 'node:child_process'
 import {
+  chmodSync,
   chownSync,
   existsSync,
   mkdirSync,
@@ -16,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AppError } from '../../shared/errors.ts'
-import { copyCommand, copyFailure } from './copyScript.ts'
+import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
 
 const shells = [
   { name: 'sh', words: ['sh'] },
@@ -31,7 +32,9 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
   let folder = ''
   let from = ''
   let to = ''
+  let mode: CopyMode
   beforeEach(() => {
+    mode = 'verify'
     folder = mkdtempSync(join(tmpdir(), 'copy of '))
     from = join(folder, 'old')
     to = join(folder, 'new')
@@ -42,7 +45,7 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
   const copy = (...before: readonly string[]): Promise<AppError | null> => {
-    const [, ...script] = copyCommand(from, to, '.probe')
+    const [, ...script] = copyCommand(from, to, '.probe', mode)
     const [first = '', ...words] = [...before, program, ...rest, ...script]
     return new Promise((resolve) => {
       const child = execFile(first, words, (_, stdout, stderr) => {
@@ -69,6 +72,44 @@ describe.each(shells)('the copy of a volume, in $name', ({ words: [program = '',
     expect(await copy()).toBeNull()
     expect(readdirSync(to).sort()).toEqual(['data.db', 'lost+found', 'site'])
   })
+
+  it('leaves the owner and mode of a folder that already holds files', async () => {
+    writeFileSync(join(to, 'colleague.txt'), '')
+    writeFileSync(join(from, '-dash\nand a newline'), 'odd')
+    if (mayChown) chownSync(to, 1026, 100)
+    chmodSync(to, 0o2775)
+    const { uid, gid, mode: before } = statSync(to)
+    expect(await copy()).toBeNull()
+    expect(statSync(to)).toMatchObject({ uid, gid, mode: before })
+    expect(readdirSync(to)).toHaveLength(3)
+  })
+
+  it('gives an empty folder the mode of the volume', async () => {
+    chmodSync(from, 0o700)
+    expect(await copy()).toBeNull()
+    expect(statSync(to).mode & 0o7777).toBe(0o700)
+  })
+
+  it('copies nothing in a check, but finds a name conflict', async () => {
+    mode = 'check'
+    expect(await copy()).toBeNull()
+    expect(readdirSync(to)).toEqual([])
+    writeFileSync(join(to, 'data.db'), '')
+    expect(await copy()).toMatchObject({ code: 'input.invalid', field: 'options' })
+  })
+
+  // BusyBox runs its own sync, whatever the PATH says.
+  it.skipIf(program !== 'sh').each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty'])(
+    'fails if the copy differs after "%s"',
+    async (damage) => {
+      mkdirSync(join(from, 'empty'))
+      writeFileSync(join(folder, 'sync'), `#!/bin/sh\ncd '${to}' && ${damage}\n`, { mode: 0o755 })
+      expect(await copy('env', `PATH=${folder}:${process.env['PATH']}`)).toMatchObject({
+        code: 'host.commandFailed',
+        message: expect.stringContaining('does not match'),
+      })
+    },
+  )
 
   it('copies an empty volume', async () => {
     rmSync(join(from, 'data.db'))

@@ -1,12 +1,15 @@
-// What runs in the container that copies a volume: it looks first that nothing is written over, then copies. Pure.
+// What runs in the container that copies a volume: it checks that nothing is overwritten, copies, and compares. Pure.
 import { AppError } from '../../shared/errors.ts'
 
 /** Exit statuses of the script, apart from those of cp and of shells. */
-const statuses = { samePlace: 81, taken: 82, ownersLost: 83 } as const
+const statuses = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
-/** Takes the old volume’s folder, the new one’s, and a file name that nobody else has. */
+/** `check` only tests that the copy can work. `copy` does not verify, because the source is still being written to. */
+export type CopyMode = 'check' | 'copy' | 'verify'
+
+/** Takes the old volume’s folder, the new one’s, a unique file name, and the mode. */
 const script = [
-  'from=$1 to=$2 probe=$3',
+  'from=$1 to=$2 probe=$3 mode=$4',
   // One export under two names of its server, or mounted with other options, looks like two file systems: cp would empty
   // each file before it reads it. What is made in the new one and shows in the old one tells. It is looked for two folders
   // down, too: a copy into its own folder would go on until the share is full.
@@ -37,11 +40,21 @@ const script = [
   '  echo "taken $name"',
   `  exit ${statuses.taken}`,
   'done',
-  'cp -a "$from/." "$to/" && sync',
+  '[ "$mode" != check ] || exit 0',
+  'cd "$from" || exit 1',
+  // Copying "." also copies its owner and mode, which would take a shared folder away from its users.
+  'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
+  `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
+  'sync',
+  '[ "$mode" = verify ] || exit 0',
+  `sums='old=$(md5sum "$@") && cd "$0" && new=$(md5sum "$@") && [ "$old" = "$new" ]'`,
+  `exists='cd "$0" && ls -dln "$@" >/dev/null'`,
+  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${statuses.differs}`,
+  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${statuses.differs}`,
 ].join('\n')
 
 /** For `Cmd`. @param probe as a file’s name; unique, because others may use the same share */
-export const copyCommand = (from: string, to: string, probe: string): string[] => [
+export const copyCommand = (from: string, to: string, probe: string, mode: CopyMode): string[] => [
   'sh',
   '-c',
   script,
@@ -49,6 +62,7 @@ export const copyCommand = (from: string, to: string, probe: string): string[] =
   from,
   to,
   probe,
+  mode,
 ]
 
 /** Why it ended with `status`. @param said its last lines, joined by `; ` */
@@ -88,6 +102,11 @@ export function copyFailure(
         hint: `Let an NFS server export it with no_root_squash during the copy; for CIFS add uid=${user},gid=${group} to the options. Or copy by hand, then migrate without the copy.`,
       },
     )
+  }
+  if (status === statuses.differs) {
+    return new AppError('host.commandFailed', `The copy in ${to} does not match ${from}.`, {
+      hint: `${from} is unchanged. Check that nothing else writes to it and that the target has free space. On a share, remove the copied files before you try again.`,
+    })
   }
   return new AppError('host.commandFailed', `Copying ${from} failed: ${said || `status ${status}`}.`, {
     hint: 'Read what it says; the old volume is as it was. On a share, remove what was copied by then before you try again.',

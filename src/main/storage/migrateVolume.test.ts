@@ -6,6 +6,7 @@ import type { ActionInput } from '../../shared/actions/index.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import type { ActionTools, StepSighting } from '../actions/accepted.ts'
 import { standInEngine, type Answer, type EngineStandIn, type Recorded } from '../engine/engineStandIn.ts'
+import { eventually } from '../live/lab/eventually.ts'
 import { manager } from '../services/sceneFixture.ts'
 import { rawSpec, replicasOf } from '../live/rawService.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
@@ -24,6 +25,7 @@ const wish: MigrateAction & ActionInput = {
   image: 'busybox',
   stopFirst: true,
   removeOld: false,
+  stackFile: true,
 }
 const node = manager('node1')
 const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: new Map([[node.id, node]]) }
@@ -124,12 +126,14 @@ const tools: ActionTools = toolsWith({
   },
 })
 
+const asked = () => ({ engine: stand.engine, tools, signal })
+
 /** Takes the steps until `until` says so, or to the end. */
 async function taken(
   action: MigrateAction,
   until: (seen: StepSighting) => void = () => {},
 ): Promise<unknown> {
-  const { follow } = await migrateVolume(stand.engine, action, tools, signal)
+  const { follow } = await migrateVolume(action, asked())
   if (follow.kind !== 'steps') throw new Error('it takes steps')
   try {
     for await (const seen of follow.run({ engine: async () => stand.engine, state: () => state }, signal))
@@ -157,14 +161,11 @@ describe('a migration that stops services for its copy', () => {
 })
 
 describe('a service that does not run with the new volume', () => {
-  it('is not to be rolled back to when it was stopped for the copy', async () => {
+  it('fails the migration, which keeps the old volume', async () => {
     copy = { Status: 'exited', ExitCode: 0 }
-    expect(await taken(wish)).toMatchObject({
-      code: 'engine.failed',
-      hint: expect.stringMatching(
-        /migrate data-2 back to data without a copy\. Rolled back, app would stand still until you scale it to 2\./,
-      ),
-    })
+    expect(await taken({ ...wish, removeOld: true })).toMatchObject({ code: 'engine.failed' })
+    expect(volumes).toContain('data')
+    expect(replicas).toBe(2)
   })
 
   it('may be rolled back where it ran on', async () => {
@@ -191,8 +192,8 @@ describe('a migration with a copy', () => {
 
   it('is refused where a node that it copies on has a volume of the new name', async () => {
     volumes.add('data-2')
-    await expect(previewMigration(stand.engine, state, wish, tools, signal)).rejects.toMatchObject(refusal)
-    await expect(migrateVolume(stand.engine, wish, tools, signal)).rejects.toMatchObject(refusal)
+    await expect(previewMigration(wish, asked())).rejects.toMatchObject(refusal)
+    await expect(migrateVolume(wish, asked())).rejects.toMatchObject(refusal)
     expect(stand.requests.every(({ method }) => method === 'GET')).toBe(true)
   })
 
@@ -222,9 +223,33 @@ describe('a migration with a copy', () => {
     expect({ replicas, mounted }).toEqual({ replicas: 2, mounted: 'data' })
   })
 
+  it('waits with the copy until the stopped containers have exited', async () => {
+    const Labels = { 'com.docker.swarm.task.id': 't1' }
+    containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
+    copy = { Status: 'exited', ExitCode: 1 }
+    const paths = (): string[] => stand.requests.map(({ path }) => path)
+    const ended = taken(wish)
+    // The plan reads the containers once; the rest are polls.
+    await eventually(() =>
+      expect(paths().filter((path) => path === '/containers/json').length).toBeGreaterThan(2),
+    )
+    expect(paths()).not.toContain('/containers/create')
+    containers = []
+    await ended
+    expect(paths()).toContain('/containers/create')
+  })
+
+  it('stops nothing if its target fails the test', async () => {
+    copy = { Status: 'exited', ExitCode: 82 }
+    const options = { type: 'none', o: 'bind', device: '/srv/data' }
+    expect(await taken({ ...wish, options })).toMatchObject({ code: 'input.invalid', field: 'options' })
+    expect(notedThen).toEqual([])
+    expect(volumes).toEqual(new Set(['data']))
+  })
+
   it('may move services to a volume that is there where nothing is copied', async () => {
     volumes.add('data-2')
-    const preview = await previewMigration(stand.engine, state, { ...wish, copy: false }, tools, signal)
+    const preview = await previewMigration({ ...wish, copy: false }, asked())
     expect(preview.confirm).toBe('Migrate data')
   })
 })

@@ -1,18 +1,21 @@
 // What a migration finds on the nodes before it begins: three stand-in engines, the first one is the manager.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { ActionPreview } from '../../shared/model/operation.ts'
+import { AppError } from '../../shared/errors.ts'
+import { sampleTask } from '../../shared/model/samples.ts'
 import { share, type ShareInput } from '../../shared/model/share.ts'
 import { shareOptions } from '../../shared/shareOptions.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import { standInEngine, type EngineStandIn } from '../engine/engineStandIn.ts'
 import { byId, manager, nodeOf } from '../services/sceneFixture.ts'
+import type { PreviewBody } from '../actions/define.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
 
 type Options = Readonly<Record<string, string>>
 const nodes = [manager('node1'), nodeOf('node2'), nodeOf('node3')]
-const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: byId(nodes) }
+const tasks = byId([sampleTask({ serviceId: 's1', nodeId: 'id-node2' })])
+const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: byId(nodes), tasks }
 const signal = new AbortController().signal
 
 /** The volumes of each node, by name. */
@@ -46,6 +49,7 @@ const service = {
   },
 }
 const tools = toolsWith({
+  picture: async () => state,
   nodeHost: async (id) => ({
     address: `root@${id}`,
     shell: () => Promise.reject(new Error('no shell here')),
@@ -58,7 +62,7 @@ const nfs = (path: string, more: Partial<ShareInput> = {}): Options =>
 const onAll = (name: string, options: Options): void => {
   for (const each of Object.values(volumes)) each[name] = options
 }
-const preview = (part: Partial<MigrateAction>): Promise<Omit<ActionPreview, 'asOf'>> => {
+const preview = (part: Partial<MigrateAction>, unreachable = ''): Promise<PreviewBody> => {
   const wish = {
     kind: 'volume.migrate',
     volume: 'data',
@@ -66,16 +70,17 @@ const preview = (part: Partial<MigrateAction>): Promise<Omit<ActionPreview, 'asO
     driver: 'local',
     labels: {},
   } as const
-  const copying = { copy: true, image: 'busybox', stopFirst: true, removeOld: false }
+  const copying = { copy: true, image: 'busybox', stopFirst: true, removeOld: false, stackFile: true }
+  const nodeHost: typeof tools.nodeHost = (id) =>
+    id === unreachable
+      ? Promise.reject(new AppError('ssh.unreachable', 'No route.'))
+      : tools.nodeHost(id, signal)
   return previewMigration(
-    stands.get('id-node1')!.engine,
-    state,
     { ...wish, options: {}, ...copying, ...part },
-    tools,
-    signal,
+    { engine: stands.get('id-node1')!.engine, tools: { ...tools, nodeHost }, signal },
   )
 }
-const said = ({ consequences }: Omit<ActionPreview, 'asOf'>): string[] => consequences.map(({ text }) => text)
+const said = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
 
 describe('a share that is to be mounted with other options', () => {
   beforeEach(() => onAll('data', nfs('/srv/data')))
@@ -84,6 +89,7 @@ describe('a share that is to be mounted with other options', () => {
   it('is not copied onto itself: nothing is copied, and no service is stopped for it', async () => {
     const seen = await preview({ options: nfs('/srv/data', newer) })
     expect(said(seen)).toEqual([
+      'The share is tested before any service is changed.',
       'Both lie in the same place: nothing is copied.',
       '1 service moves, one after the other: app.',
       'data stays, with what is in it.',
@@ -142,6 +148,19 @@ describe('volumes of their own on several nodes', () => {
     expect(said(await preview({ options, copyFrom: ['node2'] }))).toContain(
       'What is in it on node2 is copied.',
     )
+  })
+
+  it('are not migrated while the node that runs the service is unreachable', async () => {
+    onAll('data', {})
+    await expect(preview({}, 'id-node2')).rejects.toMatchObject({ code: 'ssh.unreachable' })
+    await expect(preview({}, 'id-node3')).resolves.toMatchObject({ subject: 'data' })
+  })
+
+  it('are not copied into memory', async () => {
+    onAll('data', {})
+    await expect(preview({ options: { type: 'tmpfs', device: 'tmpfs' } })).rejects.toMatchObject({
+      field: 'copy',
+    })
   })
 
   it('can be migrated back to without a copy only, because the old name stays taken', async () => {

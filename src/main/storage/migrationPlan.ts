@@ -2,16 +2,20 @@
 import { AppError } from '../../shared/errors.ts'
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../shared/shareOptions.ts'
-import type { VolumeService } from '../../shared/model/volume.ts'
+import { stackLabel } from '../../shared/stackParts.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
+import { rawService, type RawSpec } from '../live/rawService.ts'
 import { rawServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
+import { withStackLabel } from './mountVolume.ts'
+import type { VolumeMove } from './moveService.ts'
 import { realOptions } from './realOptions.ts'
 import { placedTo, placeOf } from './sharePlace.ts'
 import { volumeScene, type HeldVolume, type VolumeScene } from './storageScene.ts'
+import type { StoppedService } from './stopServices.ts'
 import { refuseTaken } from './takenName.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 
@@ -22,13 +26,22 @@ export interface MigrationPlan {
   /** The new volume, with the real password where there is one. */
   readonly wish: VolumeWish
   /** One a service, however often it mounts the volume. */
-  readonly services: ReadonlyArray<Pick<VolumeService, 'id' | 'name' | 'stack'>>
+  readonly services: ReadonlyArray<{
+    readonly id: string
+    readonly name: string
+    readonly image: string
+    readonly spec: RawSpec
+    readonly move: VolumeMove
+  }>
+  readonly isShare: boolean
   /** Where it is copied, in this order. */
   readonly copies: readonly HeldVolume[]
   /** Those whose files the new one shows too, with other options: there is nothing to copy. */
   readonly inPlace: readonly HeldVolume[]
   /** Replicated services that are stopped for the copy, with their replicas. */
-  readonly stops: ReadonlyArray<{ readonly id: string; readonly name: string; readonly replicas: number }>
+  readonly stops: readonly StoppedService[]
+  /** Replicated services that keep running, and must be held on the nodes that have their data. */
+  readonly holds: readonly StoppedService[]
   /** Services that go on while it is copied, though stopping was asked for. */
   readonly goOn: readonly string[]
 }
@@ -54,33 +67,73 @@ export async function migrationPlan(
     )
   const { name, driver, labels } = action
   const asked: VolumeWish = { name, driver, labels, options: realOptions(action, tools) }
+  if (action.copy && volumeKind(driver, asked.options) === 'tmpfs')
+    throw new AppError(
+      'input.invalid',
+      'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
+      {
+        field: 'copy',
+        hint: 'Migrate without the copy, or choose a disk or a share.',
+      },
+    )
   const scene = await volumeScene(engine, state, action.volume, tools, signal)
-  const services = [...new Map(scene.services.map((each) => [each.id, each])).values()]
-  if (services.length === 0 && scene.held.length === 0)
+  const ids = [...new Set(scene.services.map(({ id }) => id))]
+  if (ids.length === 0 && scene.held.length === 0)
     throw new AppError('engine.notFound', `No service mounts ${action.volume} and no reachable node has it.`)
+  if (action.copy) refuseUnreachableData(action, scene, state)
   const copies = action.copy ? copiesOf(action, scene.held, asked) : []
   if (copies.length > 0 && (action.image ?? '') === '')
     throw new AppError('input.invalid', 'Copying needs an image with a shell.', { field: 'image' })
   const lost = new Set(scene.unreached.map(({ node }) => node.id))
   const nodes = [...state.nodes.values()].filter(({ id }) => !lost.has(id))
-  const wish = await refuseTaken(asked, { nodes, copiedOn: copies.map(({ node }) => node) }, tools, signal)
-  const inPlace = scene.held.filter((each) => placedTo(each, wish) === 'same')
-  const ids = services.map(({ id }) => id)
+  const target = await refuseTaken(asked, { nodes, copiedOn: copies.map(({ node }) => node) }, tools, signal)
+  const inPlace = scene.held.filter((each) => placedTo(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await rawServices(engine, ids, signal)
-  const known = raw.map(normalizeService).map(({ id, name, mode, desired }) => ({ id, name, mode, desired }))
-  const isStopping = copies.length > 0 && action.stopFirst
-  const stops = known.flatMap(({ id, name, mode }) =>
-    isStopping && mode.kind === 'replicated' && mode.replicas > 0
-      ? [{ id, name, replicas: mode.replicas }]
-      : [],
+  const known = raw.map((each) => ({ ...normalizeService(each), spec: rawService.parse(each).Spec }))
+  const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
+  // A share's volume exists only on the nodes that have mounted it.
+  const copiedTo = isShare && copies.length > 0 ? { nodeIds: copies.map(({ node }) => node.id) } : {}
+  const services = known.map(({ id, name: service, image, spec }) => {
+    const to = withStackLabel(target, spec, action.volume)
+    return { id, name: service, image, spec, move: { from: action.volume, to, replicas: null, ...copiedTo } }
+  })
+  const owners = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
+  const wish = owners.size === 1 ? (services[0]?.move.to ?? target) : target
+  const running = known.flatMap(({ id, name, mode }) =>
+    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
   )
+  const isStopping = copies.length > 0 && action.stopFirst
+  const stops = isStopping ? running : []
+  const holds = isStopping || isShare ? [] : running
   const goOn =
     copies.length === 0
       ? []
       : known
           .filter(({ id, desired }) => desired > 0 && !stops.some((stop) => stop.id === id))
           .map(({ name }) => name)
-  return { scene, wish, services, copies, inPlace, stops, goOn }
+  return { scene, wish, services, isShare, copies, inPlace, stops, holds, goOn }
+}
+
+/** A service whose data is on a node that cannot be reached would continue with an empty volume. */
+function refuseUnreachableData(
+  { volume, copyFrom }: MigrateAction,
+  { services, unreached }: VolumeScene,
+  { tasks }: ClusterState,
+): void {
+  const local = new Set(services.flatMap(({ id, options }) => (shareAddress(options) === null ? id : [])))
+  if (unreached.length === 0 || copyFrom !== undefined) return
+  const usedNodes = new Set(
+    [...tasks.values()].flatMap(({ serviceId, nodeId, desiredState }) =>
+      local.has(serviceId) && desiredState === 'running' ? [nodeId] : [],
+    ),
+  )
+  const lost = unreached.find(({ node }) => usedNodes.has(node.id))
+  if (lost === undefined) return
+  throw new AppError(
+    lost.error.code,
+    `${volume} is in use on ${lost.node.hostname} and cannot be copied from there. ${lost.error.message}`,
+    { hint: lost.error.hint, cause: lost.error },
+  )
 }
 
 /** Errors: `input.invalid` where one lies within the other, or different data would go into one share. */

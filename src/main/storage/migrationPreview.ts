@@ -1,26 +1,21 @@
 // What migrating a volume would do, before it does it.
-import type { ActionPreview, Consequence } from '../../shared/model/operation.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
 import { commandLine } from '../../shared/actions/index.ts'
 import { shareAddress } from '../../shared/shareOptions.ts'
-import type { Engine } from '../engine/engine.ts'
-import type { ClusterState } from '../live/clusterState.ts'
-import type { ActionTools } from '../actions/accepted.ts'
+import type { Asked, PreviewBody } from '../actions/define.ts'
 import { consequence, counted, listed } from '../actions/consequence.ts'
+import type { RawSpec } from '../live/rawService.ts'
 import { migrationPlan, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
+import { movedSpec } from './moveService.ts'
 import { placeOf } from './sharePlace.ts'
 
 /** Errors: those of `migrationPlan`. */
-export async function previewMigration(
-  engine: Engine,
-  state: ClusterState,
-  action: MigrateAction,
-  tools: ActionTools,
-  signal: AbortSignal,
-): Promise<Omit<ActionPreview, 'asOf'>> {
+export async function previewMigration(action: MigrateAction, asked: Asked): Promise<PreviewBody> {
+  const { engine, tools, signal } = asked
+  const state = await tools.picture(signal)
   const { volume, name } = action
   const plan = await migrationPlan(engine, state, action, tools, signal)
   const { scene, services, copies, stops, goOn } = plan
-  const stacks = [...new Set(services.flatMap(({ stack }) => stack ?? []))]
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]
     .filter(({ id }) => services.some((service) => service.id === id))
@@ -32,11 +27,20 @@ export async function previewMigration(
   const isThere = Object.keys(action.options).length === 0 && Object.keys(plan.wish.options).length > 0
   const address = shareAddress(action.options)
   const made = `${name} is made with the new options${address === null ? '' : `, from ${address}`}`
-  return {
+  const body: PreviewBody = {
     subject: volume,
     title: `Migrate ${volume} to ${name}?`,
     intro: `${isThere ? `${name} is there already and stays as it is` : made}; what uses ${volume} moves over.`,
     consequences: [
+      ...(plan.isShare
+        ? [
+            consequence(
+              'ok',
+              'The share is tested before any service is changed.',
+              action.createFolder === true ? 'Its folder is created if it does not exist.' : '',
+            ),
+          ]
+        : []),
       ...(stops.length === 0
         ? []
         : [
@@ -53,7 +57,7 @@ export async function previewMigration(
             consequence(
               'warn',
               `${listed(goOn)} ${goOn.length === 1 ? 'goes' : 'go'} on writing during the copy.`,
-              'What is written after the copy has begun may be missing in the new one.',
+              'What is written after the copy has begun may be missing in the new one, and the copy cannot be verified.',
             ),
           ]),
       ...(services.length === 0
@@ -67,13 +71,6 @@ export async function previewMigration(
                 : `${counted(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, as each service’s update settings say.`,
             ),
           ]),
-      ...stacks.map((stack) =>
-        consequence(
-          'warn',
-          `The file of stack ${stack} still names ${volume}.`,
-          'Change it there too, or its next deploy moves the services back.',
-        ),
-      ),
       isRemoved
         ? consequence(
             own.length === 0 ? 'warn' : 'bad',
@@ -101,13 +98,45 @@ export async function previewMigration(
     ],
     confirm: `Migrate ${volume}`,
     destructive: isRemoved,
-    typedName: isRemoved && own.some((each) => !copies.includes(each)) ? volume : null,
+    typedName: isRemoved && own.some((each) => !copies.includes(each) || goOn.length > 0) ? volume : null,
     note: isRemoved && own.length > 0 ? 'Cannot be undone.' : wayBack(plan, action),
+  }
+  const changes = services.map(({ id, spec, move }) => ({
+    id,
+    specs: [spec, movedSpec(spec, move)] as const,
+  }))
+  return withStackFiles(body, asked, action.stackFile, changes, (stack) => [
+    `The file of stack ${stack} still names ${volume}.`,
+    'Change it there too, or its next deploy moves the services back.',
+  ])
+}
+
+/** Adds what happens to the stack file of each service that changes. @param stale the warning if a file stays as it is */
+export async function withStackFiles(
+  body: PreviewBody,
+  asked: Asked,
+  stackFile: boolean,
+  changes: ReadonlyArray<{ readonly id: string; readonly specs: readonly [RawSpec, RawSpec] }>,
+  stale: (stack: string) => readonly [string, string],
+): Promise<PreviewBody> {
+  const previews = await Promise.all(
+    changes.map(({ id, specs }) =>
+      asked.tools.stackFile.preview(asked, { service: id, stackFile }, specs, body, stale),
+    ),
+  )
+  const consequences = [body, ...previews].flatMap((each) => each.consequences)
+  const files = previews.flatMap((each) => each.stackFile ?? [])
+  const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
+  const path = listed([...new Set(files.map((file) => file.path))])
+  return {
+    ...body,
+    consequences: [...new Map(consequences.map((each) => [JSON.stringify(each), each])).values()],
+    ...(files.length > 0 && { stackFile: { path, now: joined('now'), after: joined('after') } }),
   }
 }
 
 function whatIsCopied(
-  { scene: { held }, copies, inPlace, stops }: MigrationPlan,
+  { scene: { held }, copies, inPlace, stops, wish }: MigrationPlan,
   { copy, volume, name }: MigrateAction,
 ): Consequence[] {
   const nodesOf = (volumes: typeof held): string => listed(volumes.map(({ node }) => node.hostname))
@@ -131,6 +160,15 @@ function whatIsCopied(
         holders.some(({ running }) => running) && stops.length === 0 ? 'Containers there are using it.' : '',
       ),
     ),
+    ...(copies.length > 0 && placeOf(wish) !== null
+      ? [
+          consequence(
+            'idle',
+            `An empty target folder gets the owner and mode of ${volume}.`,
+            'A folder that already holds files keeps its own, so make sure that the services may write to it.',
+          ),
+        ]
+      : []),
     ...(copy && copies.length === 0 && inPlace.length === 0
       ? [consequence('idle', 'Nothing is copied: no node that can be reached has it.')]
       : []),

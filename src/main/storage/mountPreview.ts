@@ -1,11 +1,9 @@
 // What one more mount of a service, or one less, would do.
 import { AppError } from '../../shared/errors.ts'
-import type { ActionPreview, Consequence } from '../../shared/model/operation.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
 import { shareAddress, volumeKind } from '../../shared/shareOptions.ts'
 import { commandLine } from '../../shared/actions/index.ts'
-import type { Engine } from '../engine/engine.ts'
-import type { ClusterState } from '../live/clusterState.ts'
-import type { ActionTools } from '../actions/accepted.ts'
+import type { Asked, PreviewBody } from '../actions/define.ts'
 import { consequence, listed } from '../actions/consequence.ts'
 import { type ServiceScene, serviceScene } from '../services/scene.ts'
 import { specFacts } from '../services/specFacts.ts'
@@ -15,38 +13,32 @@ import { mountAt, mountedSpec, unmountedSpec, type MountAction, type UnmountActi
 import type { VolumeScene } from './storageScene.ts'
 import { isSameVolume, type VolumeWish } from './volumeVerbs.ts'
 
-type Preview = Omit<ActionPreview, 'asOf'>
-
 /** Errors: those the mount itself would be refused with. */
-export async function previewMount(
-  engine: Engine,
-  state: ClusterState,
-  action: MountAction,
-  tools: ActionTools,
-  signal: AbortSignal,
-): Promise<Preview> {
+export async function previewMount(action: MountAction, asked: Asked): Promise<PreviewBody> {
+  const { engine, tools, signal } = asked
+  const state = await tools.picture(signal)
   const { name, target, readOnly } = action
   const [scene, { wish, scene: volume }] = await Promise.all([
     serviceScene(engine, state, action.service, signal),
     mountWish(engine, state, action, tools, signal),
   ])
-  mountedSpec(scene.raw.Spec, action, wish)
+  const specs = [scene.raw.Spec, mountedSpec(scene.raw.Spec, action, wish)] as const
   const service = scene.service.name
-  return {
+  const body = {
     subject: service,
     title: `Mount ${name} in ${service}?`,
     intro: `Its containers find it at ${target}${readOnly ? ', to read only' : ''}.`,
-    consequences: [
-      ...contents(wish, volume, scene),
-      ...replacement(scene, specFacts(scene.raw.Spec).update),
-      ...fileOfStack(scene, `does not name this mount`, 'Add it there too, or its next deploy takes it out.'),
-    ],
+    consequences: [...contents(wish, volume, scene), ...replacement(scene, specFacts(scene.raw.Spec).update)],
     commands: commandLine({ ...action, driver: wish.driver, options: { ...wish.options }, service }),
     confirm: `Mount ${name}`,
     destructive: false,
     typedName: null,
     note: 'Can be undone by taking it out again.',
   }
+  return tools.stackFile.preview(asked, action, specs, body, (stack) => [
+    `The file of stack ${stack} does not name this mount.`,
+    'Add it there too, or its next deploy takes it out.',
+  ])
 }
 
 /** What the containers will find there. */
@@ -80,21 +72,17 @@ function contents(wish: VolumeWish, { held }: VolumeScene, { service }: ServiceS
 }
 
 /** Errors: `engine.notFound` where nothing is mounted there. */
-export async function previewUnmount(
-  engine: Engine,
-  state: ClusterState,
-  action: UnmountAction,
-  signal: AbortSignal,
-): Promise<Preview> {
-  const scene = await serviceScene(engine, state, action.service, signal)
+export async function previewUnmount(action: UnmountAction, asked: Asked): Promise<PreviewBody> {
+  const { engine, tools, signal } = asked
+  const scene = await serviceScene(engine, await tools.picture(signal), action.service, signal)
   const { Spec: spec } = scene.raw
-  unmountedSpec(spec, action.target)
+  const specs = [spec, unmountedSpec(spec, action.target)] as const
   const there = mountAt(spec, action.target)
   if (there === undefined) throw new AppError('internal', 'The mount is there and is not.')
   const service = scene.service.name
   const source = there.Source ?? ''
   const isVolume = (there.Type ?? 'volume') === 'volume'
-  return {
+  const body = {
     subject: service,
     title: `Take ${source === '' ? action.target : source} out of ${service}?`,
     intro: `Its containers no longer have it at ${action.target}; they find there what the image brings.`,
@@ -105,11 +93,6 @@ export async function previewUnmount(
           ? [consequence('warn', 'Its volume has no name: the next tasks do not find it again.')]
           : []),
       ...replacement(scene, specFacts(spec).update),
-      ...fileOfStack(
-        scene,
-        'still names this mount',
-        'Remove it there too, or the next deploy mounts it again.',
-      ),
     ],
     commands: commandLine({ ...action, service }),
     confirm: 'Unmount',
@@ -117,7 +100,10 @@ export async function previewUnmount(
     typedName: null,
     note: 'Can be undone with Roll back.',
   }
+  // Roll back would not restore the file, so the dialog does not offer to change it.
+  const { stackFile: _, ...preview } = await tools.stackFile.preview(asked, action, specs, body, (stack) => [
+    `The file of stack ${stack} still names this mount.`,
+    'Remove it there too, or the next deploy mounts it again.',
+  ])
+  return preview
 }
-
-const fileOfStack = ({ service }: ServiceScene, what: string, then: string): Consequence[] =>
-  service.stack === null ? [] : [consequence('warn', `The file of stack ${service.stack} ${what}.`, then)]

@@ -2,8 +2,11 @@
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import type { ActionOf } from '../../shared/actions/index.ts'
-import type { Engine } from '../engine/engine.ts'
-import type { Accepted, ActionTools } from '../actions/accepted.ts'
+import { at } from '../../shared/json.ts'
+import { stackLabel } from '../../shared/stackParts.ts'
+import type { Accepted } from '../actions/accepted.ts'
+import type { Asked } from '../actions/define.ts'
+import { labelMap, stackOf } from '../engine/fields.ts'
 import { changeService } from '../services/changeService.ts'
 import type { RawSpec } from '../live/rawService.ts'
 import { mountWish } from './mountWish.ts'
@@ -32,6 +35,25 @@ const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec => ({
   },
 })
 
+const isPlain = ({ driver, options }: VolumeWish): boolean =>
+  driver === 'local' && Object.keys(options).length === 0
+
+/**
+ * The volume as a deploy of the service's stack would mount it, so that the next deploy restarts nothing. The stack's label goes on
+ * every volume that the file declares; only a plain volume can be external instead.
+ * @param replaces the volume whose place it takes
+ */
+export function withStackLabel(volume: VolumeWish, spec: RawSpec, replaces?: string): VolumeWish {
+  const stack = stackOf(labelMap.parse(spec['Labels']))
+  const wasOwned = mountsOf(spec).some(
+    (each) => each.Source === replaces && at(each, 'VolumeOptions', 'Labels', stackLabel) === stack,
+  )
+  const isExternal = isPlain(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
+  return stack === null || isExternal
+    ? volume
+    : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
+}
+
 /** Errors: `input.invalid` at `target` where something is mounted there. */
 export function mountedSpec(
   spec: RawSpec,
@@ -46,10 +68,10 @@ export function mountedSpec(
       { field: 'target', hint: 'Choose another path, or take that mount out first.' },
     )
   }
-  const isPlain = volume.driver === 'local' && Object.keys(volume.options).length === 0
+  const { labels } = withStackLabel(volume, spec)
   const options = {
-    ...(isPlain ? {} : { DriverConfig: { Name: volume.driver, Options: volume.options } }),
-    ...(Object.keys(volume.labels).length === 0 ? {} : { Labels: volume.labels }),
+    ...(isPlain(volume) ? {} : { DriverConfig: { Name: volume.driver, Options: volume.options } }),
+    ...(Object.keys(labels).length === 0 ? {} : { Labels: labels }),
   }
   const added = {
     Type: 'volume',
@@ -73,49 +95,53 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
 }
 
 /** POST /services/{id}/update. Errors: those of `mountedSpec`, and a password that is not kept. */
-export async function mountVolume(
-  engine: Engine,
-  action: MountAction,
-  tools: ActionTools,
-  signal: AbortSignal,
-): Promise<Accepted> {
+export async function mountVolume(action: MountAction, asked: Asked): Promise<Accepted> {
+  const { engine, tools, signal } = asked
   const { wish } = await mountWish(engine, await tools.picture(signal), action, tools, signal)
-  const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => mountedSpec(Spec, action, wish)
-  const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
+  const { id, name, accepted } = await changeMounts(asked, action, (spec) => mountedSpec(spec, action, wish))
   return {
-    ...changed(before, warnings),
-    undo: { kind: 'volume.unmount', service: before.ID, target: action.target },
-    action: {
-      ...action,
-      ...wish,
-      options: { ...wish.options },
-      labels: { ...wish.labels },
-      service: before.Spec.Name,
-    },
+    ...accepted,
+    undo: { kind: 'volume.unmount', service: id, target: action.target, stackFile: action.stackFile },
+    action: { ...action, ...wish, options: { ...wish.options }, labels: { ...wish.labels }, service: name },
   }
 }
 
 /** POST /services/{id}/update. Errors: those of `unmountedSpec`. */
-export async function unmountVolume(
-  engine: Engine,
-  action: UnmountAction,
-  signal: AbortSignal,
-): Promise<Accepted> {
-  const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => unmountedSpec(Spec, action.target)
-  const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
+export async function unmountVolume(action: UnmountAction, asked: Asked): Promise<Accepted> {
+  const { id, name, accepted } = await changeMounts(asked, action, (spec) =>
+    unmountedSpec(spec, action.target),
+  )
   return {
-    ...changed(before, warnings),
+    ...accepted,
     // The engine keeps the mount as it was, with a password that may be in it.
-    undo: { kind: 'service.rollback', service: before.ID },
-    action: { ...action, service: before.Spec.Name },
+    undo: { kind: 'service.rollback', service: id },
+    action: { ...action, service: name },
   }
 }
 
-const changed = (
-  { ID, Spec }: { readonly ID: string; readonly Spec: RawSpec },
-  warnings: readonly string[],
-): Pick<Accepted, 'target' | 'follow' | 'warnings'> => ({
-  target: { kind: 'service', id: ID, name: Spec.Name },
-  follow: { kind: 'serviceConverges', serviceId: ID, rollback: false },
-  warnings,
-})
+async function changeMounts(
+  asked: Asked,
+  action: MountAction | UnmountAction,
+  change: (spec: RawSpec) => RawSpec,
+) {
+  const { engine, tools, signal } = asked
+  const keepFile = await tools.stackFile.keeper(asked, action, change)
+  const { before, warnings } = await changeService(
+    engine,
+    action.service,
+    { apply: ({ Spec }) => change(Spec) },
+    signal,
+  )
+  const kept = await keepFile([before.Spec, change(before.Spec)])
+  const {
+    ID: id,
+    Spec: { Name: name },
+  } = before
+  const accepted: Omit<Accepted, 'undo' | 'action'> = {
+    target: { kind: 'service', id, name },
+    follow: { kind: 'serviceConverges', serviceId: id, rollback: false },
+    ...kept,
+    warnings: [...warnings, ...kept.warnings],
+  }
+  return { id, name, accepted }
+}

@@ -36,7 +36,7 @@ export type FileKeeper = (
 export function moving(
   { id, name }: { readonly id: string; readonly name: string },
   move: VolumeMove,
-  onDone: () => void,
+  onDone: (warnings: readonly string[]) => void,
   keeper?: FileKeeper,
   rules?: Pick<ActionTools, 'followMove'>,
 ): Step {
@@ -76,7 +76,7 @@ export function moving(
       if (changed.length > 0) yield { detail: '', log: [`Updated the backup rules ${listed(changed)}`] }
       if (ended === null) return { state: 'stopped' }
       if (ended.state === 'converged') {
-        onDone()
+        onDone(kept.warnings)
         return { state: 'done', detail: [ended.detail, ...kept.warnings].join('. ') }
       }
       if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
@@ -119,7 +119,7 @@ async function updateRules(
   }
   // If the cluster does not respond, backing up both volumes is the safe choice.
   const isInUse = !isComplete || (await isOldInUse().catch(() => true))
-  return followMove?.({ from, to: to.name, nodes, isOldInUse: isInUse }) ?? []
+  return followMove({ from, to: to.name, nodes, isOldInUse: isInUse })
 }
 
 /** Of a service that was stopped for the copy, the engine’s version before is the stopped one. */

@@ -25,6 +25,8 @@ const made = {
   /** Where the options hold a masked password (`password=…`): the profile whose kept one goes there. */
   profile: z.string().optional(),
 }
+/** Also writes the change into the file of each service's stack, so that the next deploy keeps it. */
+const stackFile = z.boolean().default(true)
 type Options = Readonly<Record<string, string>>
 
 const onVolume = on('volume')
@@ -104,6 +106,9 @@ export const migrateVolume = describeAction(
     /** Scales the services to none before the copy and back after, so that nothing is written meanwhile. */
     stopFirst: z.boolean().default(false),
     removeOld: z.boolean().default(false),
+    /** Creates the last folders of a share's path if they do not exist. */
+    createFolder: z.boolean().optional(),
+    stackFile,
   }),
   {
     verb: () => 'Migrate',
@@ -126,6 +131,7 @@ export const mountVolume = describeAction(
     readOnly: z.boolean().default(false),
     ...made,
     options: volumeOptions.default({}),
+    stackFile,
   }),
   {
     verb: () => 'Mount a volume in',
@@ -156,7 +162,12 @@ export const mountVolume = describeAction(
 
 /** Takes what is mounted at `target` out of a service; the volume stays. */
 export const unmountVolume = describeAction(
-  z.object({ kind: z.literal('volume.unmount'), service, target: containerPath }),
+  z.object({
+    kind: z.literal('volume.unmount'),
+    service,
+    target: containerPath,
+    stackFile: z.boolean().optional(),
+  }),
   {
     parts: (wish) => parts('service', wish.service),
     verb: () => 'Unmount a volume from',

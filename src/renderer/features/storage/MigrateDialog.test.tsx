@@ -87,3 +87,26 @@ it('a share that is only mounted otherwise is not copied; a copy into itself is 
   expect(screen.queryByRole('combobox', { name: /From the node/ })).toBeNull()
   await waitFor(() => expect(copy).toHaveAccessibleDescription(refused))
 })
+
+it('appends a sub-folder to the share, and offers to create it', async () => {
+  const asked: ActionInput[] = []
+  drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
+    answers: {
+      'volumes.profiles': () => profiles,
+      'volumes.image': () => ({ image: 'busybox' }),
+      'actions.preview': ({ action }: { readonly action: ActionInput }) => {
+        asked.push(action)
+        throw new AppError('input.invalid', 'Refused.')
+      },
+    },
+  })
+  await userEvent.click(screen.getByRole('combobox', { name: 'Source' }))
+  await userEvent.click(await screen.findByRole('option', { name: 'The same, newer' }))
+  const folder = screen.getByRole('textbox', { name: 'Folder in the share' })
+  await userEvent.type(folder, '/a/b/')
+  await waitFor(() =>
+    expect(asked.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),
+  )
+  await userEvent.type(folder, '..')
+  expect(folder).toBeInvalid()
+})

@@ -26,12 +26,20 @@ export function nextName(name: string): string {
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
 }
 
+/** Without empty parts; null if it leaves the share. */
+function folderPath(typed: string): string | null {
+  const parts = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
+  return parts.some((part) => part === '.' || part === '..') ? null : parts.join('/')
+}
+
 export function MigrateDialog({ connectionId, volume, control }: MigrateDialogProps) {
   const client = useClient()
   const profiles = useQuery(shareProfilesQuery(client))
   const found = useQuery(testImageQuery(client, connectionId))
   const [name, setName] = useState(nextName(volume.name))
   const [to, setTo] = useState('local')
+  const [typedFolder, setFolder] = useState('')
+  const [mayCreate, setMayCreate] = useState(true)
   const [copy, setCopy] = useState(volume.on.length > 0)
   const [copyFrom, setCopyFrom] = useState<string | null>(volume.on[0]?.nodeId ?? null)
   const [typedImage, setImage] = useState<string | null>(null)
@@ -42,11 +50,16 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
   const parsed = volumeName.safeParse(name)
   const isSame = name.trim() === volume.name
   const nameFault = isSame ? 'The new volume needs another name.' : parsed.error?.issues[0]?.message
-  const options = useMemo(
-    () =>
-      profile === null ? {} : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace),
-    [profile],
-  )
+  const folder = profile === null ? '' : folderPath(typedFolder)
+  const hasFolder = folder !== null && folder !== ''
+  const createFolder = hasFolder && mayCreate
+  const options = useMemo(() => {
+    if (profile === null) return {}
+    const share = shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace)
+    return hasFolder
+      ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
+      : share
+  }, [profile, hasFolder, folder])
   const places = dataPlaces(volume.on)
   const [next] = dataPlaces([{ nodeId: '', driver: 'local', options }])
   const isInPlace = profile !== null && places.length === 1 && places[0] === next
@@ -62,9 +75,22 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       copy: copies,
       ...(chooses && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
       ...(copies ? { image, stopFirst } : {}),
+      ...(createFolder ? { image, createFolder } : {}),
       removeOld,
     }),
-    [volume.name, name, options, profile, copies, chooses, copyFrom, image, stopFirst, removeOld],
+    [
+      volume.name,
+      name,
+      options,
+      profile,
+      copies,
+      chooses,
+      copyFrom,
+      image,
+      stopFirst,
+      createFolder,
+      removeOld,
+    ],
   )
   const [settled] = useDebouncedValue(action, 250)
   const actions = useMemo<readonly [ActionInput]>(() => [settled], [settled])
@@ -76,7 +102,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       onClose={control.close}
       confirm={`Migrate ${volume.name}`}
       provisional={`Migrate ${volume.name}`}
-      asked={parsed.success && !isSame && (!copies || image !== '')}
+      asked={parsed.success && !isSame && folder !== null && (!copies || image !== '')}
       settling={settled !== action}
     >
       {({ refusal }) => (
@@ -103,6 +129,23 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
           </div>
           {(profiles.data?.length ?? 0) === 0 && (
             <p className={classes.words}>Save an NFS or CIFS share first to migrate to it.</p>
+          )}
+          {profile !== null && (
+            <TextInput
+              label="Folder in the share"
+              placeholder="None"
+              value={typedFolder}
+              error={folder === null ? 'The path must not contain . or .. as a folder.' : undefined}
+              onChange={(event) => setFolder(event.currentTarget.value)}
+              spellCheck={false}
+            />
+          )}
+          {hasFolder && (
+            <Checkbox
+              label="Create the folder if it does not exist"
+              checked={mayCreate}
+              onChange={(event) => setMayCreate(event.currentTarget.checked)}
+            />
           )}
           <Checkbox
             label="Copy what is in it"
