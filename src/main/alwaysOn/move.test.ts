@@ -171,7 +171,12 @@ describe('moving a cluster', () => {
 
   it('completes a move that was interrupted after the rule had been added', async () => {
     const rule = await addRule(here)
-    await host.client.automation.add({ ...rule, connectionId: host.connection.id, on: false })
+    await host.client.automation.add({
+      ...rule,
+      keepId: rule.id,
+      connectionId: host.connection.id,
+      on: false,
+    })
     expect(await move()).toEqual([])
     expect(await rulesOf(host)).toMatchObject([{ id: rule.id, on: true }])
   })

@@ -267,7 +267,7 @@ async function copyRule(
   // An earlier move was interrupted between adding the rule there and removing it here.
   if (rulesThere.some(({ id }) => id === rule.id)) await client.automation.change({ id: rule.id, to: draft })
   else if (!rulesThere.some((other) => isSameRule(draft, other) && (other.on || !rule.on)))
-    await client.automation.add({ ...draft, id: rule.id })
+    await client.automation.add({ ...draft, keepId: rule.id })
 }
 
 /** The location without this computer's SSH aliases and keys. */

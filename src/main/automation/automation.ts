@@ -152,9 +152,12 @@ export class Automation {
   }
 
   /** @throws AppError `input.invalid` for what may not run by itself */
-  add(draft: AutomationDraft & { readonly id?: string | undefined }, caller: Caller): AutomationRule {
+  add(
+    { keepId, ...draft }: AutomationDraft & { readonly keepId?: string | undefined },
+    caller: Caller,
+  ): AutomationRule {
     validateRule(draft)
-    const { id = randomUUID() } = draft
+    const id = keepId ?? randomUUID()
     if (this.#parts.book.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = this.#fromNow({

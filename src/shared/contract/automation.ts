@@ -63,11 +63,12 @@ export const automationContract = {
   /** Whether services with the label `swarm.autoscaler=true` are scaled by load. Errors: `connection.readOnly` */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
-   * `id` is for a rule that moves here from another Swarmdeck. It needs an admin, because it claims that rule's backups.
+   * `keepId` is the id of a rule that moves here from another Swarmdeck. It needs an admin, because it claims that rule's backups.
    * Errors: `input.invalid` if an action cannot run automatically, `engine.conflict` if the id is taken, `connection.readOnly`
    */
-  add: command(automationDraft.extend({ id: z.uuid().optional() }), automationRule, {
-    needs: ({ id, actions }) => (id === undefined ? needOf(actions) : { role: 'admin', clusters: 'all' }),
+  add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
+    needs: ({ keepId, actions }) =>
+      keepId === undefined ? needOf(actions) : { role: 'admin', clusters: 'all' },
     stacks: { about: partsOfRule },
   }),
   /** The rule keeps its id. Errors: those of `add` */
