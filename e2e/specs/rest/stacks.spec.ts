@@ -18,7 +18,7 @@ services:
     ports: ["18080:80/udp"]
     secrets: [key]
     configs: [{ source: motd, target: /etc/motd, mode: 0440 }]
-    volumes: [data:/data]
+    volumes: [data:/data:ro]
     healthcheck: { test: ls /, interval: 2s, retries: 2 }
     stop_grace_period: 1s
     deploy:

@@ -9,8 +9,10 @@ import { patiently } from '../live/leaderless.ts'
 import { getNode, listNodes } from '../live/nodes.ts'
 import { imageOf, rawService, readService, type RawService, type RawSpec } from '../live/rawService.ts'
 import { rawServices } from '../live/rawServices.ts'
+import { listObjects } from '../live/swarmObjects.ts'
 import { readNode } from '../nodes/rawNode.ts'
 import { mergedLabels } from '../nodes/updateNode.ts'
+import { planRotation } from '../secrets/rotationPlan.ts'
 import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from '../services/assessData.ts'
 import { canonical, restartsTasks } from '../services/canonical.ts'
 import { readMountedTasks } from '../services/dataLocation.ts'
@@ -24,6 +26,7 @@ type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 
 type ServiceAction = ActionOf<
   'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
 >
+type RestartingAction = ActionOf<'cluster.rebalance' | 'volume.mount' | 'volume.unmount' | 'secret.rotate' | 'config.rotate'>
 
 interface Context extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
   readonly state: ClusterState | null
@@ -39,13 +42,31 @@ const nothing: AssessedAction = { assessments: [], nodes: new Map() }
 export async function assessAction(action: Action, context: Context): Promise<AssessedAction> {
   if (isServiceAction(action)) return assessChanges(await findServiceChanges(action, context), context)
   if (isNodeAction(action)) return assessNodeChange(action, context)
-  if (action.kind !== 'cluster.rebalance') return nothing
-  const chosen = (await findServicesWithData(context)).filter(({ id, name }) =>
-    action.services.some((each) => each === id || each === name),
-  )
-  return assessChanges(await readUnchanged(chosen, true, context), context)
+  if (!isRestartingAction(action)) return nothing
+  const withData = await findServicesWithData(context)
+  if (withData.length === 0) return nothing
+  const restarted = new Set(await findRestarted(action, context))
+  const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
+  const { assessments, nodes } = await assessChanges(await readUnchanged(chosen, true, context), context)
+  if (action.kind === 'cluster.rebalance') return { assessments, nodes }
+  // These actions have no `acceptDataLoss`, so they only warn, and fail if the service moves.
+  const warnings = assessments.map((each) => ({
+    ...each,
+    risks: each.risks.map((risk) => ({ ...risk, needsConfirmation: false })),
+  }))
+  return { assessments: warnings, nodes }
 }
 
+/** @returns names or ids */
+async function findRestarted(action: RestartingAction, { engine, signal }: Context): Promise<readonly string[]> {
+  if (action.kind === 'cluster.rebalance') return action.services
+  if (action.kind === 'volume.mount' || action.kind === 'volume.unmount') return [action.service]
+  const objects = await listObjects(engine, action.kind === 'secret.rotate' ? 'secret' : 'config', signal)
+  return planRotation(action, objects).movers.map(({ id }) => id)
+}
+
+const isRestartingAction = (action: Action): action is RestartingAction =>
+  /^(?:cluster\.rebalance|volume\.(?:un)?mount|(?:secret|config)\.rotate)$/.test(action.kind)
 const isServiceAction = (action: Action): action is ServiceAction =>
   /^(?:service\.(?:scale|image|edit|restart|rollback)|task\.replace)$/.test(action.kind)
 const isNodeAction = (action: Action): action is NodeAction =>

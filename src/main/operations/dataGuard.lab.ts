@@ -202,6 +202,8 @@ volumes: { ${volume}: {} }
       service,
       changes: [{ field: 'env', name: 'A', to: '1' }],
     }
+    const mount = await lab.preview({ kind: 'volume.mount', service, name: 'guard-more', target: '/more' })
+    expect(mount.dataRisks).toMatchObject([{ needsConfirmation: false, pin: { node: 'node2' } }])
     const asRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'rule' } }
     const request = {
       connectionId: lab.connectionId,

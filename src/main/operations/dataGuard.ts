@@ -11,7 +11,7 @@ import type { Asked } from '../actions/define.ts'
 import { previewAction, runAction } from '../actions/registry.ts'
 import { insist } from '../actions/steps.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import type { Assessment } from '../services/assessData.ts'
+import { dataSettings, type Assessment } from '../services/assessData.ts'
 import { locateData, readMountedTasks } from '../services/dataLocation.ts'
 import { leftDataBehind, nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
 import { pinService, removePin, type PinJournal } from '../storage/nodePin.ts'
@@ -96,7 +96,7 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
       if (location.isAmbiguous === true || location.nodes.length === 0) continue
       const stopped = replicaCount(change.after) === 0
       const moves = !stopped && risks.some(({ needsConfirmation }) => needsConfirmation)
-      store.saveLocation(connectionId, change.id, { nodes: moves ? [] : location.nodes, stopped })
+      store.saveLocation(connectionId, change.id, { nodes: moves ? [] : location.nodes, ...(stopped && { stoppedWith: dataSettings(change.after) }) })
     }
     const risks = assessed.flatMap((each) => each.risks)
     const mayMove = isAccepted ? [] : assessed.filter((each) => each.risks.length > 0)

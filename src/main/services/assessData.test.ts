@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import { standInEngine, type EngineStandIn } from '../engine/engineStandIn.ts'
-import { assessData, mayAffectData, type LastLocation } from './assessData.ts'
+import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessData.ts'
 import type { SpecChange } from './dataRisk.ts'
 import { byId, nodeOf } from './sceneFixture.ts'
 
@@ -153,10 +153,12 @@ describe('a change to a service with data', () => {
 
   it('finds the data of a stopped service by its record, else by its volume, and not by old tasks', async () => {
     const old = { ...starts, tasks: [taskOn('node3', { state: 'shutdown' })] }
-    const last = { nodes: ['id-node2'], stopped: true }
+    const last = { nodes: ['id-node2'], stoppedWith: dataSettings(specOf()) }
     const recorded = await assess({ ...old, last, volumes: { node1: {}, node2: {} } })
     expect(recorded).toMatchObject({ location: { nodes: ['id-node2'] }, risks: [] })
-    const found = await assess({ ...old, last: { ...last, stopped: false }, volumes: { node1: {} } })
+    // A restore moved it to node1 while it was stopped.
+    const moved = { before: specOf({ replicas: 0, constraints: ['node.hostname==node1'] }), after: onNode('node1') }
+    const found = await assess({ ...old, ...moved, last, volumes: { node1: {}, node2: {} } })
     expect(found).toMatchObject({ location: { nodes: ['id-node1'] }, risks: [] })
   })
 

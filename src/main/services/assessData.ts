@@ -1,5 +1,6 @@
 // Reads where the data of some services is, and evaluates changes to them. Services without volumes cause no request.
 import { meetsConstraints } from '../../shared/constraintMatch.ts'
+import { stable, type Json } from '../../shared/json.ts'
 import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import { volumeKind } from '../../shared/shareOptions.ts'
@@ -23,9 +24,13 @@ import { specFacts } from './specFacts.ts'
 /** Where a service ran when Swarmdeck last changed it. Swarm forgets that when it deletes the tasks. */
 export interface LastLocation {
   readonly nodes: readonly string[]
-  /** That change stopped the service, so it cannot have moved since. */
-  readonly stopped: boolean
+  /** If that change stopped the service: its `dataSettings` then. While they match, `nodes` is current. */
+  readonly stoppedWith?: string | undefined
 }
+
+/** A restore or migration of a stopped service changes these, and with them the location of its data. */
+export const dataSettings = (spec: Json): string =>
+  stable([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
 
 export interface AssessmentDeps {
   readonly engine: Engine
@@ -99,7 +104,7 @@ async function locateStopped(
   { nodes, readVolumes }: AssessmentDeps,
 ): Promise<DataLocation | null> {
   const mounts = mountsOf(before)
-  if (last?.stopped === true) return { nodes: last.nodes, mounts }
+  if (last?.stoppedWith === dataSettings(before)) return { nodes: last.nodes, mounts }
   const names = writableVolumes(mounts).map(({ Source }) => Source)
   const seen = await readVolumes(names)
   const holders = [...nodes.values()].filter(({ id }) =>

@@ -10,7 +10,7 @@ const strings = z.array(z.string())
 const json = z.string().transform((text): unknown => JSON.parse(text))
 const row = z.object({
   connection_id: z.string(),
-  location: json.pipe(z.object({ nodes: strings, stopped: z.boolean() })),
+  location: json.pipe(z.object({ nodes: strings, stoppedWith: z.string().optional() })),
   pin: json
     .pipe(z.object({ id: z.string(), name: z.string(), nodes: strings, constraints: strings }))
     .nullable(),
@@ -47,10 +47,10 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
       write(connectionId, serviceId, location, read(connectionId, serviceId)?.pin ?? null),
     pin: (connectionId: string, serviceId: string): Pin | null => read(connectionId, serviceId)?.pin ?? null,
     addPin: (connectionId: string, pin: Pin): void =>
-      write(connectionId, pin.id, { nodes: pin.nodes, stopped: true }, pin),
+      write(connectionId, pin.id, { nodes: pin.nodes }, pin),
     removePin: (connectionId: string, serviceId: string): void => {
       const found = read(connectionId, serviceId)
-      if (found !== undefined) write(connectionId, serviceId, { ...found.location, stopped: false }, null)
+      if (found !== undefined) write(connectionId, serviceId, found.location, null)
     },
     /** Pins of processes that have exited. */
     abandoned: (): Array<{ readonly connectionId: string; readonly pin: Pin }> =>
