@@ -1,4 +1,6 @@
 // On a real swarm, no action separates a service from its local volume unless that was confirmed.
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { tryOn } from '../engine/hosts/labMachines.ts'
@@ -141,7 +143,19 @@ volumes: { ${volume}: {} }
     expect(dockerOn(1, 'service', 'ps', '-q', service).split('\n')).toHaveLength(1)
   })
 
-  it('comes back on its node after a migration that stops it', DATA, async () => {
+  it('comes back on its node after a backup that stops it', DATA, async () => {
+    const service = 'guard-backup'
+    await createUnpinned(service)
+    const place = { kind: 'folder', path: mkdtempSync(join(lab.app.home, 'backups-')) } as const
+    await lab.app.handlers.backups.saveDestination({ name: 'folder', place, isNew: true }, lab.context)
+    const sources = [{ kind: 'volume', volume: service, node: 'node2' } as const]
+    const before = dockerOn(1, 'service', 'ps', '-q', service)
+    await converge({ kind: 'backup.create', sources, destination: 'folder', meanwhile: 'stop' })
+    expect(dockerOn(1, 'service', 'ps', '-q', service)).not.toBe(before)
+    expectWithData(service)
+  })
+
+  it('comes back on its node after a migration that stops it', async () => {
     const service = 'guard-stop'
     await createUnpinned(service)
     const name = 'guard-stop-2'
