@@ -26,7 +26,9 @@ type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 
 type ServiceAction = ActionOf<
   'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
 >
-type RestartingAction = ActionOf<'cluster.rebalance' | 'volume.mount' | 'volume.unmount' | 'secret.rotate' | 'config.rotate'>
+type RestartingAction = ActionOf<
+  'cluster.rebalance' | 'volume.mount' | 'volume.unmount' | 'secret.rotate' | 'config.rotate'
+>
 
 interface Context extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
   readonly state: ClusterState | null
@@ -58,7 +60,10 @@ export async function assessAction(action: Action, context: Context): Promise<As
 }
 
 /** @returns names or ids */
-async function findRestarted(action: RestartingAction, { engine, signal }: Context): Promise<readonly string[]> {
+async function findRestarted(
+  action: RestartingAction,
+  { engine, signal }: Context,
+): Promise<readonly string[]> {
   if (action.kind === 'cluster.rebalance') return action.services
   if (action.kind === 'volume.mount' || action.kind === 'volume.unmount') return [action.service]
   const objects = await listObjects(engine, action.kind === 'secret.rotate' ? 'secret' : 'config', signal)

@@ -96,7 +96,10 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
       if (location.isAmbiguous === true || location.nodes.length === 0) continue
       const stopped = replicaCount(change.after) === 0
       const moves = !stopped && risks.some(({ needsConfirmation }) => needsConfirmation)
-      store.saveLocation(connectionId, change.id, { nodes: moves ? [] : location.nodes, ...(stopped && { stoppedWith: dataSettings(change.after) }) })
+      store.saveLocation(connectionId, change.id, {
+        nodes: moves ? [] : location.nodes,
+        ...(stopped && { stoppedWith: dataSettings(change.after) }),
+      })
     }
     const risks = assessed.flatMap((each) => each.risks)
     const mayMove = isAccepted ? [] : assessed.filter((each) => each.risks.length > 0)

@@ -81,7 +81,10 @@ test('a drain that only paused its node removes the extra tasks and activates th
   const [task] = await client.services.tasks({ connectionId, service: 'single' })
   const node = task?.nodeId ?? ''
   const before = await modes()
-  await runUntil({ kind: 'node.drain', node, scaleUpFirst: true }, atStep(/elsewhere too/))
+  await runUntil(
+    { kind: 'node.drain', node, scaleUpFirst: true, acceptDataLoss: true },
+    atStep(/elsewhere too/),
+  )
   expect(await modes()).not.toEqual(before)
   await restart()
   expect(await modes()).toEqual(before)
@@ -91,7 +94,7 @@ test('a drain that only paused its node removes the extra tasks and activates th
 })
 
 test('a node that is already draining stays drained, and the next start offers to undo that', async () => {
-  await runUntil({ kind: 'node.drain', node: 'demo-node3' }, atStep(/is empty/))
+  await runUntil({ kind: 'node.drain', node: 'demo-node3', acceptDataLoss: true }, atStep(/is empty/))
   await restart()
   expect(await availability('demo-node3')).toBe('drain')
   await eventually(

@@ -157,7 +157,10 @@ describe('a change to a service with data', () => {
     const recorded = await assess({ ...old, last, volumes: { node1: {}, node2: {} } })
     expect(recorded).toMatchObject({ location: { nodes: ['id-node2'] }, risks: [] })
     // A restore moved it to node1 while it was stopped.
-    const moved = { before: specOf({ replicas: 0, constraints: ['node.hostname==node1'] }), after: onNode('node1') }
+    const moved = {
+      before: specOf({ replicas: 0, constraints: ['node.hostname==node1'] }),
+      after: onNode('node1'),
+    }
     const found = await assess({ ...old, ...moved, last, volumes: { node1: {}, node2: {} } })
     expect(found).toMatchObject({ location: { nodes: ['id-node1'] }, risks: [] })
   })

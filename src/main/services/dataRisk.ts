@@ -65,7 +65,7 @@ export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataL
       service: name,
       volumes: [used.Source],
       needsConfirmation: true,
-      text: `${name} would use ${next.Source} instead of ${used.Source} at ${used.Target}.`,
+      text: `${name} would mount ${next.Source} instead of ${used.Source} at ${used.Target}.`,
       detail: `Its current data stays in ${used.Source} and is not copied, so it starts with empty or old data. Keep ${used.Source}, or use Migrate under Storage to copy the data.`,
     }
   })
@@ -101,7 +101,7 @@ export function findMove(
     detail,
   })
   const data = (ids: readonly string[]): string =>
-    `its data in ${listed(volumes)} on ${nodeNames(ids, nodes)}`
+    `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} on ${nodeNames(ids, nodes)}`
 
   const lost = location.nodes.flatMap((id) => {
     const reason = whyUnusable(nodes.get(id), change, fitting, location.nodes.length)

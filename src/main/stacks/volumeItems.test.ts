@@ -215,6 +215,11 @@ describe('an external share that only some nodes know', () => {
     expect(findingsFor(having('media', nfs, 'node1', 'node2', 'node10'))).toEqual([])
   })
 
+  it('is a warning if the other nodes could not be read', () => {
+    const onlyNode1 = new Map([...having('media', nfs, 'node1')].slice(0, 1))
+    expect(findingsFor(onlyNode1)).toMatchObject([{ code: 'plan.shareMissing' }])
+  })
+
   it('is not offered with a masked password', () => {
     const cifs = { driver: 'local', type: 'cifs', o: 'username=ana,password=secret', device: '//files/media' }
     const [finding] = findingsFor(having('media', cifs, 'node1'))

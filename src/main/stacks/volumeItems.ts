@@ -242,8 +242,9 @@ function findMissingShare(
     fitting.filter(({ hostname }) =>
       places.some((place) => place.hostname === hostname && place.state === state && !isShare(place)),
     )
-  const [absent, local] = [withoutShare('absent'), withoutShare('there')]
-  if (absent.length + local.length === 0) return []
+  const [absent, local, unread] = [withoutShare('absent'), withoutShare('there'), withoutShare('unread')]
+  const known = [...absent, ...local]
+  if (known.length + unread.length === 0) return []
   const names = (some: readonly SwarmNode[]): string => listed(some.map(({ hostname }) => hostname))
   const { driver = 'local', ...options } = share.options
   // A password is masked here, so such a volume cannot be copied.
@@ -252,7 +253,10 @@ function findMissingShare(
     {
       severity: 'warning',
       code: 'plan.shareMissing',
-      message: `The external volume ${name} is a share on ${share.hostname}, but on ${names([...absent, ...local])}, ${listed(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
+      message:
+        known.length === 0
+          ? `The external volume ${name} is a share on ${share.hostname}, but ${names(unread)} could not be checked. On a node without it, ${listed(services)} gets an empty local volume.`
+          : `The external volume ${name} is a share on ${share.hostname}, but on ${names(known)}, ${listed(services)} would get ${local.length === 0 ? 'an empty' : 'a'} local volume instead.`,
       hint: `${local.length === 0 ? '' : `Remove the local volume on ${names(local)}. `}Create the share’s volume on those nodes under Storage, or declare it with driver_opts in the file.`,
       item: name,
       kind: 'volume',

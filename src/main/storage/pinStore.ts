@@ -46,8 +46,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
     saveLocation: (connectionId: string, serviceId: string, location: LastLocation): void =>
       write(connectionId, serviceId, location, read(connectionId, serviceId)?.pin ?? null),
     pin: (connectionId: string, serviceId: string): Pin | null => read(connectionId, serviceId)?.pin ?? null,
-    addPin: (connectionId: string, pin: Pin): void =>
-      write(connectionId, pin.id, { nodes: pin.nodes }, pin),
+    addPin: (connectionId: string, pin: Pin): void => write(connectionId, pin.id, { nodes: pin.nodes }, pin),
     removePin: (connectionId: string, serviceId: string): void => {
       const found = read(connectionId, serviceId)
       if (found !== undefined) write(connectionId, serviceId, found.location, null)
