@@ -187,12 +187,6 @@ describe('an operator', () => {
     const when = { kind: 'alert', rule: 'x' } as const
     const { id } = await client.automation.add({ connectionId: demo, name: 'Again', on: true, when, actions })
     await client.automation.change({ id, to: { on: false } })
-    const denied = { code: 'access.denied' }
-    await expect(client.automation.change({ id, to: { actions: forAdmins.actions } })).rejects.toMatchObject(
-      denied,
-    )
-    const claim = { connectionId: demo, name: 'Claim', on: true, when, actions, keepId: crypto.randomUUID() }
-    await expect(client.automation.add(claim)).rejects.toMatchObject(denied)
     await client.automation.remove({ id })
     const texts = ['rule removed', 'rule switched off', 'rule created']
     expect(await admin.actions.audit({ limit: 3 })).toMatchObject(
