@@ -51,12 +51,12 @@ test.describe(() => {
       const row = screen.main.getByRole('row', { name: /Backed up shop_db/ })
       await expect(row).toContainText('disk')
       expect(readdirSync(join(folder, 'lab', 'shop_db'))).toEqual([
-        expect.stringMatching(/Z\.json$/),
-        expect.stringMatching(/Z\.sql\.zst$/),
+        expect.stringMatching(/Z-\w+\.json$/),
+        expect.stringMatching(/Z-\w+\.sql\.zst$/),
       ])
 
       await row.getByRole('button', { name: 'Restore shop_db' }).click()
-      await expect(dialog).toContainText('This copy has never been restored')
+      await expect(dialog).toContainText('This backup has never been restored')
       await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
       await expect(dialog).toContainText('loaded into the new volume shop_db-again on node1')
       await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
@@ -86,7 +86,7 @@ test(
     }
     const checksums = (volume: string) => inVolume(volume, 'find . -type f -exec sha256sum {} + | sort')
     // Large enough for a multipart upload.
-    await inVolume('uploads', 'mkdir photos; head -c 20M /dev/urandom > photos/large; echo hello > note')
+    await inVolume('uploads', 'mkdir photos; head -c 40M /dev/urandom > photos/large; echo hello > note')
     const original = await checksums('uploads')
     expect(original).toContain('./photos/large')
 
@@ -101,6 +101,9 @@ test(
     await dialog.root.getByLabel('Secret key', { exact: true }).fill(s3.secretKey)
     await dialog.root.getByRole('switch', { name: /^Encrypt backups/ }).press('Space')
     await dialog.root.getByLabel('Passphrase', { exact: true }).fill('correct horse battery staple')
+    await dialog.root
+      .getByLabel('Repeat the passphrase', { exact: true })
+      .fill('correct horse battery staple')
     await dialog.verb('Add destination').click()
     await dialog.confirm('Back up uploads')
     const row = screen.main.getByRole('row', { name: /Backed up uploads/ })

@@ -8,7 +8,15 @@ import type { Cluster } from '../swarm/cluster.ts'
 import { failTask } from '../swarm/lifecycle.ts'
 import { containerLoad } from '../swarm/load.ts'
 import type { Answer, Call, Route } from './router.ts'
-import { isScratch, makeScratch, scratchArchive, scratchBody, turnScratch } from './scratchContainers.ts'
+import {
+  isScratch,
+  makeScratch,
+  scratchArchive,
+  scratchBody,
+  scratchStat,
+  takeScratchArchive,
+  turnScratch,
+} from './scratchContainers.ts'
 import { tasksHere } from './volumeRoutes.ts'
 
 export const containerRoutes: readonly Route[] = [
@@ -66,6 +74,11 @@ const goFolder = 2 ** 31
 async function sendArchive(call: Call): Promise<'streamed'> {
   const { request, response, query } = call
   const [id = ''] = call.parts
+  if (isScratch(id) && request.method === 'HEAD') {
+    const stat = Buffer.from(JSON.stringify(scratchStat(query.get('path') ?? '/')))
+    response.writeHead(200, { 'X-Docker-Container-Path-Stat': stat.toString('base64') }).end()
+    return 'streamed'
+  }
   if (isScratch(id)) {
     response.writeHead(200, { 'Content-Type': 'application/x-tar' })
     for await (const piece of scratchArchive(id, new Date(call.simulation.cluster.clock.now())))
@@ -111,7 +124,7 @@ async function sendArchive(call: Call): Promise<'streamed'> {
 
 async function takeArchive(call: Call): Promise<Answer> {
   if (isScratch(call.parts[0] ?? '')) {
-    await buffer(call.request)
+    await takeScratchArchive(call.request)
     return {}
   }
   const files = filesHere(call)

@@ -1,7 +1,9 @@
 // Containers outside of services, as copies, backups and restores make them: they take and give files, and run scripts that this
 // demo answers. Also what the tools of databases print in the containers of tasks.
 import { randomBytes } from 'node:crypto'
-import { pack, type Pack } from 'tar-stream'
+import { posix } from 'node:path'
+import type { Readable } from 'node:stream'
+import { extract, pack, type Pack } from 'tar-stream'
 import { z } from 'zod'
 import { hash32 } from '../random.ts'
 
@@ -65,6 +67,25 @@ export function scratchArchive(id: string, modified: Date): Pack {
     )
   archive.finalize()
   return archive
+}
+
+/** File sizes by name. The demo keeps no content, and the file names of different volumes do not collide. */
+const uploadedSizes = new Map<string, number>()
+
+export async function takeScratchArchive(archive: Readable): Promise<void> {
+  const tar = extract()
+  archive.on('error', () => tar.destroy())
+  archive.pipe(tar)
+  for await (const entry of tar) {
+    uploadedSizes.set(posix.basename(entry.header.name), entry.header.size)
+    entry.resume()
+  }
+}
+
+/** For HEAD /containers/{id}/archive. Every path exists, as the files of a simulated database server must. */
+export function scratchStat(path: string): object {
+  const name = posix.basename(path)
+  return { name, size: uploadedSizes.get(name) ?? 0, mode: 0o644, linkTarget: '' }
 }
 
 const sqlDump = (end: string, name: string): string =>

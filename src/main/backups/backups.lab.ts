@@ -241,7 +241,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     const place = { kind: 'ssh', endpoint: sshTo(1), path: '/srv/backups' } as const
     await save({ name: 'vault', place, passphrase: 'open sesame' })
     await survivesLostNode('vault')
-    expect(labScript('exec', 'node1', 'ls', '/srv/backups/lab/shop_db')).toMatch(/Z\.sql\.zst\.age$/m)
+    expect(labScript('exec', 'node1', 'ls', '/srv/backups/lab/shop_db')).toMatch(/Z-\w+\.sql\.zst\.age$/m)
   }, 1_200_000)
 })
 

@@ -1,4 +1,5 @@
 // What a restore would do, before it does it.
+import type { Consequence } from '../../shared/model/operation.ts'
 import { preciseBytes } from '../../shared/units.ts'
 import { withoutDigest } from '../../shared/words.ts'
 import { consequence, listed } from '../actions/consequence.ts'
@@ -8,13 +9,14 @@ import { readService } from '../live/rawService.ts'
 import { movedSpec } from '../storage/moveService.ts'
 import { moveOf, pinnedTo, restorePlan, type RestoreAction, type RestorePlan } from './restorePlan.ts'
 import { roomOn } from './roomOn.ts'
+import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 
 /** Errors: those of `restorePlan`. */
 export async function previewRestore(action: RestoreAction, asked: Asked): Promise<PreviewBody> {
   const { tools, signal } = asked
   const state = await tools.picture(signal)
   const plan = await restorePlan(action, asked)
-  const { copy, node, volume, replaces, server, users, from } = plan
+  const { copy, node, volume, isInPlace, share, leftShare, server, users, from } = plan
   const names = listed(users.map(({ name }) => name))
   const isOne = users.length === 1
   const day = dayOf(copy.createdAt)
@@ -26,73 +28,105 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
   })
   const loaded = consequence(
     'busy',
-    replaces === null
+    !isInPlace
       ? `The backup is loaded into the new volume ${volume} on ${node.hostname}.`
-      : `The backup is first loaded beside ${replaces} on ${node.hostname}.`,
+      : share === null
+        ? `The backup is first loaded beside ${volume} on ${node.hostname}.`
+        : `The backup is first loaded into a hidden folder on ${share.address}.`,
     server === null
       ? ''
       : `A temporary ${withoutDigest(server.image)} container without network loads it. Roles, users and passwords are those of the backup.`,
   )
+  const moved = [
+    users.length === 0
+      ? consequence('idle', 'No service uses the new volume yet.')
+      : consequence(
+          'warn',
+          `${names} ${isOne ? 'restarts' : 'restart'} with the new volume.`,
+          `What ${isOne ? 'it has' : 'they have'} written since ${day} is not in it${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
+        ),
+    ...(leftShare === null
+      ? []
+      : [
+          consequence(
+            'bad',
+            `${names} ${isOne ? 'leaves' : 'leave'} the share ${leftShare}.`,
+            `The new volume is on the disk of ${node.hostname}, so all replicas run there and fail with that node. To stay on the share, restore in place.`,
+          ),
+        ]),
+    ...pins.map(({ name, gone, come }) =>
+      consequence(
+        'warn',
+        `${name} will run on ${node.hostname} only, where its data is.`,
+        [
+          gone.length === 0 ? '' : `${listed(gone)} is removed from its constraints.`,
+          come.length === 0 ? '' : `${listed(come)} is added.`,
+        ]
+          .filter(Boolean)
+          .join(' '),
+      ),
+    ),
+  ]
+  const replaced = [
+    consequence(
+      'bad',
+      `${volume} gets the data of ${day}.`,
+      share === null
+        ? `All its current files move to a volume named ${volume}-before-DATE. Remove that once you are sure.`
+        : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that once you are sure.`,
+    ),
+    ...(users.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${names} ${isOne ? 'is' : 'are'} stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end.`,
+            `${isOne ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' Stop clients of the share outside this swarm yourself.'}`,
+          ),
+        ]),
+  ]
   const body: PreviewBody = {
     subject: copy.name,
-    title: replaces === null ? `Restore ${copy.name} into ${volume}?` : `Restore ${copy.name} in place?`,
+    title: isInPlace ? `Restore ${copy.name} in place?` : `Restore ${copy.name} into ${volume}?`,
     intro: `Backup of ${day}: ${preciseBytes(copy.bytes)} from ${copy.node}.`,
-    consequences:
-      replaces === null
-        ? [
-            loaded,
-            ...(users.length === 0
-              ? [consequence('idle', 'No service uses the new volume yet.')]
-              : [
-                  consequence(
-                    'warn',
-                    `${names} ${isOne ? 'restarts' : 'restart'} with the new volume.`,
-                    `What ${isOne ? 'it has' : 'they have'} written since ${day} is not in it${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
-                  ),
-                ]),
-            ...pins.map(({ name, gone, come }) =>
-              consequence(
-                'warn',
-                `${name} will run on ${node.hostname} only, where its data is.`,
-                [
-                  gone.length === 0 ? '' : `${listed(gone)} is removed from its constraints.`,
-                  come.length === 0 ? '' : `${listed(come)} is added.`,
-                ]
-                  .filter(Boolean)
-                  .join(' '),
-              ),
-            ),
-            ...roomOn(node, copy.bytes, tools),
-          ]
-        : [
-            loaded,
-            consequence(
-              'bad',
-              `${replaces} gets the data of ${day}.`,
-              `The current data moves to the volume ${volume}. Remove it once you are sure.`,
-            ),
-            ...(users.length === 0
-              ? []
-              : [
-                  consequence(
-                    'warn',
-                    `${names} ${isOne ? 'is' : 'are'} stopped for a few seconds at the end.`,
-                    `${isOne ? 'It keeps' : 'They keep'} running while the backup loads.`,
-                  ),
-                ]),
-            ...roomOn(node, copy.bytes, tools),
-          ],
-    confirm:
-      replaces === null
-        ? 'Restore into new volume'
-        : users.length === 0
-          ? 'Restore in place'
-          : `Stop ${names} and restore`,
-    destructive: replaces !== null,
-    typedName: replaces === null ? null : copy.name,
+    consequences: [
+      ...sourceWarnings(plan, tools),
+      loaded,
+      ...(isInPlace ? replaced : moved),
+      // Files go straight to a share. A database is loaded on the node's disk first.
+      ...(share === null || server !== null ? roomOn(node, copy.bytes, tools) : []),
+    ],
+    confirm: !isInPlace
+      ? 'Restore into new volume'
+      : users.length === 0
+        ? 'Restore in place'
+        : `Stop ${names} and restore`,
+    destructive: isInPlace,
+    typedName: isInPlace ? copy.name : null,
     note: null,
   }
-  return replaces === null ? withStackFiles(body, plan, action, asked) : body
+  return isInPlace ? body : withStackFiles(body, plan, action, asked)
+}
+
+/** Reasons why the backup may not be the one that the user means. */
+function sourceWarnings({ copy, from }: RestorePlan, { copies }: Asked['tools']): Consequence[] {
+  const warnings: Consequence[] = []
+  if (!copies.isOwn(copy))
+    warnings.push(
+      consequence(
+        'warn',
+        'This backup is from another swarm.',
+        `It was made in “${copy.cluster}”${copy.swarmId === undefined ? '' : ` (swarm ID ${copy.swarmId})`}. Data with the same name here may be unrelated.`,
+      ),
+    )
+  if (copy.volume !== null && from !== null && from !== copy.volume.name)
+    warnings.push(
+      consequence('warn', `This is a backup of ${copy.volume.name}, which ${from} has since replaced.`),
+    )
+  if (copy.tested?.passed === false)
+    warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))
+  if (copy.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
+  return warnings
 }
 
 const stale = (stack: string) =>

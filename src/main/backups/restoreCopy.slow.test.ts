@@ -68,4 +68,17 @@ volumes:
     const { items } = await plan(source)
     expect(items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   }
+
+  // The file does not declare mounts that were added by hand. That must not prevent a restore.
+  for (const name of ['first', 'second'])
+    await done({ kind: 'volume.mount', service: 'notes_app', name, target: `/${name}`, stackFile: false })
+  await done({
+    kind: 'backup.create',
+    sources: [{ kind: 'volume', volume: 'first', node: 'demo-node4' }],
+    destination,
+  })
+  const added = readdirSync(join(folder, 'lab/first')).find((each) => each.endsWith('.json')) ?? ''
+  const byHand = { ...restore('first-2', 'demo-node4'), copy: `lab/first/${added}`, name: 'first' }
+  expect((await demo.preview(byHand)).consequences.at(-1)?.tone).toBe('warn')
+  await done(byHand)
 }, 240_000)

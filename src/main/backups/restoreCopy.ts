@@ -1,52 +1,79 @@
-// Restores a copy: loads it into a new volume while everything runs on. Then services move to that, or it takes the place of the present
-// data, which stays in the volume beside it.
+// Restores a backup. It is loaded into a staging area while the services keep running, and verified there. It then becomes a new volume,
+// to which services can move, or replaces the current data, which is kept.
 import { AppError } from '../../shared/errors.ts'
 import { pause } from '../../shared/pause.ts'
-import type { Accepted, ActionTools, StepTools } from '../actions/accepted.ts'
+import type { Accepted, ActionTools } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
 import type { Engine } from '../engine/engine.ts'
+import type { Host } from '../engine/hosts/host.ts'
+import { pullImage } from '../images/pullImage.ts'
 import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
 import { startingAgain, stopping } from '../storage/stopServices.ts'
-import { createVolume, holdersOf, removeVolume, type VolumeWish } from '../storage/volumeVerbs.ts'
-import { loadCopy } from './loadCopy.ts'
-import { moveOf, restorePlan, type RestoreAction, type RestorePlan } from './restorePlan.ts'
-import { swapVolumes } from './swapVolumes.ts'
+import { createVolume, holdersOf, removeVolume } from '../storage/volumeVerbs.ts'
+import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './loadCopy.ts'
+import {
+  hasStarted,
+  moveOf,
+  restorePlan,
+  volumeExists,
+  type RestoreAction,
+  type RestorePlan,
+} from './restorePlan.ts'
+import {
+  createStaging,
+  mixedShare,
+  newStaging,
+  releaseStaging,
+  removeAbandonedStaging,
+  removeStaging,
+  type Staging,
+} from './restoreStaging.ts'
+import { isScratch, tidyScratch } from './scratch.ts'
+import { runShareScript, SHARE_BEFORE_PREFIX, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
+import { findImageWithShell, runVolumeScript, type ScriptJob, type ScriptResult } from './swapVolumes.ts'
+import { verifyingServices, verifyVolume } from './verifyRestore.ts'
 
-const removingMs = 30_000
-/** A task's container may go on for a while after its service was scaled to none. */
-const endingMs = 60_000
+/** A task's container can keep running for a while after its service was scaled to 0. */
+const STOP_TIMEOUT_MS = 60_000
+/** Two renames in a local volume, but one for each top-level entry on a share. */
+const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
+const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Nothing is changed before the first step. Errors: those of `restorePlan`. */
 export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<Accepted> {
   const { tools } = asked
   const plan = await restorePlan(action, asked)
-  const { copy, node, volume, replaces, users } = plan
-  const wish = { name: volume, driver: 'local', options: {}, labels: copy.volume?.labels ?? {} }
-  const done: string[] = []
-  const load = loading(plan, wish, tools, () => done.push(`${volume} on ${node.hostname} holds the backup`))
-  const steps =
-    replaces === null
-      ? [load, ...(await moves(plan, action, asked))]
-      : [
-          load,
-          ...replacing(plan, replaces, tools, () =>
-            done.push(`${replaces} holds the backup, and ${volume} what was there before`),
-          ),
+  const { volume, isInPlace, users } = plan
+  const restore = new Restore(plan, tools)
+  const stops = users.flatMap(({ id, name, mode }) =>
+    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
+  )
+  const steps = [
+    restore.loading(),
+    ...(isInPlace
+      ? [
+          ...stops.map((service) => stopping(service, tools.secondTasks)),
+          restore.replacing(),
+          ...(stops.length === 0 ? [] : [startingAgain(stops, tools.secondTasks)]),
+          restore.cleaningUp(),
         ]
-  const closing = {
-    done: () =>
-      `${done.at(-1) ?? ''}${replaces === null && users.length > 0 ? `; ${listed(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it` : ''}`,
-    standing: () => done.at(-1) ?? 'Everything is as it was',
-  }
-  const name = replaces ?? volume
+      : [restore.cleaningUp(), ...(await moves(plan, action, asked))]),
+    ...(users.length === 0 ? [] : [verifyingServices(plan, tools)]),
+  ]
+  const moved =
+    isInPlace || users.length === 0
+      ? ''
+      : `; ${listed(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
+  const closing = { done: () => restore.describe() + moved, standing: () => restore.describe() }
   return {
-    target: { kind: 'volume', id: name, name },
+    target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
     warnings: [],
     undo: null,
     action,
+    leftovers: () => restore.leftovers(),
   }
 }
 
@@ -55,89 +82,279 @@ async function moves(plan: RestorePlan, { stackFile }: RestoreAction, asked: Ask
   const state = await tools.picture(asked.signal)
   return plan.users.map((service) => {
     const move = moveOf(plan, service, state)
-    const wish = { service: service.id, stackFile }
+    const options = { service: service.id, stackFile }
     const keeper: FileKeeper = (engine, signal) =>
-      tools.stackFile.keeper({ ...asked, engine, signal }, wish, (spec) => movedSpec(spec, move))
-    return moving(service, move, () => {}, keeper)
+      tools.stackFile.keeper({ ...asked, engine, signal }, options, (spec) => movedSpec(spec, move))
+    return moving(service, move, () => {}, keeper, tools)
   })
 }
 
-/** Where it fails or is stopped, the volume goes again. */
-function loading(plan: RestorePlan, wish: VolumeWish, tools: ActionTools, onDone: () => void): Step {
-  const { copy, node, volume } = plan
-  return {
-    title: `Load the backup of ${copy.name} into ${volume} on ${node.hostname}`,
-    async *take(_: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const host = await tools.nodeHost(node.id, signal)
-      const isNew = await createVolume(await host.engine(signal), wish, signal)
-      if (!isNew)
-        throw new AppError('input.invalid', `${node.hostname} has a volume ${volume} already.`, {
-          field: 'volume',
-        })
-      try {
-        const holds = yield* loadCopy(host, plan, volume, tools, signal)
-        onDone()
-        return { state: 'done', detail: holds }
-      } catch (error) {
-        const late = AbortSignal.timeout(removingMs)
-        await host
-          .engine(late)
-          .then((engine) => removeVolume(engine, volume, true, late))
-          .catch(() => {
-            // It is named when the name is used again.
-          })
-        if (signal.aborted) return { state: 'stopped' }
-        throw error
-      }
-    },
-  }
-}
+/** The steps that change data, and the state that they share. */
+class Restore {
+  readonly #plan: RestorePlan
+  readonly #tools: ActionTools
+  /** Set while a staging volume may exist. */
+  #staging: Staging | null = null
+  /** The volume or folder that receives the earlier data. */
+  readonly #before: string | null
+  /** Set while the new volume exists without the complete backup. */
+  #isPartial = false
+  #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
+  #expected: readonly ExpectedFile[] = []
 
-/** Services stand still only while two folders are renamed. */
-function replacing(
-  { copy, node, volume, users, server }: RestorePlan,
-  replaces: string,
-  tools: ActionTools,
-  onDone: () => void,
-): Step[] {
-  const stops = users.flatMap(({ id, name, mode }) =>
-    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
-  )
-  const images = [server?.image, copy.image, ...users.map(({ image }) => image)].filter(
-    (image) => typeof image === 'string',
-  )
-  const swap: Step = {
-    title: `Replace the data of ${replaces}`,
-    async *take(_: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const host = await tools.nodeHost(node.id, signal)
-      yield { detail: `Waiting until nothing uses ${replaces}` }
-      await untilFree(await host.engine(signal), replaces, signal)
-      if (signal.aborted) return { state: 'stopped' }
-      // A stop does not cut it off in the middle: it takes a moment.
-      yield* swapVolumes(
-        host,
-        { one: replaces, other: volume, images, logins: tools.logins },
-        AbortSignal.timeout(endingMs),
-      )
-      onDone()
-      return { state: 'done', detail: `What was there before is in ${volume}` }
-    },
+  constructor(plan: RestorePlan, tools: ActionTools) {
+    this.#plan = plan
+    this.#tools = tools
+    const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
+    const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
+    this.#before = plan.isInPlace ? prefix + stamp : null
   }
-  return [
-    ...stops.map((service) => stopping(service, tools.secondTasks)),
-    swap,
-    ...(stops.length === 0 ? [] : [startingAgain(stops, tools.secondTasks)]),
-  ]
+
+  /** Says where the data is. */
+  describe(): string {
+    const { volume, node, share } = this.#plan
+    const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
+    if (this.#phase === 'unchanged') return 'The current data was not changed'
+    if (before === null) return `${volume} on ${node.hostname} holds the backup`
+    return this.#phase === 'restored'
+      ? `${volume} holds the backup, and ${before} what was there before`
+      : `The earlier data is in ${volume} on ${node.hostname} or in ${before}`
+  }
+
+  leftovers(): string[] {
+    const { volume, node } = this.#plan
+    return this.#isPartial
+      ? [
+          `${volume} holds only part of the backup; to remove it, run on ${node.hostname}: docker volume rm ${volume}`,
+        ]
+      : []
+  }
+
+  loading(): Step {
+    const { copy, node, volume, isInPlace } = this.#plan
+    return {
+      title: `Load the backup of ${copy.name} ${isInPlace ? 'beside' : 'into'} ${volume} on ${node.hostname}`,
+      take: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
+    }
+  }
+
+  replacing(): Step {
+    return {
+      title: `Replace the data of ${this.#plan.volume}`,
+      take: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
+    }
+  }
+
+  cleaningUp(): Step {
+    return { title: 'Remove temporary data', always: true, take: (_, signal) => this.#cleanUp(signal) }
+  }
+
+  async *#unlessStopped(
+    work: AsyncGenerator<Glimpse, Outcome>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Glimpse, Outcome> {
+    try {
+      return yield* work
+    } catch (error) {
+      if (signal.aborted && this.#phase !== 'swapping') return { state: 'stopped' }
+      throw error
+    }
+  }
+
+  async *#load(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    const { copy, node, volume, share, server, database, isInPlace } = this.#plan
+    const { copies, logins } = this.#tools
+    const host = await this.#tools.nodeHost(node.id, signal)
+    const staging = await this.#prepare(host, signal)
+    // A server loads a dump on the node's disk even for a share, because the share's root is in use.
+    const folder = share === null || staging === null ? null : shareStagingFolder(staging.staging)
+    const isUpload = folder !== null && server === null
+    const target = {
+      volume: isUpload ? volume : (staging?.staging ?? volume),
+      folder: isUpload ? folder : null,
+      database: database?.mount ? database : null,
+    }
+    let loaded: Loaded
+    try {
+      loaded = yield* loadCopy(host, this.#plan, target, this.#tools, signal)
+    } catch (error) {
+      if (!signal.aborted) await copies.recordLoad(copy, { error })
+      throw error
+    }
+    const { holds, expected } = loaded
+    this.#expected = expected
+    if (staging !== null && folder !== null && !isUpload) {
+      yield { detail: `Copying the database to ${volume}` }
+      this.#check(await runShareScript(this.#job(host, staging), 'upload', staging, signal))
+    }
+    const location =
+      folder === null ? { volume: target.volume, folder: '' } : { volume, folder: `${folder}/volume` }
+    await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
+    await copies.recordLoad(copy, { holds })
+    if (!isInPlace) {
+      if (staging !== null) {
+        await this.#createNewVolume(host, signal)
+        await this.#swap(host, staging)
+      }
+      this.#isPartial = false
+      this.#phase = 'restored'
+    }
+    return { state: 'done', detail: holds }
+  }
+
+  /** @returns null if the node cannot run the swap script, and the backup goes straight into the new volume */
+  async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
+    const { volume, share, isInPlace } = this.#plan
+    const { logins } = this.#tools
+    const engine = await host.engine(signal)
+    await tidyScratch(engine, signal)
+    await removeAbandonedStaging(host, logins, signal).catch(() => {
+      // Another restore's leftovers must not prevent this one.
+    })
+    const image = (await this.#findImage(engine, signal)) ?? (isInPlace ? FALLBACK_IMAGE : null)
+    if (image !== null) {
+      const staging = newStaging({ target: volume, before: this.#before, isShare: share !== null, image })
+      this.#staging = staging
+      await createStaging(host, staging, signal)
+      const job = this.#job(host, staging)
+      try {
+        this.#check(
+          await (share === null
+            ? runVolumeScript(job, 'probe', staging, signal)
+            : runShareScript(job, 'prepare', staging, signal)),
+        )
+        return staging
+      } catch (error) {
+        if (isInPlace || signal.aborted) throw error
+      }
+    }
+    await this.#createNewVolume(host, signal)
+    return null
+  }
+
+  /** Pulls only an image that the restore or a moving service needs on this node anyway. */
+  async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
+    const { copy, server, users } = this.#plan
+    const needed = server?.image ?? users[0]?.image
+    const images = [needed, copy.image, ...users.map(({ image }) => image), FALLBACK_IMAGE]
+    const found = await findImageWithShell(
+      engine,
+      images.filter((image) => typeof image === 'string'),
+      signal,
+    )
+    if (found !== null || needed === undefined) return found
+    return pullImage(engine, needed, this.#tools.logins, signal).then(
+      () => findImageWithShell(engine, [needed], signal),
+      () => null,
+    )
+  }
+
+  async #createVolume(host: Host, name: string, signal: AbortSignal): Promise<boolean> {
+    const labels = this.#plan.copy.volume?.labels ?? {}
+    return createVolume(await host.engine(signal), { name, driver: 'local', options: {}, labels }, signal)
+  }
+
+  async #createNewVolume(host: Host, signal: AbortSignal): Promise<void> {
+    const { node, volume } = this.#plan
+    if (!(await this.#createVolume(host, volume, signal))) throw volumeExists(node, volume)
+    this.#isPartial = true
+  }
+
+  async *#replace(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    const { node, volume, share, mounted } = this.#plan
+    const [staging, before] = [this.#staging, this.#before]
+    if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
+    yield { detail: `Waiting until nothing uses ${volume}` }
+    for (const each of mounted)
+      await untilFree(await this.#tools.nodeHost(each.nodeId, signal), each.volume, signal)
+    const host = await this.#tools.nodeHost(node.id, signal)
+    signal.throwIfAborted()
+    if (
+      share === null &&
+      !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
+    )
+      throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
+    yield { detail: `Replacing the data of ${volume}` }
+    this.#phase = 'swapping'
+    await this.#swap(host, staging)
+    this.#phase = 'restored'
+    return { state: 'done', detail: `The earlier data is in ${before}` }
+  }
+
+  /** Ignores a stop by the user, which would leave the swap half done. */
+  async #swap(host: Host, staging: Staging): Promise<void> {
+    const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
+    const run = staging.isShare ? runShareScript : runVolumeScript
+    const result = await run(this.#job(host, staging), 'swap', staging, signal)
+    if (staging.isShare && result.status === SHARE_IS_MIXED) throw mixedShare(staging)
+    // The script has moved the earlier content back.
+    if (staging.isShare && result.status === 1) this.#phase = 'unchanged'
+    this.#check(result)
+    const content = {
+      volume: staging.target,
+      folder: '',
+      expected: this.#expected,
+      logins: this.#tools.logins,
+    }
+    await verifyVolume(await host.engine(signal), content, signal)
+  }
+
+  async *#cleanUp(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    const { node, volume } = this.#plan
+    const staging = this.#staging
+    if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
+    yield { detail: 'Removing temporary data' }
+    try {
+      const host = await this.#tools.nodeHost(node.id, signal)
+      const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
+      const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
+      if (removed?.isUntouched === true) this.#phase = 'unchanged'
+      if (this.#isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
+      this.#isPartial = false
+      return { state: 'done', detail: '' }
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error)
+      const [left = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
+        this.leftovers()
+      return { state: 'failed', detail: `${reason} ${left}` }
+    } finally {
+      if (staging !== null) releaseStaging(staging)
+    }
+  }
+
+  #job(host: Host, { image }: Staging): ScriptJob {
+    return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
+  }
+
+  #check({ status, output }: ScriptResult): void {
+    if (status === 0) return
+    const { copy, volume, share, isInPlace } = this.#plan
+    const error = new AppError(
+      'host.commandFailed',
+      `The backup could not be put into ${volume}: ${output || `status ${status}`}.`,
+      isInPlace ? { hint: 'Restore into a new volume and move the services to it.' } : {},
+    )
+    throw explainLoadError(error, copy, share !== null)
+  }
 }
 
 /** Errors: `volume.inUse`. */
-async function untilFree(engine: Engine, volume: string, signal: AbortSignal): Promise<void> {
-  const until = Date.now() + endingMs
+async function untilFree(host: Host, volume: string, signal: AbortSignal): Promise<void> {
+  const deadline = Date.now() + STOP_TIMEOUT_MS
   for (;;) {
-    const running = (await holdersOf(engine, volume, signal)).filter((each) => each.running)
-    if (running.length === 0 || signal.aborted) return
-    if (Date.now() > until)
-      throw new AppError('volume.inUse', `${listed(running.map(({ name }) => name))} still uses ${volume}.`)
+    const engine = await host.engine(signal)
+    const names: string[] = []
+    for (const holder of await holdersOf(engine, volume, signal)) {
+      // A task's container is about to start, and a backup reads through a container that never starts.
+      if (
+        holder.running &&
+        (holder.task || isScratch(holder) || (await hasStarted(engine, holder.id, signal)))
+      )
+        names.push(isScratch(holder) ? 'A running backup' : holder.name)
+    }
+    if (names.length === 0) return
+    if (Date.now() > deadline) throw new AppError('volume.inUse', `${listed(names)} still uses ${volume}.`)
     await pause(500, signal)
+    signal.throwIfAborted()
   }
 }

@@ -6,13 +6,15 @@ import { AppError } from '../../shared/errors.ts'
 import type { Engine } from '../engine/engine.ts'
 import { askJson } from '../engine/ask.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
-import { labelMap, listOf, parseRecord, whole } from '../engine/fields.ts'
+import { labelMap, listOf, parseRecord, text, whole } from '../engine/fields.ts'
 import { dropContainer } from '../images/makeContainer.ts'
 import { isGone, thisProgram } from '../store/program.ts'
 
-const scratchLabel = 'swarmdeck.backup-scratch'
+export const scratchLabel = 'swarmdeck.backup-scratch'
 /** Ids of containers that are paused for as long as this one is there. */
 const pausedLabel = 'swarmdeck.backup-paused'
+/** On containers that must run to their end, even if the process that started them is gone. */
+export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
 const own = thisProgram()
 
 export const scratchLabels = (paused: readonly string[] = []): Record<string, string> => ({
@@ -25,23 +27,24 @@ const namePrefix = 'swarmdeck-backup-'
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
 
-const record = z.object({ Id: z.string(), Created: whole, Labels: labelMap })
+const record = z.object({ Id: z.string(), Created: whole, State: text, Labels: labelMap })
+
+/** Whether the process that created a container or volume with these labels is gone. */
+export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
+  const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
+  // For a process on another machine, only the age can be checked.
+  const lives = host === hostname() ? undefined : () => true
+  return isGone({ program: program.join(' '), at: createdAt }, own, lives)
+}
 
 /** Removes what programs that are gone have left on an engine, and lets go on what they had paused. */
 export async function tidyScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'containers that backups have left'
   const query = { all: true, filters: { label: [scratchLabel] } }
   const found = listOf(await askJson(engine, { path: '/containers/json', query, about }, signal), about)
-  for (const { Id, Created, Labels } of found.map((each) => parseRecord(record, each, about))) {
-    const [host = '', ...program] = (Labels[scratchLabel] ?? '').split(' ')
-    const at = new Date(Created * 1000).toISOString()
-    // Of a program on another machine, only its age tells.
-    const isLeft = isGone(
-      { program: program.join(' '), at },
-      own,
-      host === hostname() ? undefined : () => true,
-    )
-    if (!isLeft) continue
+  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(record, each, about))) {
+    if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
+    if (State === 'running' && uninterruptibleLabel in Labels) continue
     for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await resume(engine, id, signal)
     await dropContainer(engine, Id, signal)
   }

@@ -1,8 +1,8 @@
-// Two volumes of one node change their data with each other: their folders are renamed, which takes no time and no room.
+// Puts a loaded backup into a local volume by renaming the engine's folders, which takes no time and no disk space.
+// The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
-import type { Glimpse } from '../actions/steps.ts'
 import { imageMeans } from '../apps/imageMeans.ts'
 import { askJson } from '../engine/ask.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -10,90 +10,122 @@ import { parseRecord, text } from '../engine/fields.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { runContainer } from '../images/runContainer.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
-import { scratchLabels } from './scratch.ts'
+import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
 
-/** Whatever fails on its way, each has its own data again, or none: a volume without its folder starts no task. */
-const script = [
-  'cd /volumes && [ -d "$1/_data" ] && [ -d "$2/_data" ] || exit 1',
-  'mv "$1/_data" "$1/_swapped" || exit 1',
-  'mv "$2/_data" "$1/_data" || { mv "$1/_swapped" "$1/_data"; exit 1; }',
-  'mv "$1/_swapped" "$2/_data" || { mv "$1/_data" "$2/_data"; mv "$1/_swapped" "$1/_data"; exit 1; }',
-].join('\n')
+/** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
+export const BEFORE_IS_UNUSED = 80
 
-interface Swap {
-  readonly one: string
-  readonly other: string
-  /** Images that the node has; the first with a shell does it. */
-  readonly images: readonly string[]
+const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
+
+/** Arguments: the volumes' folder, then the staging volume, the target and the volume for the earlier data (empty for a new target). */
+export const volumeScripts = {
+  probe: [START, '[ -d "$staged" ] && [ -w "$staged/.." ]'].join('\n'),
+  swap: [
+    START,
+    '[ -d "$staged" ] && [ -d "$target" ] || exit 1',
+    // rmdir refuses a folder that has any content.
+    'if [ -n "$before" ]; then rmdir "$before" && mv "$target" "$before"; else rmdir "$target"; fi || exit 1',
+    'mv "$staged" "$target" && exit 0',
+    '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
+    'exit 1',
+  ].join('\n'),
+  /** A volume without its folder starts no task, so a swap that was interrupted between its renames can still be completed. */
+  repair: [
+    START,
+    'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
+    '[ -n "$before" ] && [ -d "$4" ] && [ -d "$staged" ] || exit 0',
+    `[ -e "$before" ] && ! rmdir "$before" || exit ${BEFORE_IS_UNUSED}`,
+  ].join('\n'),
+} as const
+
+export interface ScriptJob {
+  readonly host: Host
+  /** Must have a shell. */
+  readonly image: string
   readonly logins: RegistryLogins
+  /** The volume that errors name. */
+  readonly volume: string
 }
 
-/** No container may have one of them. Errors: `host.commandFailed`, those of the engine. */
-export async function* swapVolumes(
-  host: Host,
-  { one, other, images, logins }: Swap,
+export interface ScriptResult {
+  readonly status: number
+  /** The last lines, if the status is not 0. */
+  readonly output: string
+}
+
+/** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */
+export async function runScript(
+  { host, image, logins, volume }: ScriptJob,
+  command: readonly [script: string, ...args: string[]],
+  mounts: readonly object[],
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, void> {
-  const engine = await host.engine(signal)
-  const folder = await folderOf(engine, one, signal)
-  if (folder === null || folder !== (await folderOf(engine, other, signal))) throw notSwappable(one)
+): Promise<ScriptResult> {
+  const [script, ...args] = command
   const body = {
-    Image: await imageWithShell(engine, images, signal),
+    Image: image,
     User: '0',
-    Entrypoint: ['sh', '-c', script, 'swap', one, other],
+    Entrypoint: ['sh', '-c', script, 'restore', ...args],
     Cmd: [],
     Tty: true,
-    Labels: scratchLabels(),
+    Labels: { ...scratchLabels(), [uninterruptibleLabel]: '' },
+    Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       NetworkMode: 'none',
       LogConfig: { Type: 'json-file' },
-      // As the engine itself sees them, also where containers have other users or labels.
+      // The script needs the engine's own view of the files, also if containers have remapped users or SELinux labels.
       UsernsMode: 'host',
       SecurityOpt: ['label=disable'],
-      Mounts: [{ Type: 'bind', Source: folder, Target: '/volumes' }],
+      Mounts: mounts,
     },
   }
-  const job = { about: `volume ${one}`, what: `Putting the data into ${one}`, logins }
-  const { status, said } = yield* runContainer(host, body, job, signal)
-  if (status !== 0)
-    throw new AppError(
-      'host.commandFailed',
-      `The data of ${one} could not be replaced: ${said || `status ${status}`}.`,
-      {
-        hint: 'Restore into a new volume and let the services move to it.',
-      },
-    )
+  const running = runContainer(host, body, { about: `volume ${volume}`, what: '', logins }, signal)
+  for (;;) {
+    const next = await running.next()
+    if (next.done === true) return { status: next.value.status, output: next.value.said }
+  }
+}
+
+export interface SwapNames {
+  readonly staging: string
+  readonly target: string
+  /** Receives the target's current data. Null if the target is new. */
+  readonly before: string | null
+}
+
+const inspected = z.object({ Mountpoint: text })
+
+/** No running container may use the volumes. */
+export async function runVolumeScript(
+  job: ScriptJob,
+  script: keyof typeof volumeScripts,
+  { staging, target, before }: SwapNames,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const about = `volume ${staging}`
+  const path = `/volumes/${encodeURIComponent(staging)}`
+  const raw = await askJson(await job.host.engine(signal), { path, about }, signal)
+  const { Mountpoint } = parseRecord(inspected, raw, about)
+  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappable(target)
+  const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }
+  return runScript(job, [volumeScripts[script], mount.Target, staging, target, before ?? ''], [mount], signal)
 }
 
 export const notSwappable = (volume: string): AppError =>
   new AppError(
     'input.invalid',
-    `${volume} is a share or has a driver of its own, so its data cannot be replaced in place.`,
-    {
-      field: 'into',
-      hint: 'Restore into a new volume.',
-    },
+    `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
+    { field: 'into', hint: 'Restore into a new volume.' },
   )
 
-const inspected = z.object({ Driver: text, Mountpoint: text })
-
-/** Where the volumes of the local driver lie; null for one that lies elsewhere. */
-async function folderOf(engine: Engine, name: string, signal: AbortSignal): Promise<string | null> {
-  const about = `volume ${name}`
-  const raw = await askJson(engine, { path: `/volumes/${encodeURIComponent(name)}`, about }, signal)
-  const { Mountpoint: at } = parseRecord(inspected, raw, about)
-  return at.endsWith(`/${name}/_data`) ? dirname(dirname(at)) : null
-}
-
-/** Else one of Docker Hub. */
-async function imageWithShell(
+/** The first of the images that the node has and that contains a shell. */
+export async function findImageWithShell(
   engine: Engine,
   images: readonly string[],
   signal: AbortSignal,
-): Promise<string> {
-  for (const image of images) {
+): Promise<string | null> {
+  for (const image of new Set(images)) {
     const means = await imageMeans(engine, image, signal).catch(() => null)
     if (means?.hasShell === true) return image
   }
-  return 'busybox:stable'
+  return null
 }

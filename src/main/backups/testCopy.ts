@@ -32,10 +32,7 @@ export async function testPlan(
       ? await newest(destination, name, { tools, signal })
       : await tools.copies.find({ destination, path }, signal)
   const service = [...state.services.values()].find((each) => each.name === copy.service)
-  const server =
-    copy.kind === 'volume'
-      ? null
-      : { ...(await serverOf(copy, copy.kind, service, { engine, signal })), folder: null }
+  const server = copy.kind === 'volume' ? null : await serverOf(copy, copy.kind, service, { engine, signal })
   const ready = [...state.nodes.values()]
     .filter((each) => each.state === 'ready')
     .toSorted((a, b) => Number(b.hostname === copy.node) - Number(a.hostname === copy.node))
@@ -87,7 +84,7 @@ export async function* runTest(
 ): AsyncGenerator<Glimpse, string> {
   const host = await tools.nodeHost(plan.node.id, signal)
   try {
-    const holds = yield* loadCopy(host, plan, null, tools, signal)
+    const { holds } = yield* loadCopy(host, plan, null, tools, signal)
     await tools.copies.recordLoad(plan.copy, { holds })
     return holds
   } catch (error) {

@@ -1,17 +1,19 @@
-// What a program that was killed during a backup has left on the nodes: containers that it made, and others that it had paused. The next
-// one looks as soon as it sees the cluster.
+// Cleans up after a process that was killed during a backup or restore: removes its containers and staging volumes, and unpauses what
+// it had paused. Runs as soon as the cluster is connected.
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Log } from '../deps.ts'
 import type { Clusters } from '../live/clusters.ts'
+import { removeAbandonedStaging } from './restoreStaging.ts'
 import { tidyScratch } from './scratch.ts'
 
 interface Parts {
   readonly clusters: Pick<Clusters, 'connection' | 'picture' | 'onChange'>
-  readonly tools: (connection: ActionTools['connection']) => Pick<ActionTools, 'nodeHost'>
+  readonly tools: (connection: ActionTools['connection']) => Pick<ActionTools, 'nodeHost' | 'logins'>
   readonly log: Log
 }
 
-const patienceMs = 60_000
+/** Deleting a partly loaded backup from a share can take long. */
+const TIMEOUT_MS = 30 * 60_000
 
 /** @param connectionIds whose backups were cut off @returns how to stop */
 export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, log }: Parts): () => void {
@@ -23,10 +25,14 @@ export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, l
       left.delete(id)
       const { name } = clusters.connection(id)
       for (const node of picture.nodes.values()) {
-        const signal = AbortSignal.timeout(patienceMs)
-        tools({ id, name })
+        const signal = AbortSignal.timeout(TIMEOUT_MS)
+        const nodeTools = tools({ id, name })
+        nodeTools
           .nodeHost(node.id, signal)
-          .then(async (host) => tidyScratch(await host.engine(signal), signal))
+          .then(async (host) => {
+            await tidyScratch(await host.engine(signal), signal)
+            await removeAbandonedStaging(host, nodeTools.logins, signal)
+          })
           .catch((error: unknown) =>
             log('warn', 'What a backup has left could not be removed', {
               node: node.hostname,

@@ -1,9 +1,10 @@
-// Restore: which copy, and where to. A new volume first, since nothing stops for it; in place, the present data is kept beside it.
+// Chooses a backup and where to restore it. A new volume is the default, because no service has to stop for it.
 import { Button, Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import { volumeName } from '../../../shared/actions/storage.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { isUsable } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { formatBytes, formatExact } from '../../ui/format.ts'
@@ -14,6 +15,7 @@ import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { kindWords } from './backupWords.ts'
+import { restoreDefaults } from './restoreDefaults.ts'
 import classes from './Backups.module.css'
 
 export const openRestore = (connectionId: string, data: BackedData): void =>
@@ -38,26 +40,45 @@ const dayIn = (iso: string): string =>
     .replaceAll(' ', '')
     .toLowerCase()
 
+function BackupStatus({ copy }: { readonly copy: CopySummary }) {
+  const { fileProblem, tested } = copy
+  if (fileProblem !== undefined)
+    return <StatusWord status="bad">{fileProblem === 'missing' ? 'file missing' : 'file damaged'}</StatusWord>
+  if (tested?.passed !== false) {
+    if (copy.undersized === true)
+      return <StatusWord status="warn">{copy.empty === true ? 'empty' : 'unusually small'}</StatusWord>
+    if (copy.protected === true) return <StatusWord status="ok">last full backup</StatusWord>
+  }
+  if (tested === undefined) return null
+  return (
+    <span title={tested.detail}>
+      <StatusWord status={tested.passed ? 'ok' : 'bad'}>
+        {tested.passed ? 'tested' : 'test failed'} <RelativeTime at={tested.at} suffix="ago" />
+      </StatusWord>
+    </span>
+  )
+}
+
 function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { name, copies, state } = data
   const act = useAct(connectionId)
   const picture = useLiveCluster(connectionId)?.get()
   const nodes = [...(picture?.nodes ?? [])]
   // Also where the data is gone: a service whose node was lost needs it most.
-  const services = data.services
-    .filter((each) => picture?.services.some((one) => one.name === each))
-    .join(', ')
-  const first = copies.find(({ tested }) => tested?.passed === true) ?? copies[0]
+  const users = (picture?.services ?? []).filter((service) => data.services.includes(service.name))
+  const services = users.map((service) => service.name).join(', ')
+  // Computed once, so that a change in the cluster does not change the form while the user reads it.
+  const [defaults] = useState(() => restoreDefaults(data, users, nodes))
+  const first = defaults.copy
   const [chosen, setChosen] = useState(first === undefined ? '' : keyOf(first))
   const copy = copies.find((each) => keyOf(each) === chosen) ?? first
   const [isInPlace, setInPlace] = useState(false)
   const [typed, setTyped] = useState<string | null>(null)
   const volume = typed ?? `${name}-${copy === undefined ? 'restored' : dayIn(copy.createdAt)}`
   const ready = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
-  const usual = ready.find((hostname) => hostname === (data.node ?? copy?.node)) ?? ready[0] ?? ''
   const [chosenNode, setNode] = useState<string | null>(null)
-  const node = chosenNode ?? usual
-  const [move, setMove] = useState(false)
+  const node = chosenNode ?? defaults.node ?? ready[0] ?? ''
+  const [move, setMove] = useState(defaults.move)
   const parsed = volumeName.safeParse(volume)
   const action = useMemo<ActionInput>(
     () => ({
@@ -73,6 +94,9 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const actions = useMemo<readonly [ActionInput]>(() => [settled], [settled])
   if (copy === undefined) return null
   const isUsed = services !== ''
+  const isShare = typeof data.share === 'string'
+  const lastFull = copy.undersized === true ? copies.find((each) => each.protected === true) : undefined
+  const newest = copies.find(isUsable)
   return (
     <ActionForm
       connectionId={connectionId}
@@ -100,14 +124,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   data-autofocus={each === first || undefined}
                 />
                 <span className={classes.when}>{formatExact(each.createdAt)}</span>
-                {each.tested !== undefined && (
-                  <span title={each.tested.detail}>
-                    <StatusWord status={each.tested.passed ? 'ok' : 'bad'}>
-                      {each.tested.passed ? 'tested' : 'test failed'}{' '}
-                      <RelativeTime at={each.tested.at} suffix="ago" />
-                    </StatusWord>
-                  </span>
-                )}
+                <BackupStatus copy={each} />
                 <span>{formatBytes(each.bytes)}</span>
               </label>
             ))}
@@ -115,9 +132,19 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
           <span className={classes.faint}>
             {kindWords(data)}, kept in {copy.destination}. The backup itself stays as it is.
           </span>
-          {copy.tested === undefined && (
+          {copy.undersized === true && (
+            <StatusWord status="warn">
+              {lastFull === undefined
+                ? 'This backup is unusually small'
+                : `Unusually small. The last full backup is from ${formatExact(lastFull.createdAt)}`}
+            </StatusWord>
+          )}
+          {newest !== undefined && newest.createdAt > copy.createdAt && (
+            <StatusWord status="warn">A newer backup exists</StatusWord>
+          )}
+          {copy.tested === undefined && isUsable(copy) && (
             <span className={classes.beside}>
-              <StatusWord status="warn">This copy has never been restored</StatusWord>
+              <StatusWord status="warn">This backup has never been restored</StatusWord>
               <Button
                 size="xs"
                 variant="default"
@@ -137,7 +164,12 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
             <input type="radio" name="into" checked={!isInPlace} onChange={() => setInPlace(false)} />
             <div>
               <b>A new volume</b>
-              <small>The current data is not touched. Services can move to the new volume.</small>
+              <small>
+                The current data is not touched.{' '}
+                {isShare
+                  ? 'The new volume is on one node’s disk, not on the share.'
+                  : 'Services can move to the new volume.'}
+              </small>
             </div>
           </label>
           {!isInPlace && (
@@ -181,9 +213,9 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               <b>In place</b>
               <small>
                 {state === 'unreached'
-                  ? `${data.node} cannot be reached.`
+                  ? `${data.node ?? copy.node} cannot be reached.`
                   : isUsed
-                    ? `Replaces the current data of ${services}. The old data is kept in another volume.`
+                    ? `Replaces the current data of ${services}. The earlier data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
                     : 'No service of this cluster uses this data now.'}
               </small>
             </div>

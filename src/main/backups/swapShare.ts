@@ -1,0 +1,71 @@
+// Replaces the content of an NFS or CIFS share by renames inside the share. The backup is loaded into a hidden folder first, and the
+// earlier content moves to another. The top folder itself is never replaced, so it keeps its owner and mode.
+import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './swapVolumes.ts'
+
+export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
+export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
+/** Exit status: the share holds a mix of earlier and restored content, and nothing may be deleted. */
+export const SHARE_IS_MIXED = 81
+
+/** Top-level entries that belong to Swarmdeck or to the file server. They are neither moved away nor restored. */
+const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
+const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycle', '@eaDir']
+
+export const isReservedName = (name: string): boolean =>
+  RESERVED_NAMES.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix))
+
+const RESERVED_PATTERN = [
+  ...RESERVED_PREFIXES.map((prefix) => `${prefix}*`),
+  ...RESERVED_NAMES.map((name) => `'${name}'`),
+].join('|')
+
+const START = 'cd "$1" || exit 1; stage=$2 before=$3'
+
+/** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
+export const shareScripts = {
+  prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
+  /** For a database, which a temporary server has loaded into the local staging volume. */
+  upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
+  swap: [
+    START,
+    'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
+    'move() {',
+    '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
+    '    name=${each##*/}',
+    '    exists "$each" || continue',
+    `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
+    '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
+    '  done',
+    '}',
+    '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/swapping" || exit 1',
+    'if move . "$before"; then',
+    '  if move "$stage/volume" .; then rm "$stage/swapping"; exit 0; fi',
+    `  move . "$stage/volume" || exit ${SHARE_IS_MIXED}`,
+    'fi',
+    `move "$before" . || exit ${SHARE_IS_MIXED}`,
+    'rmdir "$before"; rm "$stage/swapping"; exit 1',
+  ].join('\n'),
+  clean: [START, `[ ! -e "$stage/swapping" ] || exit ${SHARE_IS_MIXED}`, 'rm -rf "./$stage"'].join('\n'),
+} as const
+
+/** The hidden folder in the share. It ends in the same random id as the staging volume. */
+export const shareStagingFolder = (staging: string): string =>
+  SHARE_STAGING_PREFIX + staging.slice(staging.lastIndexOf('-') + 1)
+
+export function runShareScript(
+  job: ScriptJob,
+  script: keyof typeof shareScripts,
+  { staging, target, before }: SwapNames,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const mount = (Source: string, Target: string) => ({
+    Type: 'volume',
+    Source,
+    Target,
+    VolumeOptions: { NoCopy: true },
+  })
+  // Mounting the staging volume also keeps another process from cleaning up while the script runs.
+  const mounts = [mount(target, '/share'), mount(staging, '/staging')]
+  const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
+  return runScript(job, command, mounts, signal)
+}

@@ -1,0 +1,120 @@
+// The scripts that replace data, run by this machine's shell in a temporary folder.
+import { spawnSync } from 'node:child_process'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { SHARE_IS_MIXED, shareScripts } from './swapShare.ts'
+import { BEFORE_IS_UNUSED, volumeScripts } from './swapVolumes.ts'
+
+/** A path that ends in a slash is a folder. */
+function folderWith(entries: Record<string, string>, ...args: string[]) {
+  const root = mkdtempSync(join(tmpdir(), 'swarmdeck-swap-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  for (const [path, content] of Object.entries(entries)) {
+    mkdirSync(path.endsWith('/') ? join(root, path) : dirname(join(root, path)), { recursive: true })
+    if (!path.endsWith('/')) writeFileSync(join(root, path), content)
+  }
+  return {
+    root,
+    run: (script: string) => spawnSync('sh', ['-c', script, 'test', root, ...args]).status,
+    files: () =>
+      Object.fromEntries(
+        readdirSync(root, { recursive: true, withFileTypes: true })
+          .filter((entry) => entry.isFile())
+          .map(({ parentPath, name }) => join(parentPath, name))
+          .map((path) => [relative(root, path), readFileSync(path, 'utf8')]),
+      ),
+  }
+}
+
+/** Makes `mv` fail for a source that matches the pattern. */
+const failingMove = (pattern: string, script: string): string =>
+  `mv() { case $1 in ${pattern}) return 1 ;; esac; command mv "$@"; }\n${script}`
+
+describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
+  const volumes = (entries: Record<string, string>) => folderWith(entries, 'staging', 'live', 'before')
+  const loaded = { 'staging/_data/file': 'backup', 'live/_data/file': 'earlier' }
+  const swapped = { 'live/_data/file': 'backup', 'before/_data/file': 'earlier' }
+
+  it('keeps the earlier data, also through a later repair', () => {
+    const { run, files } = volumes({ ...loaded, 'before/_data/': '' })
+    expect([run(volumeScripts.swap), run(volumeScripts.repair)]).toEqual([0, 0])
+    expect(files()).toEqual(swapped)
+  })
+
+  it('puts the earlier data back if the backup cannot be moved in', () => {
+    const { run, files } = volumes({ ...loaded, 'before/_data/': '' })
+    expect(run(failingMove('staging/*', volumeScripts.swap))).toBe(1)
+    expect(run(volumeScripts.repair)).toBe(BEFORE_IS_UNUSED)
+    expect(files()).toEqual(loaded)
+  })
+
+  it('completes a swap that was interrupted between its renames', () => {
+    const { run, files } = volumes({
+      'staging/_data/file': 'backup',
+      'live/': '',
+      'before/_data/file': 'earlier',
+    })
+    expect(run(volumeScripts.repair)).toBe(0)
+    expect(files()).toEqual(swapped)
+  })
+
+  it('never overwrites or gives up a volume for earlier data that has content', () => {
+    const entries = { ...loaded, 'before/_data/file': 'even earlier' }
+    const { run, files } = volumes(entries)
+    expect([run(volumeScripts.swap), run(volumeScripts.repair)]).toEqual([1, 0])
+    expect(files()).toEqual(entries)
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('swapping the content of a share', () => {
+  const [stage, before] = ['.swarmdeck-restoring-1', '.swarmdeck-before-2']
+  const untouched = { '.snapshot/daily': 'server', '.swarmdeck-before-1/a': 'oldest' }
+  const earlier = { a: 'earlier', '.hidden': 'earlier', '-n b/c': 'earlier', ...untouched }
+  const share = () =>
+    folderWith(
+      { ...earlier, [`${stage}/volume/a`]: 'backup', [`${stage}/volume/z`]: 'backup' },
+      stage,
+      before,
+    )
+
+  it('keeps the earlier content and the top folder’s mode', () => {
+    const { root, run, files } = share()
+    chmodSync(root, 0o775)
+    expect([run(shareScripts.swap), run(shareScripts.clean)]).toEqual([0, 0])
+    expect(files()).toEqual({
+      a: 'backup',
+      z: 'backup',
+      [`${before}/a`]: 'earlier',
+      [`${before}/.hidden`]: 'earlier',
+      [`${before}/-n b/c`]: 'earlier',
+      ...untouched,
+    })
+    expect(statSync(root).mode & 0o777).toBe(0o775)
+  })
+
+  it.each(['./.hidden', '*/volume/z'])('puts everything back if %s cannot be moved', (pattern) => {
+    const { run, files } = share()
+    expect([run(failingMove(pattern, shareScripts.swap)), run(shareScripts.clean)]).toEqual([1, 0])
+    expect(files()).toEqual(earlier)
+  })
+
+  it('deletes nothing after an interruption', () => {
+    const { run, files } = share()
+    run(`mv() { case $1 in */volume/z) exit 137 ;; esac; command mv "$@"; }\n${shareScripts.swap}`)
+    const interrupted = files()
+    expect(run(shareScripts.clean)).toBe(SHARE_IS_MIXED)
+    expect(files()).toEqual(interrupted)
+    expect(interrupted).toMatchObject({ [`${before}/a`]: 'earlier', [`${stage}/volume/z`]: 'backup' })
+  })
+})

@@ -1,0 +1,53 @@
+import { describe, expect, it } from 'vitest'
+import type { CopySummary } from '../../../shared/model/backupReading.ts'
+import { sampleNode, sampleService } from '../../../shared/model/samples.ts'
+import { restoreDefaults } from './restoreDefaults.ts'
+
+const at = '2026-01-01T00:00:00.000Z'
+const backup = (path: string, more: Partial<CopySummary> = {}): CopySummary => ({
+  destination: 'disk',
+  path,
+  createdAt: at,
+  node: 'node2',
+  bytes: 1,
+  storedBytes: 1,
+  encrypted: false,
+  ...more,
+})
+const data = { copies: [backup('only')], node: 'node2', state: 'backedUp' as const, cluster: null }
+const node = (hostname: string, more: Parameters<typeof sampleNode>[0] = {}) =>
+  sampleNode({ id: hostname, hostname, role: 'worker', ...more })
+const running = sampleService({ desired: 1, running: 1 })
+const down = sampleService({ desired: 1, running: 0, constraints: ['node.hostname==node2'] })
+
+describe('the restore dialog proposes', () => {
+  it('the newest backup that is not known to be bad, even if an older one was tested', () => {
+    const copies = [
+      backup('missing', { fileProblem: 'missing' }),
+      backup('failed', { tested: { at, passed: false, detail: '' } }),
+      backup('emptied', { undersized: true }),
+      backup('untested'),
+      backup('tested', { tested: { at, passed: true, detail: '' } }),
+    ]
+    expect(restoreDefaults({ ...data, copies }, [], []).copy?.path).toBe('untested')
+  })
+
+  it('the data’s own node and no move while the service runs', () => {
+    const nodes = [node('node1'), node('node2')]
+    expect(restoreDefaults(data, [running], nodes)).toMatchObject({ node: 'node2', move: false })
+  })
+
+  it('an active worker and a move if the node is lost', () => {
+    const nodes = [
+      node('node1', { role: 'manager' }),
+      node('node2', { state: 'down' }),
+      node('node3', { availability: 'drain' }),
+      node('node4'),
+    ]
+    const lost = { ...data, node: null, state: 'unreached' as const }
+    expect(restoreDefaults(lost, [down], nodes)).toMatchObject({ node: 'node4', move: true })
+  })
+
+  it('no move away from a share', () =>
+    expect(restoreDefaults({ ...data, share: 'nas:/data' }, [down], []).move).toBe(false))
+})

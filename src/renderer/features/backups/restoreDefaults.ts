@@ -1,0 +1,45 @@
+// What the restore dialog proposes. Pure.
+import { meetsConstraints } from '../../../shared/constraintMatch.ts'
+import { isUsable } from '../../../shared/model/backup.ts'
+import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+
+interface RestoreDefaults {
+  readonly copy: CopySummary | undefined
+  /** A hostname. */
+  readonly node: string | undefined
+  readonly move: boolean
+}
+
+/** @param users the services that use the data */
+export function restoreDefaults(
+  data: Pick<BackedData, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
+  users: readonly Service[],
+  nodes: readonly SwarmNode[],
+): RestoreDefaults {
+  const { copies, state } = data
+  const copy =
+    copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
+  const origin = data.node ?? copy?.node
+  const constraints = users.flatMap((service) => service.constraints)
+  // In order of importance. Managers come last, because a move pins the service's load to the node.
+  const rank = (node: SwarmNode): readonly number[] => [
+    Number(node.availability === 'active'),
+    Number(node.hostname === origin),
+    constraints.filter((constraint) => meetsConstraints(node, [constraint])).length,
+    Number(node.role === 'worker'),
+    node.memoryBytes,
+  ]
+  const [best] = nodes
+    .filter((node) => node.state === 'ready' && !(state === 'unreached' && node.hostname === origin))
+    .map((node) => ({ node, rank: rank(node) }))
+    .toSorted((a, b) => b.rank.map((value, index) => value - (a.rank[index] ?? 0)).find(Boolean) ?? 0)
+  // Without a constraint, a service whose node is lost runs again elsewhere, but with an empty volume.
+  const isDown = users.every(
+    ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
+  )
+  // Leaving a share, or taking another swarm's data, is never the default.
+  const mayMove = users.length > 0 && (data.share ?? null) === null && data.cluster === null
+  return { copy, node: best?.node.hostname, move: mayMove && isDown }
+}
