@@ -78,7 +78,7 @@ export class StepRunner {
         during: acknowledged.slice(early.length),
         after: end[workload].writes,
       }
-      const anywhere = movedBySwarm(history, killedNode) ? await lab.readAllVolumes(workload) : null
+      const anywhere = movedBySwarm(history, result, killedNode) ? await lab.readAllVolumes(workload) : null
       return { ...history, anywhere }
     })
 
@@ -91,16 +91,14 @@ export class StepRunner {
       violations.push(...checkNewBackups(history, added, backup, outcome))
     }
     violations.push(...checkPruning(context.backups, backups, backup))
-    violations.push(...checkOutcome(outcome, step.failure !== null))
+    const moved = Object.values(histories).filter(({ anywhere }) => anywhere !== null)
+    violations.push(...checkOutcome(outcome, step.failure !== null || moved.length > 0))
     if (outcome.status === 'succeeded')
       violations.push(...falseClaims(await result.verify?.(this.context(step.id))))
 
-    const notes = Object.values(histories)
-      .filter(({ anywhere }) => anywhere !== null)
-      .map(
-        ({ workload, taskAfter }) =>
-          `Swarm moved ${workload} after the node failure; it runs on ${taskAfter.node}`,
-      )
+    const notes = moved.map(
+      ({ workload, taskAfter }) => `Swarm moved ${workload} away from its data; it runs on ${taskAfter.node}`,
+    )
     const acknowledgedWrites = Object.values(writers).flatMap((writer) => writer.acknowledged).length
     return { outcome, violations, notes, acknowledgedWrites }
   }
