@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
 import { Worker } from 'node:worker_threads'
+import { raceAgainst } from '../../shared/raceAgainst.ts'
 import { threadFile } from '../threadFile.ts'
 import { Passage } from './packing.ts'
 
@@ -23,7 +24,7 @@ export async function* crypted(
   const ended = once(thread, 'exit').then(() => {
     throw new Error('The thread that encrypts backups has ended.')
   })
-  ended.catch(() => {})
+  const whileRunning = raceAgainst(ended)
   const stop = (): void => void thread.terminate()
   signal.addEventListener('abort', stop, { once: true })
   const passage = new Passage()
@@ -40,11 +41,11 @@ export async function* crypted(
     const answer = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
       thread.once('message', resolve),
     )
-    const result = await Promise.race([answer, ended])
+    const result = await whileRunning(answer)
     if (typeof result === 'string') throw new Error(result)
     const reader = result.getReader()
     for (;;) {
-      const { done, value } = await Promise.race([reader.read(), ended])
+      const { done, value } = await whileRunning(reader.read())
       if (done) return
       yield value
     }

@@ -2,6 +2,7 @@
 import type { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as pause } from 'node:timers/promises'
+import { raceAgainst } from '../../../shared/raceAgainst.ts'
 import type { Shell, ShellOptions, ShellResult } from './host.ts'
 import { shellCommand, type ShellCommand } from './shellCommand.ts'
 import { afterMark } from './afterMark.ts'
@@ -120,7 +121,7 @@ async function begin(
       reject(stopped.signal.reason instanceof Error ? stopped.signal.reason : new Error('stopped'))
     })
   })
-  broken.catch(() => {})
+  const outcome = raceAgainst(broken)
   if (signal.aborted) onAbort()
   running.ended.catch(stop)
   feed(running.stdin, command, stopped.signal).catch(stop)
@@ -131,7 +132,7 @@ async function begin(
     stderr: stderr.pieces,
     status: running.status,
     ended: running.ended,
-    outcome: (work) => Promise.race([work, broken]),
+    outcome,
     check: () => {
       if (stdout.begun()) return
       const error = unbegun(login, asRoot, stdout, stderr)

@@ -1,0 +1,19 @@
+import { expect, test, vi } from 'vitest'
+import { raceAgainst } from './raceAgainst.ts'
+
+const never = new Promise<never>(() => {})
+
+test('rejects waiting and later work once the failure occurs', async () => {
+  const error = new Error('failed')
+  const race = raceAgainst(Promise.reject(error))
+  await expect(race(never)).rejects.toBe(error)
+  await expect(race(never)).rejects.toBe(error)
+})
+
+test('does not subscribe to the failure for each result, which would keep the result in memory', async () => {
+  const failure = new Promise<never>(() => {})
+  const subscribe = vi.spyOn(failure, 'then')
+  const race = raceAgainst(failure)
+  for (const value of [1, 2, 3]) expect(await race(Promise.resolve(value))).toBe(value)
+  expect(subscribe).toHaveBeenCalledTimes(1)
+})
