@@ -18,7 +18,7 @@ export interface Place {
 }
 
 /**
- * Yields how it stands after each change. Where some failed, throws the first error with the count at its end; what had
+ * Yields how it stands after each change. If some failed, throws one error with the distinct messages and hints and the count; what had
  * not begun when `signal` aborts is left out.
  * @param words what was done in all of them, and in some: `created on 3 nodes`
  * @param inTurn one after the other, and what is seen of it is told
@@ -31,7 +31,7 @@ export async function* takeEach(
   { inTurn = false }: { readonly inTurn?: boolean } = {},
 ): AsyncGenerator<StepSighting> {
   let done = 0
-  let failed = 0
+  const errors: AppError[] = []
   const steps = places.map((place): Step => ({
     title: place.title,
     ...(inTurn ? {} : { needs: [] }),
@@ -44,8 +44,8 @@ export async function* takeEach(
         return { state, detail }
       } catch (thrown) {
         if (stop.aborted) return { state: 'stopped' }
-        failed += 1
         const error = toAppError(thrown, place.title)
+        errors.push(error)
         return { state: 'failed', detail: error.message, error }
       }
     },
@@ -54,12 +54,28 @@ export async function* takeEach(
   const closing: Closing = {
     ...(inTurn ? {} : { now: count }),
     done: count,
-    standing: () => (failed > 1 && !signal.aborted ? `${failed - 1} more failed. ${count()}` : count()),
+    standing: () => [...(signal.aborted ? [] : describeOtherErrors(errors)), count()].join(' '),
   }
-  for await (const sighting of takeSteps(steps, closing, tools, signal)) {
-    const ended = sighting.steps.filter(({ state }) => state !== 'waiting' && state !== 'running').length
-    yield { ...sighting, progress: { done: ended, total: places.length } }
+  try {
+    for await (const sighting of takeSteps(steps, closing, tools, signal)) {
+      const ended = sighting.steps.filter(({ state }) => state !== 'waiting' && state !== 'running').length
+      yield { ...sighting, progress: { done: ended, total: places.length } }
+    }
+  } catch (error) {
+    if (!(error instanceof AppError) || errors.length < 2) throw error
+    const hints = [...new Set(errors.map(({ hint }) => hint))].slice(0, MAX_LISTED_ERRORS)
+    throw AppError.fromData({ ...error.toData(), hint: hints.join(' ') })
   }
+}
+
+/** The steps show the rest. */
+const MAX_LISTED_ERRORS = 4
+
+/** The sentences that follow the first error's message. */
+function describeOtherErrors(errors: readonly AppError[]): string[] {
+  const messages = [...new Set(errors.map(({ message }) => message))].slice(0, MAX_LISTED_ERRORS)
+  const unlisted = errors.length - messages.length
+  return [...messages.slice(1), ...(unlisted > 0 ? [`${unlisted} more failed.`] : [])]
 }
 
 /** Passes on what `work` gives; its error says where that was. */

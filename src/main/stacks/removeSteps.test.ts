@@ -67,7 +67,7 @@ it('a volume that cannot be removed keeps no other one, and the error says which
     ['data', 'node1'],
     ['data', 'node2'],
   ])
-  expect(String(error)).toContain('No way to node3 is known. 1 more failed. Removed 2 of 4 volumes.')
+  expect(String(error)).toMatch(/No way to node3 is known\. .*resource busy\. Removed 2 of 4 volumes\./)
   expect(String(error)).toContain('Removed: volume data on node1, volume data on node2')
   expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
 })
