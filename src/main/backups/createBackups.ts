@@ -1,22 +1,24 @@
-// Backs up volumes and databases, one after the other: what cannot be read, or breaks off, keeps no other from it.
+// Backs up volumes and databases one after the other. An item that fails does not prevent the others.
 import { AppError } from '../../shared/errors.ts'
-import { pause } from '../../shared/pause.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
 import type { Task } from '../../shared/model/task.ts'
+import { pause } from '../../shared/pause.ts'
 import { preciseBytes } from '../../shared/units.ts'
-import type { Accepted, ActionTools, StepTools } from '../actions/accepted.ts'
-import { counted } from '../actions/consequence.ts'
+import type { Accepted, StepTools } from '../actions/accepted.ts'
+import { counted, listed } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
 import { passes } from '../actions/follow.ts'
 import type { Glimpse } from '../actions/steps.ts'
-import { takeEach } from '../actions/takeEach.ts'
-import type { Engine } from '../engine/engine.ts'
-import { startingAgain, stopping, type StoppedService } from '../storage/stopServices.ts'
-import { holdersOf } from '../storage/volumeVerbs.ts'
-import { backupPlan, type BackupAction, type BackupItem } from './backupPlan.ts'
+import { takeEach, type Place } from '../actions/takeEach.ts'
+import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
+import { backUpVolume, type BackupContext } from './backUpVolume.ts'
 import type { KeptCopy, NewCopy } from './copies.ts'
 import { dumpDatabase } from './dumpDatabase.ts'
-import { tidyScratch } from './scratch.ts'
-import { readFiles } from './volumeFiles.ts'
+import { describeMount } from './findData.ts'
+import { finishBackup } from './finishBackup.ts'
+import { dataIdOf } from './identity.ts'
+import { compressedExec, findCompressor, type NodeCompressor } from './nodeCompression.ts'
+import { readPlan } from './readData.ts'
 import { whileReading, type Reading } from './whileReading.ts'
 
 type Present = Extract<BackupItem, { kind: 'database' | 'volume' }>
@@ -25,71 +27,117 @@ const tries = 3
 const againMs = 5000
 /** Swarm starts tasks anew on a node that it had lost. */
 const restartingMs = 5 * 60_000
-/** A task's container may go on for a while after its service was scaled to none. */
-const endingMs = 60_000
-const puttingBackMs = 15 * 60_000
 
-/** Errors: `input.invalid` where there is nothing to back up. What fails with single items is told at the end. */
-export async function createBackups(
-  action: BackupAction,
-  { engine, tools, signal }: Asked,
-): Promise<Accepted> {
-  const { items } = await backupPlan({ engine, state: await tools.picture(signal), tools }, action, signal)
-  if (items.length === 0) throw nothingToBackUp()
+/** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
+export async function createBackups(action: BackupAction, asked: Asked): Promise<Accepted> {
+  const { tools } = asked
+  const plan = await readPlan(action, asked)
+  checkNotEmpty(plan)
+  const { items } = plan
   let bytes = 0
-  const pausedBy = new Map<Present, readonly string[]>()
-  const places = items.map((item) => ({
-    title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.on.hostname}` : ''}`,
-    async *take(stop: AbortSignal, steps: StepTools) {
+  const unpauseCommands = new Map<string, string>()
+  const compressors = new Map<string, NodeCompressor | null>()
+  const shared: Omit<BackupContext, 'steps'> = {
+    action,
+    tools,
+    onPaused: (volume, { nodeId, hostname }, ids) => {
+      const command = `docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
+      const text = `Containers that use ${volume} may still be paused; to fix it, run on ${hostname}: ${command}`
+      if (ids.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
+      else unpauseCommands.set(`${nodeId} ${volume}`, text)
+    },
+    compressorOf: async (host, signal) => {
+      if (!compressors.has(host.address)) compressors.set(host.address, await findCompressor(host, signal))
+      return compressors.get(host.address) ?? null
+    },
+  }
+  const backups = items.map((item): Place => ({
+    title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.data.node}` : ''}`,
+    async *take(stop, steps) {
       if (item.kind === 'missing') throw item.error
-      const onPaused = (ids: readonly string[]): void => void pausedBy.set(item, ids)
-      const kept = yield* backUp(item, action, { tools, steps, onPaused }, stop)
+      const abandoned = item.kind === 'volume' ? item.abandoned : undefined
+      // Backups of stale data would make the rule look healthy.
+      if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
+      const kept = yield* backUp(item, { ...shared, steps }, stop)
       bytes += kept.bytes
-      const detail = `${preciseBytes(kept.bytes)}, ${preciseBytes(kept.storedBytes)} compressed`
-      return { state: 'done', detail } as const
+      const notes = yield* finishBackup(kept, action, { tools, steps }, stop)
+      const size = `${preciseBytes(kept.bytes)}, ${preciseBytes(kept.storedBytes)} compressed`
+      const log = abandoned === undefined ? [] : [abandoned.message]
+      return { state: 'done', detail: [size, ...notes].join('; '), log } as const
     },
   }))
-  const words = (done: number, all: number): string =>
-    `Backed up ${done === all && all === 1 ? nameOf(items[0]) : `${done} of ${counted(all, 'item')}`}${bytes === 0 ? '' : ` (${preciseBytes(bytes)})`}`
+  const omissions = describeOmissions(plan)
+  const reports = omissions.map(({ summary, names }): Place => ({
+    title: summary,
+    take: async () => ({
+      state: 'skipped',
+      detail: listed(names),
+      log: names.map((each) => `Not backed up: ${each}`),
+    }),
+  }))
   const name = items.length === 1 ? nameOf(items[0]) : counted(items.length, 'item')
+  const words = (done: number): string =>
+    [
+      `Backed up ${done === 1 && items.length === 1 ? name : `${done} of ${counted(items.length, 'item')}`}${bytes === 0 ? '' : ` (${preciseBytes(bytes)})`}`,
+      ...omissions.map(({ summary }) => summary),
+    ].join('; ')
   return {
     target: { kind: 'volume', id: null, name },
-    follow: { kind: 'steps', run: (steps, stop) => takeEach(places, words, steps, stop, { inTurn: true }) },
+    follow: {
+      kind: 'steps',
+      run: (steps, stop) => takeEach([...backups, ...reports], words, steps, stop, { inTurn: true }),
+    },
     warnings: [],
     undo: null,
     action,
-    leftovers: () =>
-      [...pausedBy].flatMap(([item, ids]) =>
-        item.kind === 'volume' && ids.length > 0
-          ? `Containers that use ${item.data.name} may still be paused; to fix it, run on ${item.on.hostname}: docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
-          : [],
-      ),
+    leftovers: () => [...unpauseCommands.values()],
   }
 }
 
-export const nothingToBackUp = (): AppError =>
-  new AppError(
-    'input.invalid',
-    'There is nothing to back up: no volume is in use, and no known database runs.',
-    {
-      field: 'sources',
-    },
-  )
-
-export const nameOf = (item: BackupItem | undefined): string =>
-  item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name
-
-interface Means {
-  readonly tools: ActionTools
-  readonly steps: StepTools
-  readonly onPaused: (ids: readonly string[]) => void
+interface Omission {
+  readonly tone: Consequence['tone']
+  readonly summary: string
+  readonly names: readonly string[]
+  readonly advice: string
 }
 
-/** Begins anew where the link broke in the middle: a part is of no use. */
+/** The data that a backup leaves out without failing. The preview and the result both list it. */
+export function describeOmissions({ excluded, unsupported, skippedNodes }: BackupPlan): Omission[] {
+  const all: Omission[] = [
+    {
+      tone: 'warn',
+      summary: `${counted(unsupported.length, 'mount is', 'mounts are')} not supported`,
+      names: unsupported.map(describeMount),
+      advice: 'Their data is in no backup. Move it to a named volume to back it up.',
+    },
+    {
+      tone: 'idle',
+      summary: `${counted(excluded.length, 'item is', 'items are')} excluded by label`,
+      names: excluded,
+      advice: '',
+    },
+    {
+      tone: 'idle',
+      summary: `${counted(skippedNodes.length, 'node is', 'nodes are')} down`,
+      names: skippedNodes,
+      advice: 'No service has data there. The volumes of standalone containers there are not backed up.',
+    },
+  ]
+  return all.filter(({ names }) => names.length > 0)
+}
+
+export function checkNotEmpty(plan: BackupPlan): void {
+  if (plan.items.length > 0) return
+  const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${listed(names)}.`)
+  const reason =
+    omissions.length > 0 ? `.${omissions.join('')}` : ': no volume is in use, and no known database runs.'
+  throw new AppError('input.invalid', `There is nothing to back up${reason}`, { field: 'sources' })
+}
+
+/** Starts over if the connection broke in the middle, because a partial backup is useless. */
 async function* backUp(
   item: Present,
-  action: BackupAction,
-  means: Means,
+  context: BackupContext,
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, KeptCopy> {
   for (let attempt = 1; ; attempt += 1) {
@@ -98,8 +146,8 @@ async function* backUp(
       return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
         try {
           return await (item.kind === 'database'
-            ? keepDump(item.data, action, means, reading, signal, attempt === 1 ? 0 : restartingMs)
-            : keepFiles(item, action, means, reading, signal))
+            ? keepDump(item.data, context, reading, signal, attempt === 1 ? 0 : restartingMs)
+            : backUpVolume(item, context, reading, signal))
         } finally {
           begun = reading.bytes > 0
         }
@@ -117,13 +165,13 @@ async function* backUp(
 }
 
 async function keepDump(
-  { name, kind, image }: Present['data'],
-  { destination, keep }: BackupAction,
-  { tools, steps }: Means,
+  data: Present['data'],
+  { action, tools, steps, compressorOf }: BackupContext,
   reading: Reading,
   signal: AbortSignal,
   patienceMs: number,
 ): Promise<KeptCopy> {
+  const { name, kind, image } = data
   if (kind === 'volume') throw new AppError('internal', `${name} is no database.`)
   const until = Date.now() + patienceMs
   let task = runningTask(steps, name)
@@ -140,14 +188,20 @@ async function keepDump(
   const copy: NewCopy = {
     kind,
     cluster: tools.connection.name,
+    dataId: dataIdOf(data),
     name,
     service: name,
     node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
     image,
     volume: null,
   }
-  const dump = dumpDatabase(await host.engine(signal), { container: task.containerId, kind, name }, signal)
-  return tools.copies.add(destination, copy, reading.count(dump), keep, signal)
+  const compressor = await compressorOf(host, signal)
+  const dump = dumpDatabase(
+    await host.engine(signal),
+    { container: task.containerId, kind, name, ...(compressor && { exec: compressedExec(compressor) }) },
+    signal,
+  )
+  return tools.copies.add(action.destination, copy, reading.count(dump), signal)
 }
 
 /** It may have moved since the backup began. */
@@ -158,79 +212,4 @@ function runningTask(steps: StepTools, name: string): Task | undefined {
     ({ serviceId, phase, containerId }) =>
       serviceId === service?.id && phase === 'running' && containerId !== null,
   )
-}
-
-async function keepFiles(
-  { data, on }: Extract<Present, { kind: 'volume' }>,
-  { destination, keep, meanwhile }: BackupAction,
-  { tools, steps, onPaused }: Means,
-  reading: Reading,
-  signal: AbortSignal,
-): Promise<KeptCopy> {
-  const host = await tools.nodeHost(on.nodeId, signal)
-  const engine = await host.engine(signal)
-  await tidyScratch(engine, signal)
-  const copy: NewCopy = {
-    kind: 'volume',
-    cluster: tools.connection.name,
-    name: data.name,
-    service: data.services[0] ?? null,
-    node: on.hostname,
-    image: data.image,
-    volume: { name: data.name, driver: on.driver, options: on.options, labels: on.labels },
-  }
-  const read = async (): Promise<KeptCopy> => {
-    const running =
-      meanwhile === 'run' ? [] : (await holdersOf(engine, data.name, signal)).filter((each) => each.running)
-    const wish = {
-      volume: data.name,
-      paused: running.map(({ id }) => id),
-      logins: tools.logins,
-      say: reading.say,
-      onPaused,
-    }
-    const files = readFiles(host, wish, signal)
-    try {
-      return await tools.copies.add(destination, copy, reading.count(files), keep, signal)
-    } finally {
-      // After a cancel or a write error, the pipeline does not wait for its source, which still has to unpause the containers.
-      await files.return(undefined)
-    }
-  }
-  if (meanwhile !== 'stop') return read()
-  const stops = [...steps.state().services.values()].flatMap(({ id, name, mode }): StoppedService[] =>
-    data.services.includes(name) && mode.kind === 'replicated' && mode.replicas > 0
-      ? [{ id, name, replicas: mode.replicas }]
-      : [],
-  )
-  try {
-    for (const service of stops) {
-      reading.say(`Stopping ${service.name}`)
-      await toItsEnd(stopping(service, tools.secondTasks).take(steps, signal))
-    }
-    if (stops.length > 0) await untilEnded(engine, data.name, signal)
-    reading.say(null)
-    return await read()
-  } finally {
-    reading.say('Starting what was stopped')
-    const late = AbortSignal.timeout(puttingBackMs)
-    if (stops.length > 0) await toItsEnd(startingAgain(stops, tools.secondTasks).take(steps, late))
-  }
-}
-
-/** What cannot be stopped, as tasks on every node, is paused then. */
-async function untilEnded(engine: Engine, volume: string, signal: AbortSignal): Promise<void> {
-  const until = Date.now() + endingMs
-  while (Date.now() < until && !signal.aborted) {
-    const holders = await holdersOf(engine, volume, signal)
-    if (!holders.some(({ running, task }) => running && task)) return
-    await pause(500, signal)
-  }
-}
-
-async function toItsEnd<T>(work: AsyncGenerator<unknown, T>): Promise<T> {
-  for (;;) {
-    const next = await work.next()
-    if (next.done === true) return next.value
-  }
 }

@@ -61,7 +61,8 @@ test('all data is kept, tested and removed, and what was kept comes back', async
     '2 databases are dumped while running: auth_db and shop_cache.',
     '3 volumes are copied: monitoring_prometheus and shop_search-index.',
     'monitoring_prometheus and shop_search keep running.',
-    'The copies go to disk.',
+    'The backups go to disk.',
+    'No existing backup is deleted.',
   ])
   await done({ kind: 'backup.create', sources: [], destination })
   expect((await read()).data.map(({ name, state }) => [name, state])).toEqual([
@@ -127,6 +128,8 @@ test('what is gone fails with its reason, and keeps no other from being backed u
   ])
   expect([state, error?.message]).toEqual([
     'failed',
-    expect.stringMatching(/^There is no service old_db any more\. 1 more failed\. Backed up 1 of 3 items/),
+    expect.stringMatching(
+      /^There is no service old_db any more\. There is no volume old .* Backed up 1 of 3 items/,
+    ),
   ])
 })

@@ -10,8 +10,9 @@ import type { BackupStore } from './copies.ts'
 import type { DestinationBook } from './destinationBook.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
-import { readData, type DataReading } from './findData.ts'
+import type { DataReading } from './findData.ts'
 import { belongsTo, dataIdOfCopy } from './identity.ts'
+import { readData } from './readData.ts'
 import { sizeDrops } from './retention.ts'
 
 interface Parts {
@@ -69,7 +70,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
     return {
       nodes: [...found.nodes],
       data: backedData(swarm, others, found, seen, parts.rules(connectionId)),
-      unsupported: [],
+      unsupported: [...found.unsupported],
       destinations: states(caller),
       ended,
     }
@@ -89,7 +90,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
           return [each.name, listed]
         }),
       )
-      let found: DataReading = { nodes: [], data: [], ended: false }
+      let found: DataReading = { nodes: [], data: [], unsupported: [], ended: false }
       for await (found of readData({ engine, state, tools: parts.tools({ id, name }) }, false, signal))
         yield reading(connectionId, caller, found, false)
       while (asked.size > 0) {

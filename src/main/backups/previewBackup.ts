@@ -1,69 +1,35 @@
 // What a backup would do, before it does it.
-import { preciseBytes } from '../../shared/units.ts'
-import type { Consequence } from '../../shared/model/operation.ts'
 import { AppError } from '../../shared/errors.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
+import { preciseBytes } from '../../shared/units.ts'
 import { consequence, counted, listed } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
-import { seriesKey } from '../../shared/model/backup.ts'
-import { backupPlan, type BackupAction, type BackupItem } from './backupPlan.ts'
-import { nameOf, nothingToBackUp } from './createBackups.ts'
+import { dayOf } from '../cluster/recovery/recoveryScene.ts'
+import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
+import { isStoppable } from './backUpVolume.ts'
+import type { KeptCopy } from './copies.ts'
+import { checkNotEmpty, describeOmissions } from './createBackups.ts'
+import { dataIdOf, dataIdOfCopy } from './identity.ts'
+import { readPlan } from './readData.ts'
 
-type Volume = Extract<BackupItem, { kind: 'volume' }>
+const MAX_LISTED = 8
 
-/** Errors: `input.invalid` where there is nothing to back up. */
-export async function previewBackup(
-  action: BackupAction,
-  { engine, tools, signal }: Asked,
-): Promise<PreviewBody> {
-  const state = await tools.picture(signal)
-  const { items, excluded } = await backupPlan({ engine, state, tools }, action, signal)
-  if (items.length === 0) throw nothingToBackUp()
+/** Errors: `input.invalid` if there is nothing to back up. */
+export async function previewBackup(action: BackupAction, asked: Asked): Promise<PreviewBody> {
+  const plan = await readPlan(action, asked)
+  checkNotEmpty(plan)
+  const { items } = plan
   const what =
     items.length === 1
       ? nameOf(items[0])
       : action.sources.length === 0
         ? (action.stack ?? 'all data')
         : counted(items.length, 'item')
-  const databases = items.filter((item) => item.kind === 'database')
-  const volumes = items.filter((item) => item.kind === 'volume')
-  const named = (all: readonly BackupItem[]): string => listed([...new Set(all.map(nameOf))], 8)
   return {
     subject: what,
     title: `Back up ${what}?`,
     intro: '',
-    consequences: [
-      ...(databases.length === 0
-        ? []
-        : [
-            consequence(
-              'ok',
-              `${counted(databases.length, 'database')} ${databases.length === 1 ? 'is' : 'are'} dumped while running: ${named(databases)}.`,
-            ),
-          ]),
-      ...(volumes.length === 0
-        ? []
-        : [
-            consequence(
-              'ok',
-              `${counted(volumes.length, 'volume')} ${volumes.length === 1 ? 'is' : 'are'} copied: ${named(volumes)}.`,
-            ),
-            ...whileCopied(volumes, action),
-          ]),
-      ...items.flatMap((item) =>
-        item.kind === 'missing'
-          ? [consequence('bad', `${item.name} cannot be backed up.`, item.error.message)]
-          : [],
-      ),
-      ...(excluded.length === 0
-        ? []
-        : [
-            consequence(
-              'idle',
-              `${counted(excluded.length, 'item')} ${excluded.length === 1 ? 'is' : 'are'} excluded by label: ${listed(excluded.map(({ name }) => name))}.`,
-            ),
-          ]),
-      ...(await atDestination(items, action, { tools, signal })),
-    ],
+    consequences: [...describePlan(plan, action), ...(await atDestination(items, action, asked))],
     confirm: `Back up ${what}`,
     destructive: false,
     typedName: null,
@@ -71,49 +37,127 @@ export async function previewBackup(
   }
 }
 
-function whileCopied(volumes: readonly Volume[], { meanwhile }: BackupAction): Consequence[] {
-  const users = [...new Set(volumes.flatMap(({ data }) => data.services))]
-  if (users.length === 0) return []
-  const [is, its] = users.length === 1 ? ['is', 'its volume is'] : ['are', 'their volumes are']
-  if (meanwhile === 'run')
-    return [
-      consequence(
-        'idle',
-        `${listed(users)} ${users.length === 1 ? 'keeps' : 'keep'} running.`,
-        'Files that change during the copy may be inconsistent. Pause or stop the services if that matters.',
-      ),
-    ]
-  return meanwhile === 'pause'
-    ? [consequence('warn', `${listed(users)} ${is} paused while ${its} copied.`, 'Requests wait that long.')]
-    : [
-        consequence(
-          'warn',
-          `${listed(users)} ${is} stopped while ${its} copied.`,
-          'Then started again with the same replicas.',
-        ),
-      ]
+const be = (count: number): string => (count === 1 ? 'is' : 'are')
+
+export function describePlan(
+  plan: BackupPlan,
+  { meanwhile }: Pick<BackupAction, 'meanwhile'>,
+): Consequence[] {
+  const { items } = plan
+  const volumes = items.filter((item) => item.kind === 'volume')
+  const summary = (some: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
+    const names = listed([...new Set(some.map(nameOf))], MAX_LISTED)
+    const text = `${counted(some.length, noun)} ${be(some.length)} ${verb}: ${names}.`
+    return some.length === 0 ? [] : [consequence('ok', text)]
+  }
+  return [
+    ...summary(
+      items.filter((item) => item.kind === 'database'),
+      'database',
+      'dumped while running',
+    ),
+    ...summary(volumes, 'volume', 'copied'),
+    ...describeInterruptions(volumes, meanwhile),
+    ...items.flatMap(describeProblem),
+    ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
+      consequence(tone, `${text}: ${listed(names, MAX_LISTED)}.`, advice),
+    ),
+  ]
 }
 
-/** How much there was last time says how much comes, and whether the destination answers. */
+function describeProblem(item: BackupItem): Consequence[] {
+  if (item.kind === 'missing')
+    return [consequence('bad', `${item.name} cannot be backed up.`, item.error.message)]
+  if (item.kind === 'volume')
+    return item.abandoned === undefined
+      ? []
+      : [consequence('warn', item.abandoned.message, 'A rule that names this volume fails.')]
+  const { hiddenMount = null, whyNoMount = null } = item.service.database ?? {}
+  return hiddenMount === null
+    ? []
+    : [consequence('warn', `The data of ${item.data.name} is not in its volume.`, whyNoMount ?? '')]
+}
+
+function describeInterruptions(
+  volumes: readonly VolumeItem[],
+  meanwhile: BackupAction['meanwhile'],
+): Consequence[] {
+  const groups = { run: new Set<string>(), pause: new Set<string>(), stop: new Set<string>() }
+  for (const { services, databases, uses } of volumes) {
+    const running = new Set(
+      uses.flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : []))),
+    )
+    const stopped = meanwhile === 'stop' ? services.filter(isStoppable).map(({ name }) => name) : []
+    const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause
+    for (const name of stopped) groups.stop.add(name)
+    for (const name of running) if (!stopped.includes(name)) others.add(name)
+  }
+  const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
+  const pauseReason = {
+    run: `${listed(databases)} ${be(databases.length)} copied as files, and the files of a running database are inconsistent. `,
+    pause: '',
+    stop: 'Global services, jobs and standalone containers are paused instead of stopped. ',
+  }[meanwhile]
+  const during = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
+    const [is, its] = names.size === 1 ? ['is', 'its volume is'] : ['are', 'their volumes are']
+    return names.size === 0
+      ? []
+      : [consequence('warn', `${listed([...names])} ${is} ${verb} while ${its} copied.`, detail)]
+  }
+  const running = [...groups.run.difference(groups.pause)]
+  return [
+    ...during(
+      groups.stop,
+      'stopped',
+      'Afterward, the same replicas start on the nodes that hold their data.',
+    ),
+    ...during(groups.pause, 'paused', `${pauseReason}Requests wait that long.`),
+    ...(running.length === 0
+      ? []
+      : [
+          consequence(
+            'idle',
+            `${listed(running)} ${running.length === 1 ? 'keeps' : 'keep'} running.`,
+            'Files that change during the copy may be inconsistent. Pause or stop the services if that matters.',
+          ),
+        ]),
+  ]
+}
+
+/** Reports whether the destination responds, the size of the previous backups, and the backups that are deleted. */
 async function atDestination(
   items: readonly BackupItem[],
   { destination, keep }: BackupAction,
-  { tools, signal }: Pick<Asked, 'tools' | 'signal'>,
+  { tools, signal }: Asked,
 ): Promise<Consequence[]> {
-  const stay = `The last ${keep.copies === 1 ? 'copy' : `${keep.copies} copies`} of each${keep.days === 0 ? '' : `, and those of the last ${counted(keep.days, 'day')},`} ${keep.copies === 1 && keep.days === 0 ? 'stays' : 'stay'}.`
+  const dataIds = items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
   try {
-    const copies = await tools.copies.list(destination, signal)
-    const newest = new Map(copies.toReversed().map((copy) => [seriesKey(copy), copy]))
-    const known = items.flatMap((item) => {
-      if (item.kind === 'missing') return []
-      const { name, kind, node } = item.data
-      return newest.get(seriesKey({ cluster: tools.connection.name, kind, name, node: node ?? '' })) ?? []
-    })
-    const bytes = known.reduce((sum, { storedBytes }) => sum + storedBytes, 0)
-    const size = known.length === 0 ? '' : ` They took ${preciseBytes(bytes)} there last time.`
-    return [consequence('ok', `The copies go to ${destination}.`, `${stay}${size}`)]
+    const copies = await tools.copies.listOwn(destination, signal)
+    const newest = new Map(copies.toReversed().map((copy) => [dataIdOfCopy(copy), copy.storedBytes]))
+    const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
+    const size = bytes === 0 ? '' : `They took ${preciseBytes(bytes)} there last time.`
+    const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
+    return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError)) throw error
     return [consequence('bad', `${destination} cannot be used now.`, error.message)]
   }
+}
+
+function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
+  if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
+  const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, copies]) => {
+    const times = copies
+      .map(({ createdAt }) => createdAt)
+      .sort()
+      .map(dayOf)
+    return times.length <= 3
+      ? `${name}: ${listed(times)}.`
+      : `${name}: ${times.length} backups from ${times[0]} to ${times.at(-1)}.`
+  })
+  return consequence(
+    'warn',
+    `${counted(deleted.length, 'older backup')} ${be(deleted.length)} deleted afterward.`,
+    groups.join(' '),
+  )
 }

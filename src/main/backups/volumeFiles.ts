@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
+import { shellQuote } from '../../shared/shellQuote.ts'
 import { askJson, askStream } from '../engine/ask.ts'
 import type { Engine } from '../engine/engine.ts'
 import { list, listOf, parseRecord, whole } from '../engine/fields.ts'
@@ -11,6 +12,8 @@ import { dropContainer, makeContainer } from '../images/makeContainer.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { pause } from '../../shared/pause.ts'
 import { volumeOn } from '../storage/volumeVerbs.ts'
+import { compressOnNode, type NodeCompressor } from './nodeCompression.ts'
+import { compressed, gunzipped, inLargePieces, inspected } from './packing.ts'
 import { hold, resume, scratchLabels, scratchName } from './scratch.ts'
 
 /**
@@ -33,11 +36,22 @@ interface ReadWish {
   readonly onPaused: (ids: readonly string[]) => void
 }
 
-/** Errors: `engine.notFound` where there is no such volume, `engine.conflict` where files changed so that the archive broke off. */
-export async function* readFiles(
+interface ArchiveOptions {
+  readonly volume: string
+  readonly compressor: NodeCompressor | null
+  /** Receives the uncompressed size of each piece. */
+  readonly onBytes: (bytes: number) => void
+}
+
+/**
+ * Yields the output of `read` while a container holds the volume and the given containers are paused.
+ * Errors: `engine.notFound` if there is no such volume.
+ */
+export async function* whileHeld(
   host: Host,
   { volume, paused, logins, say, onPaused }: ReadWish,
   signal: AbortSignal,
+  read: (engine: Engine, holder: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
   // A container would make an empty one.
@@ -51,26 +65,71 @@ export async function* readFiles(
       // A canceled request could still pause the container after the cleanup has tried to unpause it.
       await hold(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
     }
-    const about = `the files of ${volume}`
-    const query = { path: `/${folder}` }
-    const archive = await askStream(engine, { path: `/containers/${holder}/archive`, query, about }, signal)
-    let tail = Buffer.alloc(0)
-    try {
-      for await (const piece of archive) {
-        if (!Buffer.isBuffer(piece)) continue
-        yield piece
-        tail = Buffer.concat([tail, piece.subarray(-endBytes)]).subarray(-endBytes)
-      }
-    } catch (error) {
-      throw toAppError(error, about)
-    }
-    // An engine that cannot go on ends its answer as if that were all.
-    if (tail.length < endBytes || tail.some((byte) => byte !== 0))
-      throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
-        hint: 'Pause or stop its services for the backup.',
-      })
+    yield* read(engine, holder)
   } finally {
     await letGo(host, holder, { paused, say, onPaused })
+  }
+}
+
+/** Yields the archive, compressed with zstd. Errors: `engine.conflict` if it is incomplete because files changed. */
+export async function* readArchive(
+  engine: Engine,
+  holder: string,
+  { volume, compressor, onBytes }: ArchiveOptions,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  let bytes = 0
+  let tail = Buffer.alloc(0)
+  const onPlain = (piece: Uint8Array): void => {
+    bytes += piece.length
+    tail = Buffer.concat([tail, piece.subarray(-endBytes)]).subarray(-endBytes)
+    onBytes(piece.length)
+  }
+  async function* observed(plain: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const piece of plain) {
+      onPlain(piece)
+      yield piece
+    }
+  }
+  let hasOutput = false
+  if (compressor !== null) {
+    const command = `docker cp ${shellQuote(`${holder}:/${folder}`)} -`
+    // If the CLI fails at once, the compressor's empty frame is never passed on, because it is less than a piece.
+    const packed = inLargePieces(compressOnNode(compressor, command, signal))
+    try {
+      for await (const piece of compressor.format === 'zstd'
+        ? inspected(packed, onPlain, signal)
+        : compressed(observed(gunzipped(packed, signal)), signal)) {
+        hasOutput = true
+        yield piece
+      }
+    } catch (error) {
+      if (signal.aborted || hasOutput || bytes > 0) throw error
+      // The login's CLI may not reach this engine. If the volume itself is the problem, the API reports it more precisely.
+    }
+  }
+  if (!hasOutput)
+    yield* compressed(observed(inLargePieces(requestArchive(engine, holder, volume, signal))), signal)
+  // An engine that cannot continue ends its response as if the archive were complete.
+  if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < endBytes || tail.some((byte) => byte !== 0))
+    throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
+      hint: 'Pause or stop its services for the backup.',
+    })
+}
+
+async function* requestArchive(
+  engine: Engine,
+  holder: string,
+  volume: string,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const about = `the files of ${volume}`
+  const query = { path: `/${folder}` }
+  const archive = await askStream(engine, { path: `/containers/${holder}/archive`, query, about }, signal)
+  try {
+    for await (const piece of archive) if (Buffer.isBuffer(piece)) yield piece
+  } catch (error) {
+    throw toAppError(error, about)
   }
 }
 
@@ -97,8 +156,9 @@ async function letGo(
   }
 }
 
+const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
-const endBytes = 1024
+const endBytes = 2 * TAR_BLOCK_BYTES
 
 /** @param volume null: into the container itself, which then goes */
 export async function writeFiles(

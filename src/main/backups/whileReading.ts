@@ -2,14 +2,15 @@
 import { pause } from '../../shared/pause.ts'
 import { preciseBytes } from '../../shared/units.ts'
 import type { Glimpse } from '../actions/steps.ts'
+import { inLargePieces } from './packing.ts'
 
 const everyMs = 1000
-/** SSH brings 32 KB at a time, and each piece that is compressed waits for a thread. */
-const pieceBytes = 2 ** 20
 
 export interface Reading {
   /** Passes the data on in large pieces, and counts it. */
   readonly count: (data: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array>
+  /** Counts bytes that do not pass through `count`. */
+  readonly add: (bytes: number) => void
   /** What it is doing now, as in `Reading pgdata`; null: as at its beginning. */
   readonly say: (what: string | null) => void
   readonly bytes: number
@@ -26,19 +27,12 @@ export async function* whileReading<T>(
   const ended = new AbortController()
   const working = work({
     count: async function* (data) {
-      let pieces: Uint8Array[] = []
-      let length = 0
-      for await (const piece of data) {
+      for await (const piece of inLargePieces(data)) {
         bytes += piece.length
-        length += piece.length
-        pieces.push(piece)
-        if (length < pieceBytes) continue
-        yield Buffer.concat(pieces)
-        pieces = []
-        length = 0
+        yield piece
       }
-      if (length > 0) yield Buffer.concat(pieces)
     },
+    add: (more) => void (bytes += more),
     say: (said) => (now = said),
     get bytes() {
       return bytes

@@ -20,7 +20,7 @@ export const backUpData = describeAction(
     stack: reference.optional(),
     destination: reference,
     /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
-    keep: keepRule.prefault({}),
+    keep: keepRule.optional(),
     /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume while it is read. Databases are dumped as they run. */

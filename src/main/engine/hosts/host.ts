@@ -74,6 +74,7 @@ export interface HostTerminal {
 export interface Host {
   /** One line for people, as in `root@10.20.0.12`. */
   readonly address: string
+  readonly overSsh?: true
   /** Works without an engine there; stays of use over a loss. Errors: `ssh.*`, `host.noShell` over TLS or to the demo. */
   shell(signal: AbortSignal): Promise<Shell>
   /**

@@ -20,6 +20,7 @@ const idleMs = 15 * 60_000
 
 export class SshHost implements Host {
   readonly address: string
+  readonly overSsh = true
   readonly #standing: Opening<SshStanding>
   /** Also those that are given to nobody any more, while something runs over them. */
   readonly #all = new Set<SshStanding>()
