@@ -1,9 +1,12 @@
-// Back up now or on a schedule: where to, how many copies stay, and what happens to services meanwhile.
-import { Button, NumberInput, Select } from '@mantine/core'
+// Backs up now or on a schedule, or edits the backup of a rule: the destination, retention, and what happens to services meanwhile.
+import { Button, Checkbox, MultiSelect, NumberInput, Select } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
 import type { BackedData } from '../../../shared/model/backupReading.ts'
+import { errorData } from '../../api/followStream.ts'
+import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
@@ -19,13 +22,20 @@ export type WantedData =
   | { readonly kind: 'services'; readonly names: readonly string[] }
   | { readonly kind: 'stack'; readonly name: string }
 
+type BackupAction = ActionOf<'backup.create'>
+
 export interface BackUpDialogProps {
   readonly connectionId: string
   readonly wanted: WantedData
   readonly control: DialogControl
+  /** Edits the action of a rule instead of running a backup. */
+  readonly editing?: {
+    readonly action: BackupAction
+    readonly onSave: (action: BackupAction) => Promise<void>
+  }
 }
 
-type Meanwhile = NonNullable<Extract<ActionInput, { readonly kind: 'backup.create' }>['meanwhile']>
+type Meanwhile = BackupAction['meanwhile']
 
 const meanwhileWords: readonly { readonly value: Meanwhile; readonly label: string }[] = [
   { value: 'run', label: 'Let services run' },
@@ -46,38 +56,63 @@ const isWanted = (wanted: WantedData, { stack, services, state, excluded }: Back
     ? stack === wanted.name && !excluded
     : wanted.kind === 'services' && services.some((name) => wanted.names.includes(name)))
 
-export function BackUpDialog({ connectionId, wanted, control }: BackUpDialogProps) {
+const DEFAULT_TEST_EVERY_DAYS = 7
+
+const isCount = (value: string | number, min: number, max: number): value is number =>
+  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
+
+const sourceLabel = (source: DataSource): string =>
+  source.kind === 'volume' ? `${source.volume} on ${source.node}` : `${source.service} (database)`
+
+export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpDialogProps) {
+  const initial = editing?.action
   const { reading, error, again } = useBackups(connectionId)
-  const [chosen, setChosen] = useState<string | null>(null)
+  const [chosen, setChosen] = useState<string | null>(initial?.destination ?? null)
   const [isAdding, setAdding] = useState(false)
-  const [copies, setCopies] = useState<string | number>(7)
-  const [days, setDays] = useState<string | number>(0)
-  const [meanwhile, setMeanwhile] = useState<Meanwhile>('run')
+  const [sources, setSources] = useState<readonly DataSource[]>(initial?.sources ?? [])
+  const [copies, setCopies] = useState<string | number>(initial?.keep?.copies ?? 7)
+  const [days, setDays] = useState<string | number>(initial?.keep?.days ?? 0)
+  const [meanwhile, setMeanwhile] = useState<Meanwhile>(initial?.meanwhile ?? 'run')
+  const [deletesOlder, setDeletesOlder] = useState(false)
+  const [testsRestore, setTestsRestore] = useState(initial?.testEveryDays !== 0)
+  const [isRule, setRule] = useState(editing !== undefined)
+  const save = useMutation({
+    mutationFn: async (action: BackupAction) => editing?.onSave(action),
+    onSuccess: control.close,
+  })
   const destinations = reading?.destinations ?? []
   const found = useMemo(() => {
+    if (initial !== undefined) return sources
     if (wanted.kind === 'sources') return wanted.sources
     return (reading?.data ?? []).filter((each) => isWanted(wanted, each)).map(({ source }) => source)
-  }, [wanted, reading])
+  }, [initial, sources, wanted, reading])
   const isFound = wanted.kind === 'sources' || (reading !== null && (reading.ended || found.length > 0))
   const usual =
     destinations.find(({ problem, copies: count }) => problem === null && count > 0) ?? destinations[0]
   const destination = chosen ?? usual?.name ?? ''
-  const isCount = (value: string | number, least: number, most: number): value is number =>
-    typeof value === 'number' && Number.isInteger(value) && value >= least && value <= most
-  const isRight = isCount(copies, 1, 1000) && isCount(days, 0, 3650)
-  const actions = useMemo<readonly [ActionInput]>(
-    () => [
-      {
-        kind: 'backup.create',
-        // A rule then also takes what the stack gets later.
-        ...(wanted.kind === 'stack' ? { sources: [], stack: wanted.name } : { sources: [...found] }),
-        destination,
-        keep: isRight ? { copies, days } : {},
-        meanwhile,
-      },
-    ],
-    [wanted, found, destination, isRight, copies, days, meanwhile],
+  const keep = useMemo(
+    () => (isCount(copies, 1, 1000) && isCount(days, 0, 3650) ? { copies, days } : undefined),
+    [copies, days],
   )
+  const hasRetention = isRule || deletesOlder
+  const isValid = destination !== '' && (keep !== undefined || !hasRetention)
+  const backup = useMemo(
+    (): BackupAction => ({
+      kind: 'backup.create',
+      // A rule then also takes what the stack gets later.
+      ...(wanted.kind === 'stack' ? { sources: [], stack: wanted.name } : { sources: [...found] }),
+      destination,
+      meanwhile,
+    }),
+    [wanted, found, destination, meanwhile],
+  )
+  // A new rule is previewed without `keep`: it has no backups of its own to delete yet.
+  const actions = useMemo<readonly [ActionInput]>(
+    () => [deletesOlder && !isRule ? { ...backup, keep } : backup],
+    [backup, deletesOlder, isRule, keep],
+  )
+  const testEveryDays = initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS
+  const ruleAction = { ...initial, ...backup, keep, testEveryDays: testsRestore ? testEveryDays : 0 }
   if (reading === null)
     return error === null ? (
       <LoadingRows label="Looking for data and destinations" rows={3} />
@@ -100,11 +135,18 @@ export function BackUpDialog({ connectionId, wanted, control }: BackUpDialogProp
       </div>
     )
   if (!isFound) return <LoadingRows label="Looking for data" rows={3} />
-  if (wanted.kind !== 'sources' && found.length === 0)
+  if (wanted.kind !== 'sources' && found.length === 0) {
+    const unsupported = reading.unsupported
+      .filter(({ stack, service }) =>
+        wanted.kind === 'stack' ? stack === wanted.name : wanted.names.includes(service),
+      )
+      .map(({ service, target }) => `${service} at ${target}`)
     return (
       <div className={classes.form}>
         <p className={classes.intro}>
-          {wantedWords(wanted)} keeps nothing in a volume or database, so there is nothing to back up.
+          {wantedWords(wanted)} has no named volume or database to back up.
+          {unsupported.length > 0 &&
+            ` These mounts are not supported, so their data is in no backup: ${unsupported.join(', ')}.`}
         </p>
         <div className={classes.foot}>
           <span className={classes.note} />
@@ -114,35 +156,66 @@ export function BackUpDialog({ connectionId, wanted, control }: BackUpDialogProp
         </div>
       </div>
     )
-  const hasVolumes = found.length === 0 || found.some(({ kind }) => kind === 'volume')
+  }
+  const hasSource = (kind: DataSource['kind']): boolean =>
+    found.length === 0 || found.some((source) => source.kind === kind)
   const names = [...new Set([...destinations.map(({ name }) => name), destination])]
-  return (
-    <ActionForm
-      connectionId={connectionId}
-      actions={actions}
-      onTitle={control.setTitle}
-      onClose={control.close}
-      confirm={`Back up ${wantedWords(wanted)}`}
-      provisional={`Back up ${wantedWords(wanted)}`}
-      asked={destination !== '' && isRight}
-    >
-      <div className={classes.form}>
-        <div className={classes.beside}>
-          <Select
-            label="Keep it in"
-            data={names}
-            value={destination}
-            onChange={(value) => setChosen(value)}
-            allowDeselect={false}
-            autoFocus
-          />
-          <Button variant="default" onClick={() => setAdding(true)}>
-            New destination…
-          </Button>
-        </div>
+  // The sources of the rule stay in the list even if they no longer exist, so that they can be removed.
+  const choices = new Map(
+    [
+      ...(initial?.sources ?? []),
+      ...reading.data.flatMap(({ state, source }) => (state === 'unused' ? [] : source)),
+    ].map((source) => [sourceLabel(source), source]),
+  )
+  const fields = (
+    <div className={classes.form}>
+      {initial !== undefined && (
+        <MultiSelect
+          label="Data"
+          data={[...choices.keys()]}
+          value={sources.map(sourceLabel)}
+          onChange={(labels) => setSources(labels.flatMap((label) => choices.get(label) ?? []))}
+          placeholder={
+            sources.length > 0 ? '' : `All data${initial.stack ? ` of stack ${initial.stack}` : ''}`
+          }
+          searchable
+        />
+      )}
+      <div className={classes.beside}>
+        <Select
+          label="Keep it in"
+          data={names}
+          value={destination}
+          onChange={(value) => setChosen(value)}
+          allowDeselect={false}
+          autoFocus
+        />
+        <Button variant="default" onClick={() => setAdding(true)}>
+          New destination…
+        </Button>
+      </div>
+      {hasSource('volume') && (
+        <Select
+          label="While volumes are read"
+          data={[...meanwhileWords]}
+          value={meanwhile}
+          onChange={(value) =>
+            setMeanwhile(meanwhileWords.find((each) => each.value === value)?.value ?? 'run')
+          }
+          allowDeselect={false}
+        />
+      )}
+      {!isRule && (
+        <Checkbox
+          label="Delete older manual backups"
+          checked={deletesOlder}
+          onChange={(event) => setDeletesOlder(event.currentTarget.checked)}
+        />
+      )}
+      {hasRetention && (
         <div className={classes.pair}>
           <NumberInput
-            label="Copies to keep"
+            label={isRule ? 'Backups of this rule to keep' : 'Manual backups to keep'}
             value={copies}
             onChange={setCopies}
             min={1}
@@ -160,18 +233,43 @@ export function BackUpDialog({ connectionId, wanted, control }: BackUpDialogProp
             error={isCount(days, 0, 3650) ? undefined : 'Enter 0 to 3650.'}
           />
         </div>
-        {hasVolumes && (
-          <Select
-            label="While volumes are read"
-            data={[...meanwhileWords]}
-            value={meanwhile}
-            onChange={(value) =>
-              setMeanwhile(meanwhileWords.find((each) => each.value === value)?.value ?? 'run')
-            }
-            allowDeselect={false}
-          />
-        )}
-      </div>
+      )}
+      {isRule && hasSource('database') && (
+        <Checkbox
+          label={`Test a restore of databases ${testEveryDays === 7 ? 'weekly' : testEveryDays === 1 ? 'daily' : `every ${testEveryDays} days`}`}
+          checked={testsRestore}
+          onChange={(event) => setTestsRestore(event.currentTarget.checked)}
+        />
+      )}
+    </div>
+  )
+  if (editing !== undefined)
+    return (
+      <ConfirmForm
+        onClose={control.close}
+        onConfirm={() => save.mutate(ruleAction)}
+        confirm="Save"
+        note="Applies from the next run."
+        busy={save.isPending}
+        waiting={!isValid}
+        error={save.error === null ? null : errorData(save.error)}
+        fields={fields}
+        hasField
+      />
+    )
+  return (
+    <ActionForm
+      connectionId={connectionId}
+      actions={actions}
+      ruleActions={[ruleAction]}
+      onLater={setRule}
+      onTitle={control.setTitle}
+      onClose={control.close}
+      confirm={`Back up ${wantedWords(wanted)}`}
+      provisional={`Back up ${wantedWords(wanted)}`}
+      asked={isValid}
+    >
+      {fields}
     </ActionForm>
   )
 }

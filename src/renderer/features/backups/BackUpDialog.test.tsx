@@ -1,0 +1,92 @@
+import { screen, waitFor } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
+import { expect, it, vi } from 'vitest'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { drawCluster } from '../../testCluster.tsx'
+import { FirstWhen } from '../automation/useWhen.ts'
+import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
+
+const destination = {
+  name: 'disk',
+  place: { kind: 'folder', path: '/backups' },
+  encrypted: false,
+  seenAt: null,
+  problem: null,
+  copies: 0,
+  storedBytes: 0,
+}
+const answers = {
+  'backups.read': () => [{ nodes: [], data: [], unsupported: [], destinations: [destination], ended: true }],
+  'actions.preview': () => ({
+    title: 'Back up all data?',
+    intro: '',
+    consequences: [],
+    commands: [],
+    confirm: 'Back up all data',
+    destructive: false,
+    typedName: null,
+    note: null,
+    asOf: '2026-01-01T10:00:00.000Z',
+  }),
+  'automation.readSchedule': () => ({
+    cron: '0 3 * * *',
+    words: 'daily at 03:00',
+    timeZone: 'UTC',
+    next: [],
+  }),
+}
+const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhile: 'run' }
+
+function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
+  const control = { close: () => {}, setTitle: () => {}, hold: () => {} }
+  return drawCluster(
+    <FirstWhen value={when}>
+      <BackUpDialog connectionId="c1" wanted={{ kind: 'sources', sources: [] }} control={control} {...more} />
+    </FirstWhen>,
+    { answers },
+  )
+}
+
+async function press(name: string): Promise<void> {
+  await waitFor(() => expect(screen.getByRole('button', { name })).toBeEnabled())
+  await userEvent.click(screen.getByRole('button', { name }))
+}
+
+it.each([
+  [false, base],
+  [true, { ...base, keep: { copies: 7, days: 0 } }],
+])('sends `keep` with a manual backup only on request (%s)', async (deletes, action) => {
+  const { inputsOf } = open('now')
+  const checkbox = await screen.findByRole('checkbox', { name: 'Delete older manual backups' })
+  if (deletes) await userEvent.click(checkbox)
+  await press('Back up all data')
+  expect(inputsOf('actions.run')).toEqual([{ connectionId: 'c1', action }])
+})
+
+it('gives a rule retention and a restore test, and previews no deletion for it', async () => {
+  const { inputsOf } = open('schedule')
+  await press('Create rule')
+  await waitFor(() =>
+    expect(inputsOf('automation.add')).toMatchObject([
+      { actions: [{ keep: { copies: 7, days: 0 }, testEveryDays: 7 }] },
+    ]),
+  )
+  expect(JSON.stringify(inputsOf('actions.preview'))).not.toContain('keep')
+})
+
+it("edits a rule's action and keeps its other fields", async () => {
+  const action: ActionOf<'backup.create'> = {
+    kind: 'backup.create',
+    sources: [],
+    stack: 'shop',
+    destination: 'disk',
+    keep: { copies: 30, days: 90 },
+    testEveryDays: 3,
+    meanwhile: 'pause',
+  }
+  const onSave = vi.fn(async () => {})
+  open('now', { editing: { action, onSave } })
+  await userEvent.type(await screen.findByLabelText('Backups of this rule to keep'), '0')
+  await press('Save')
+  await waitFor(() => expect(onSave).toHaveBeenCalledWith({ ...action, keep: { copies: 300, days: 90 } }))
+})
