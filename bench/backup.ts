@@ -1,86 +1,123 @@
-// How long the backup of a volume of 1 GB takes over SSH: this app, which compresses it, beside tar as root, in turn in one run.
-import { execFileSync } from 'node:child_process'
+// Times the backup of a 1 GB volume over SSH against tar and zstd, on an unlimited link and at 100 Mbit/s.
+// BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
+import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { action } from '../src/shared/actions/index.ts'
+import { promisify } from 'node:util'
+import type { LabApp } from '../src/main/operations/labApp.ts'
 import { connectedApp } from './parts/connectedApp.ts'
 import { findLab, type LabInUse } from './parts/findLab.ts'
 import { figuresOf, table } from './parts/figures.ts'
 
 const volume = 'bench-backup'
-const megabytes = 1000
+const volumePath = `/var/lib/docker/volumes/${volume}/_data`
+const RECORDED_MEGABYTES = 1000
+const megabytes = Number(process.env['BENCH_BACKUP_MB'] ?? RECORDED_MEGABYTES)
 
-interface Way {
+interface Method {
   readonly name: string
-  /** Into the folder. */
-  backUp(folder: string): Promise<void>
-  close(): Promise<unknown>
+  /** Receives the backup, and is emptied before each run. */
+  readonly folder: string
+  readonly isApp: boolean
+  backUp(): Promise<void>
 }
 
-/** @param rounds how often each way backs up (default 3) */
+/** @param rounds how often each method backs up (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
-  const lab = await findLab()
+  const lab = await findLab(1)
   const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
-  const node = (...words: string[]): void =>
-    void execFileSync(script, ['exec', 'node1', ...words], {
+  const onNode = (command: string): void =>
+    void execFileSync(script, ['exec', 'node1', 'sh', '-ec', command], {
       env: { ...process.env, LAB: lab.folder },
-      stdio: 'ignore',
+      stdio: ['ignore', 'ignore', 'inherit'],
     })
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
-  const ways = [await appWay(lab, join(folder, 'app')), ...tarWays(lab)]
-  const samples = ways.map((): number[] => [])
-  const sizes = ways.map(() => 0)
+  const connected = await connectedApp(lab)
   try {
-    node('docker', 'volume', 'create', volume)
+    const bytes = megabytes * 1e6
     // Half of it can be compressed, as text can.
-    const fill = [
-      `cd /var/lib/docker/volumes/${volume}/_data`,
-      `head -c ${megabytes / 2}000000 /dev/urandom | split -b 5000000 - random`,
-      `head -c ${megabytes / 4}000000 /dev/urandom | od -An -tx1 -v | tr -d ' ' | head -c ${megabytes / 2}000000 | split -b 5000000 - text`,
+    onNode(`docker pull --quiet registry.lab:5000/web:1.0
+      docker volume create ${volume}
+      cd ${volumePath}
+      head -c ${bytes / 2} /dev/urandom | split -b 5000000 - random
+      head -c ${bytes / 4} /dev/urandom | od -An -tx1 -v | tr -d ' ' | head -c ${bytes / 2} | split -b 5000000 - text
+      sync`)
+    const tar = `tar -C ${volumePath} -c .`
+    const baseline = sshMethod("ssh 'tar \\| zstd'", `'${tar} | zstd -q'`, lab, folder)
+    const app = await appMethod('Swarmdeck', connected, join(folder, 'plain'))
+    const others = [
+      sshMethod("ssh 'tar \\| zstd -1'", `'${tar} | zstd -1 -q'`, lab, folder),
+      await appMethod(
+        'Swarmdeck, encrypted',
+        connected,
+        join(folder, 'encrypted'),
+        'the passphrase of the bench',
+      ),
+      sshMethod('ssh tar \\| zstd', `${tar} | zstd -q`, lab, folder),
     ]
-    node('sh', '-c', fill.join(' && '))
-    for (let round = 0; round < rounds; round += 1) {
-      for (const turn of ways.keys()) {
-        const which = (turn + round) % ways.length
-        const into = join(folder, which === 0 ? 'app/lab' : 'tar')
-        rmSync(into, { recursive: true, force: true })
-        mkdirSync(into, { recursive: true })
-        const start = performance.now()
-        await ways[which]!.backUp(into)
-        samples[which]!.push(performance.now() - start)
-        sizes[which] = sizeOf(into)
-      }
-    }
-    const rows = ways.map(({ name }, index) => {
-      const { median } = figuresOf(samples[index]!)
-      const [seconds, first] = [median / 1000, figuresOf(samples[0]!).median]
-      const rate = `${(megabytes / seconds).toFixed(0)} MB/s`
-      return [
-        name,
-        `${seconds.toFixed(1)} s`,
-        `${(median / first).toFixed(1)} ×`,
-        rate,
-        `${(sizes[index]! / 1e6).toFixed(0)} MB`,
-      ]
-    })
+    const unlimited = await measure([baseline, app, ...others], rounds)
+    onNode('tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
+    const limited = await measure([baseline, app], rounds).finally(() => onNode('tc qdisc del dev eth0 root'))
     const text = [
-      '# Backup of a volume of 1 GB over SSH, into a folder',
+      `# Backup of a volume of ${megabytes} MB over SSH, into a folder`,
       '',
       `Medians of ${rounds} rounds; half of the data is random, half is text of random digits.`,
-      `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and the program; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+      `${cpus().length} processors (${cpus()[0]?.model ?? 'unknown'}) for the node, its SSH server and Swarmdeck; load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
+      'Swarmdeck runs `docker cp | zstd -1` on the node, then verifies the stream and computes its SHA-256.',
+      "Memory is the largest growth of Swarmdeck's resident set during a backup.",
       '',
-      table(['', 'time', 'ratio', 'speed', 'stored'], rows),
+      '## Unlimited link',
+      '',
+      unlimited,
+      '',
+      '## 100 Mbit/s',
+      '',
+      limited,
       '',
     ].join('\n')
     console.log(text)
-    writeFileSync(join(import.meta.dirname, 'results', 'backup.md'), text)
+    if (megabytes === RECORDED_MEGABYTES)
+      writeFileSync(join(import.meta.dirname, 'results', 'backup.md'), text)
   } finally {
-    for (const way of ways) await way.close()
-    node('docker', 'volume', 'rm', '-f', volume)
+    await connected.close()
+    onNode(`docker volume rm -f ${volume}`)
     rmSync(folder, { recursive: true, force: true })
     lab.down()
   }
+}
+
+/** Runs the methods in turn. The first one is the baseline. */
+async function measure(methods: readonly Method[], rounds: number): Promise<string> {
+  const results = methods.map((method) => ({ method, times: [] as number[], stored: 0, memory: 0 }))
+  for (let round = 0; round < rounds; round += 1)
+    for (const turn of results.keys()) {
+      const result = results[(turn + round) % results.length]!
+      const { folder } = result.method
+      rmSync(folder, { recursive: true, force: true })
+      mkdirSync(folder, { recursive: true })
+      const before = process.memoryUsage.rss()
+      const sampler = setInterval(() => {
+        result.memory = Math.max(result.memory, process.memoryUsage.rss() - before)
+      }, 50)
+      const start = performance.now()
+      await result.method.backUp().finally(() => clearInterval(sampler))
+      result.times.push(performance.now() - start)
+      result.stored = sizeOf(folder)
+    }
+  const baseline = figuresOf(results[0]!.times).median
+  const rows = results.map(({ method, times, stored, memory }) => {
+    const { median } = figuresOf(times)
+    return [
+      method.name,
+      `${(median / 1000).toFixed(1)} s`,
+      `${(median / baseline).toFixed(2)} ×`,
+      `${((megabytes * 1000) / median).toFixed(0)} MB/s`,
+      `${(stored / 1e6).toFixed(0)} MB`,
+      method.isApp ? `${(memory / 1e6).toFixed(0)} MB` : '',
+    ]
+  })
+  return table(['', 'time', 'ratio', 'speed', 'stored', 'memory'], rows)
 }
 
 const sizeOf = (folder: string): number =>
@@ -88,37 +125,45 @@ const sizeOf = (folder: string): number =>
     .filter((entry) => entry.isFile())
     .reduce((sum, { parentPath, name }) => sum + statSync(join(parentPath, name)).size, 0)
 
-async function appWay(lab: LabInUse, path: string): Promise<Way> {
-  const { app, context, connectionId } = await connectedApp(lab)
-  const { handlers } = app
+async function appMethod(
+  name: string,
+  connected: LabApp,
+  path: string,
+  passphrase?: string,
+): Promise<Method> {
+  const destination = passphrase === undefined ? 'plain' : 'encrypted'
   mkdirSync(path)
-  const place = { kind: 'folder', path } as const
-  await handlers.backups.saveDestination({ name: 'bench', place, isNew: true }, context)
+  await connected.app.handlers.backups.saveDestination(
+    { name: destination, place: { kind: 'folder', path }, isNew: true, ...(passphrase && { passphrase }) },
+    connected.context,
+  )
   return {
-    name: 'Swarmdeck, zstd and SHA-256',
+    name,
+    folder: join(path, 'lab'),
+    isApp: true,
     async backUp() {
-      const sources = [{ kind: 'volume', volume, node: 'node1' }] as const
-      const wish = action.parse({ kind: 'backup.create', sources, destination: 'bench' })
-      const { id: operationId } = await handlers.actions.run({ connectionId, action: wish }, context)
-      for (;;) {
-        const { state, detail } = await handlers.actions.get({ operationId }, context)
-        if (state === 'converged') return
-        if (state !== 'running') throw new Error(`${state}: ${detail}`)
-        await new Promise((resolve) => setTimeout(resolve, 20))
-      }
+      const sources = [{ kind: 'volume', volume, node: 'node1' } as const]
+      const { state, detail } = await connected.ended(
+        { kind: 'backup.create', sources, destination },
+        900_000,
+      )
+      if (state !== 'converged') throw new Error(`${state}: ${detail}`)
     },
-    close: () => app.close(),
   }
 }
 
-function tarWays({ folder, net }: LabInUse): Way[] {
+function sshMethod(name: string, command: string, lab: LabInUse, parent: string): Method {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
-  const ssh = `ssh -i ${folder}/id_ed25519 ${options.map((each) => `-o ${each}`).join(' ')} root@${net}.11`
-  const tar = `${ssh} tar -C /var/lib/docker/volumes/${volume}/_data -c .`
-  const way = (name: string, after: string): Way => ({
+  const ssh = `ssh -i ${lab.folder}/id_ed25519 ${options.map((each) => `-o ${each}`).join(' ')} root@${lab.net}.11`
+  const folder = join(parent, 'ssh')
+  return {
     name,
-    backUp: async (into) => void execFileSync('sh', ['-c', `${tar} ${after}`], { cwd: into }),
-    close: async () => {},
-  })
-  return [way('ssh tar', '> data.tar'), way('ssh tar, zstd', '| zstd -q > data.tar.zst')]
+    folder,
+    isApp: false,
+    // Like Swarmdeck, it waits until the file is on the disk.
+    backUp: async () =>
+      void (await promisify(execFile)('sh', ['-ec', `${ssh} ${command} >data.tar.zst; sync data.tar.zst`], {
+        cwd: folder,
+      })),
+  }
 }
