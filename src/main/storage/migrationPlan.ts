@@ -95,7 +95,7 @@ export async function migrationPlan(
   const copiedTo = isShare && copies.length > 0 ? { nodeIds: copies.map(({ node }) => node.id) } : {}
   const services = known.map(({ id, name: service, image, spec }) => {
     const to = withStackLabel(target, spec, action.volume)
-    return { id, name: service, image, spec, move: { from: action.volume, to, replicas: null, ...copiedTo } }
+    return { id, name: service, image, spec, move: { from: action.volume, to, ...copiedTo } }
   })
   const owners = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
   const wish = owners.size === 1 ? (services[0]?.move.to ?? target) : target

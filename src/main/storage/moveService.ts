@@ -13,14 +13,12 @@ import { readService, type RawSpec } from '../live/rawService.ts'
 import { changeService } from '../services/changeService.ts'
 import type { Kept } from '../stacks/stackFile.ts'
 import { serviceMounts } from './serviceMounts.ts'
-import { scaledTo } from './stopServices.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 
 export interface VolumeMove {
   readonly from: string
   readonly to: VolumeWish
-  /** What to scale back to where it was stopped for a copy. */
-  readonly replicas: number | null
+  readonly replicas?: null
   /** Placement constraints in place of its own, where the new volume is on another node. */
   readonly constraints?: readonly string[]
   /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
@@ -37,8 +35,8 @@ export function moving(
   { id, name }: { readonly id: string; readonly name: string },
   move: VolumeMove,
   onDone: (warnings: readonly string[]) => void,
-  keeper?: FileKeeper,
-  rules?: Pick<ActionTools, 'followMove'>,
+  keeper: FileKeeper,
+  rules: Pick<ActionTools, 'followMove'>,
 ): Step {
   return {
     title: `Move ${name}`,
@@ -49,7 +47,7 @@ export function moving(
       let first: RawSpec | undefined
       try {
         const begun = yield* insist(tools, signal, async (engine, until) => {
-          keepFile ??= await keeper?.(engine, until)
+          keepFile ??= await keeper(engine, until)
           const { Spec: now } = await readService(engine, id, until)
           const before = (first ??= now)
           if (mountsVolume(now, move.from)) await moveService(engine, id, move, until)
@@ -70,10 +68,11 @@ export function moving(
       }
       // Even if the update is unfinished, the service names the new volume now.
       const changed =
-        ended?.state === 'rolledBack' || rules === undefined
+        ended?.state === 'rolledBack'
           ? []
           : await updateRules(move, ended?.state === 'converged', rules, tools)
-      if (changed.length > 0) yield { detail: '', log: [`Updated the backup rules ${listed(changed)}`] }
+      if (changed.length > 0)
+        yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${listed(changed)}`] }
       if (ended === null) return { state: 'stopped' }
       if (ended.state === 'converged') {
         onDone(kept.warnings)
@@ -81,7 +80,10 @@ export function moving(
       }
       if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
       throw new AppError('engine.failed', `${name} does not run with the new volume. ${ended.detail}.`, {
-        hint: ended.state === 'rolledBack' ? `It uses ${move.from} again.` : wayBack(name, move),
+        hint:
+          ended.state === 'rolledBack'
+            ? `It uses ${move.from} again.`
+            : 'Look at that service: roll it back, or correct the new volume’s options.',
       })
     },
   }
@@ -122,12 +124,6 @@ async function updateRules(
   return followMove({ from, to: to.name, nodes, isOldInUse: isInUse })
 }
 
-/** Of a service that was stopped for the copy, the engine’s version before is the stopped one. */
-const wayBack = (name: string, { from, to, replicas }: VolumeMove): string =>
-  replicas === null
-    ? 'Look at that service: roll it back, or correct the new volume’s options.'
-    : `Correct the new volume’s options, or migrate ${to.name} back to ${from} without a copy. Rolled back, ${name} would stand still until you scale it to ${replicas}.`
-
 const mount = z.looseObject({
   Type: z.string().nullish(),
   Source: z.string().nullish(),
@@ -135,7 +131,7 @@ const mount = z.looseObject({
 })
 const mounts = z.looseObject({ Mounts: z.array(mount).nullish() })
 
-export function movedSpec(spec: RawSpec, { from, to, replicas, constraints }: VolumeMove): RawSpec {
+export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove): RawSpec {
   const container = mounts.parse(spec.TaskTemplate.ContainerSpec ?? {})
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
   const moved = (container.Mounts ?? []).map((each) => {
@@ -156,7 +152,7 @@ export function movedSpec(spec: RawSpec, { from, to, replicas, constraints }: Vo
     }
   })
   return {
-    ...scaledTo(spec, replicas),
+    ...spec,
     TaskTemplate: {
       ...spec.TaskTemplate,
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts: moved },
