@@ -230,24 +230,28 @@ describe.skipIf(!hasLab)('restores, on the lab', () => {
     expect([...volumesOn(2, 'rs-'), ...volumesOn(3, 'rs-')]).toEqual(['rs-damaged'])
   })
 
-  it('removes a partly loaded backup at the next start after a crash', async () => {
-    const { restore } = await backUpFiles('rs-crash', 'truncate -s 400M large')
+  it('removes the loaded backup at the next start after a crash', async () => {
+    const { restore } = await backUpFiles('rs-crash')
     const home = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-home-'))
     onTestFinished(() => rmSync(home, { recursive: true }))
     const setup = await labApp([1, 2, 3], false, { homeDir: home })
     await addDestination(setup)
     await setup.close()
 
+    // The restore takes this container for a running backup, and waits for it before the swap.
+    const blocker = 'swarmdeck-backup-rs-blocker'
+    const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
+    dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)
     const crashing = await startHost(home)
     await crashing.run({ ...restore, into: inPlace })
-    await eventually(() => expect(inVolume(2, 'rs-crash-restoring-*', 'ls')).toContain('large'))
+    await eventually(() => expect(inVolume(2, 'rs-crash-restoring-*', 'ls')).toBe('note'))
     await crashing.kill()
     expect(volumesOn(2, 'rs-')).toEqual(['rs-crash', expect.stringMatching(/^rs-crash-restoring-/)])
 
     const next = await startHost(home)
     await eventually(() => expect(volumesOn(2, 'rs-')).toEqual(['rs-crash']))
+    await eventually(() => expect(inTask(2, 'rs-crash', 'cat /data/note')).toBe('later'))
     await next.kill()
-    expect(inTask(2, 'rs-crash', 'cat /data/note')).toBe('later')
   })
 })
 

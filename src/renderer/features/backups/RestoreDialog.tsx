@@ -9,12 +9,11 @@ import type { BackedData, CopySummary } from '../../../shared/model/backupReadin
 import { useLiveCluster } from '../../api/cluster.ts'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { searched } from '../../ui/searched.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useAct } from '../actions/useAct.tsx'
-import { kindWords } from './backupWords.ts'
+import { copyStatus, kindWords } from './backupWords.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 import classes from './Backups.module.css'
 
@@ -41,20 +40,11 @@ const dayIn = (iso: string): string =>
     .toLowerCase()
 
 function BackupStatus({ copy }: { readonly copy: CopySummary }) {
-  const { fileProblem, tested } = copy
-  if (fileProblem !== undefined)
-    return <StatusWord status="bad">{fileProblem === 'missing' ? 'file missing' : 'file damaged'}</StatusWord>
-  if (tested?.passed !== false) {
-    if (copy.undersized === true)
-      return <StatusWord status="warn">{copy.empty === true ? 'empty' : 'unusually small'}</StatusWord>
-    if (copy.protected === true) return <StatusWord status="ok">last full backup</StatusWord>
-  }
-  if (tested === undefined) return null
+  const shown = copyStatus(copy)
+  if (shown === null) return null
   return (
-    <span title={tested.detail}>
-      <StatusWord status={tested.passed ? 'ok' : 'bad'}>
-        {tested.passed ? 'tested' : 'test failed'} <RelativeTime at={tested.at} suffix="ago" />
-      </StatusWord>
+    <span title={copy.tested?.detail}>
+      <StatusWord status={shown.status}>{shown.word}</StatusWord>
     </span>
   )
 }
