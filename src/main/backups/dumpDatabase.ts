@@ -7,8 +7,6 @@ import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
 import { databaseTools, tailBytes } from './databaseTools.ts'
 
-export { checkDataFiles } from './databaseContainer.ts'
-
 const STOP_TIMEOUT_MS = 15_000
 
 interface DumpOptions extends DatabaseContainer {
