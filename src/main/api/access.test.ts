@@ -178,6 +178,13 @@ describe('an operator', () => {
     await expect(client.automation.change({ id, to: { on: true } })).rejects.toMatchObject({
       code: 'access.denied',
     })
+    const allowed = { ...rule, when, actions: [{ kind: 'service.restart' as const, service: 'shop_web' }] }
+    const own = await client.automation.add(allowed)
+    const edit = client.automation.change({ id: own.id, to: { actions: forAdmins.actions } })
+    await expect(edit).rejects.toMatchObject({ code: 'access.denied' })
+    await client.automation.remove({ id: own.id })
+    const claim = client.automation.add({ ...allowed, keepId: own.id })
+    await expect(claim).rejects.toMatchObject({ code: 'access.denied' })
     await admin.automation.remove({ id })
   })
 
@@ -518,6 +525,7 @@ const swarmAt = { advertiseAddr: '10.0.0.1' }
 /** What each route takes that does not do with nothing. */
 const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
+  'POST /api/backups/accept-size': { dataId: 'database:auth_db' },
   'POST /api/automation': {
     name: 'nightly',
     schedule: 'daily at 3',

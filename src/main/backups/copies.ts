@@ -56,13 +56,6 @@ export interface Copies extends StoredBackups {
    * Errors: `backup.destinationFull`, `backup.destinationRefused`, `ssh.*`, what `data` throws.
    */
   add(destination: string, copy: NewCopy, data: BackupData, signal: AbortSignal): Promise<KeptCopy>
-  add(
-    destination: string,
-    copy: NewCopy,
-    data: BackupData,
-    keep: KeepRule,
-    signal: AbortSignal,
-  ): Promise<KeptCopy>
   isOwn(copy: KeptCopy): boolean
   /** Like `list`, but only the backups of this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<KeptCopy[]>

@@ -4,7 +4,7 @@ import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { keepRule, type KeepRule } from '../../shared/model/backup.ts'
 import type { Log } from '../deps.ts'
-import type { BackupData, BackupStore, Copies, CopyRef, KeptCopy, NewCopy } from './copies.ts'
+import type { BackupStore, Copies, CopyRef, KeptCopy } from './copies.ts'
 import { belongsTo, dataIdOfCopy, type Swarm } from './identity.ts'
 import { failedTest, folderOf, holdsNothing } from './manifests.ts'
 import { expiredBackups } from './retention.ts'
@@ -56,13 +56,7 @@ export function swarmCopies(
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
     seriesOf: (copy) => sameData(store.known(), copy),
-    add: async (
-      destination: string,
-      copy: NewCopy,
-      data: BackupData,
-      ...rest: [AbortSignal] | [KeepRule, AbortSignal]
-    ) => {
-      const signal = rest.length === 1 ? rest[0] : rest[1]
+    add: async (destination, copy, data, signal) => {
       const { swarmId, name } = swarm()
       if (swarmId === undefined)
         throw new AppError('connection.notConnected', `The swarm id of ${name} is not known yet.`)

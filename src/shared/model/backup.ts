@@ -123,18 +123,6 @@ interface Checks {
 export const isUsable = (copy: Checks): boolean =>
   copy.fileProblem === undefined && copy.tested?.passed !== false
 
-/**
- * Copies with the same key are of the same data, one after the other: keep rules choose among them. Volumes of one name on two
- * nodes hold different data; a database stays the same when its task moves to another node.
- */
-export const seriesKey = ({
-  cluster,
-  kind,
-  name,
-  node,
-}: Pick<BackupManifest, 'cluster' | 'kind' | 'name' | 'node'>): string =>
-  JSON.stringify([cluster, kind, name, kind === 'volume' ? node : ''])
-
 /** How many usable backups of the same data are kept: the last `copies`, and all that are younger than `days`. */
 export const keepRule = z.object({
   copies: z.number().int().min(1).max(1000).default(7),
