@@ -1,31 +1,35 @@
-// A rule's name and when it runs. What it does is the action's own: for another one, there is another rule.
-import { Button, SegmentedControl, Select, TextInput } from '@mantine/core'
+// Edits a rule's name and trigger, and the settings of its backups. For any other change of its actions, add a new rule.
+import { Button, Group, SegmentedControl, Select, Text, TextInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState, type FormEvent } from 'react'
-import { commandLine } from '../../../shared/actions/index.ts'
+import { commandLine, inWords } from '../../../shared/actions/index.ts'
 import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { openDialog } from '../../ui/openDialog.tsx'
+import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { useWhen } from './useWhen.ts'
 import { useWhenKinds, WhenFields } from './WhenFields.tsx'
 import form from '../../ui/DialogForm.module.css'
 
 export const openRule = (rule: AutomationRule): void =>
-  openDialog(rule.name, ({ close }) => <EditRule rule={rule} onClose={close} />)
+  openDialog(rule.name, (control) => <EditRule rule={rule} control={control} />)
 
 const overlaps = [
   { value: 'skip', label: 'Skip this run' },
   { value: 'wait', label: 'Run as soon as it is done' },
 ] as const
 
-function EditRule({ rule, onClose }: { readonly rule: AutomationRule; readonly onClose: () => void }) {
+function EditRule({ rule, control }: { readonly rule: AutomationRule; readonly control: DialogControl }) {
+  const { close: onClose } = control
   const client = useClient()
   const [name, setName] = useState(rule.name)
   const [overlap, setOverlap] = useState(rule.overlap)
   const [isSure, setSure] = useState(false)
+  const [actions, setActions] = useState(rule.actions)
+  const [editedIndex, setEditedIndex] = useState<number | null>(null)
   const read = useWhen(rule.when)
   const save = useMutation({
     mutationFn: (to: Partial<Pick<AutomationDraft, 'name' | 'when' | 'overlap'>>) =>
@@ -46,6 +50,23 @@ function EditRule({ rule, onClose }: { readonly rule: AutomationRule; readonly o
     event.preventDefault()
     if (isReady && read.when !== null) save.mutate({ name, when: read.when, overlap })
   }
+  const edited = editedIndex === null ? undefined : actions[editedIndex]
+  if (edited?.kind === 'backup.create')
+    return (
+      <BackUpDialog
+        connectionId={rule.connectionId}
+        wanted={{ kind: 'sources', sources: edited.sources }}
+        control={{ ...control, close: () => setEditedIndex(null) }}
+        editing={{
+          action: edited,
+          onSave: async (changed) => {
+            const next = actions.map((each) => (each === edited ? changed : each))
+            await client.automation.change({ id: rule.id, to: { actions: next } })
+            setActions(next)
+          },
+        }}
+      />
+    )
   return (
     <form className={form.form} onSubmit={submit} noValidate>
       <TextInput
@@ -79,6 +100,21 @@ function EditRule({ rule, onClose }: { readonly rule: AutomationRule; readonly o
           allowDeselect={false}
           onChange={(value) => setOverlap(value ?? 'skip')}
         />
+      )}
+      {actions.map(
+        (each, index) =>
+          each.kind === 'backup.create' && (
+            // Actions have no id, and their order never changes here.
+            // oxlint-disable-next-line react/no-array-index-key
+            <Group key={index} justify="space-between" wrap="nowrap">
+              <Text size="sm">
+                {inWords(each).title} to {each.destination}
+              </Text>
+              <Button variant="default" flex="none" onClick={() => setEditedIndex(index)}>
+                Edit backup…
+              </Button>
+            </Group>
+          ),
       )}
       {rule.when.kind !== 'load' && <CommandLine commands={rule.actions.flatMap(commandLine)} />}
       {error !== null && <ErrorNotice error={errorData(error)} />}
