@@ -90,10 +90,15 @@ export async function planMove(
 ): Promise<Planned> {
   const { own, store, linkDeps } = parts
   const { id, name, endpoint, address } = connection
-  // Addresses repeat between machines. A connection without a swarm id is only a candidate, which the move tests.
+  // Addresses repeat between machines. While a swarm id is unknown, an equal address is only a candidate, which the move tests.
   const known =
     there.find(({ swarmId }) => swarmId !== undefined && swarmId === connection.swarmId) ??
-    there.find((each) => endpoint.kind === 'ssh' && each.swarmId === undefined && each.address === address)
+    there.find(
+      (each) =>
+        endpoint.kind === 'ssh' &&
+        each.address === address &&
+        [each.swarmId, connection.swarmId].includes(undefined),
+    )
   const { rules: all, followsLabels } = await rulesOf(own, id)
   const ours = await Promise.all(
     (await own.backups.destinations({})).map(async (destination) => ({
