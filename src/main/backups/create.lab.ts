@@ -3,13 +3,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../shared/actions/index.ts'
 import { backupManifest } from '../../shared/model/backup.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { hasLab, labScript, tryOn } from '../engine/hosts/labMachines.ts'
+import { hasLab, labDeps, labScript, sshTo, tryOn } from '../engine/hosts/labMachines.ts'
+import { openHost } from '../engine/hosts/openHost.ts'
 import { eventually } from '../live/lab/eventually.ts'
 import { dockerOn, labApp, told, type LabApp } from '../operations/labApp.ts'
+import { compressedExec, findCompressor } from './nodeCompression.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const destination = 'disk'
@@ -187,6 +189,30 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     const plain = await backUp()
     expect([zstd, gzip, plain].map(({ isCompressed }) => isCompressed)).toEqual([true, true, false])
     expect([zstd.archive.equals(plain.archive), gzip.archive.equals(plain.archive)]).toEqual([true, true])
+  })
+
+  it('runs a dump command through the CLI of the node, and can cancel it', async () => {
+    const container = dockerOn(2, 'run', '--detach', IMAGE)
+    onTestFinished(() => void dockerOn(2, 'rm', '--force', container))
+    const deps = await labDeps()
+    const host = openHost(deps)(sshTo(2), { hops: [] })
+    onTestFinished(() => host.close().finally(() => rmSync(deps.homeDir, { recursive: true })))
+    const cancel = new AbortController()
+    const options = { signal: cancel.signal, env: ["TEXT=it's $x"] }
+    const engine = await host.engine(cancel.signal)
+    const compressor = await findCompressor(host, cancel.signal)
+    assert(compressor !== null)
+    const run = (script: string) =>
+      compressedExec(compressor)(engine, container, ['sh', '-c', script], options)
+
+    const failing = run('printf %s "$TEXT"\necho denied >&2; exit 3')
+    expect((await failing.next()).value).toEqual(Buffer.from("it's $x"))
+    expect((await failing.next()).value).toEqual({ code: 3, stderr: 'denied\n' })
+
+    const waiting = run('sleep 600').next()
+    await eventually(() => expect(dockerOn(2, 'top', container)).toContain('sleep 600'))
+    cancel.abort()
+    await expect(waiting).rejects.toThrow()
   })
 
   it('backs up all data although a node without data is down', async () => {
