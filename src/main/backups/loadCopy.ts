@@ -156,13 +156,13 @@ export async function* summarizeArchive(
   const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))
   tar.on('drain', () => wake())
   tar.on('close', () => wake())
-  const closed = new Promise((resolve) => tar.once('close', resolve))
+  const closed = new Promise<void>((resolve) => tar.once('close', () => resolve()))
   try {
     for await (const piece of archive) {
       if (!tar.destroyed && !tar.write(piece)) await nextEvent()
       yield piece
     }
-    if (!tar.destroyed) tar.end()
+    if (!tar.destroyed) tar.end(undefined)
     await closed
   } finally {
     tar.destroy()

@@ -6,6 +6,7 @@ import { consequence, listed } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
 import { dayOf } from '../cluster/recovery/recoveryScene.ts'
 import { readService } from '../live/rawService.ts'
+import { withStackFiles } from '../storage/migrationPreview.ts'
 import { movedSpec } from '../storage/moveService.ts'
 import { moveOf, pinnedTo, restorePlan, type RestoreAction, type RestorePlan } from './restorePlan.ts'
 import { roomOn } from './roomOn.ts'
@@ -105,7 +106,14 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
     typedName: isInPlace ? copy.name : null,
     note: null,
   }
-  return isInPlace ? body : withStackFiles(body, plan, action, asked)
+  if (isInPlace) return body
+  const changes = await Promise.all(
+    users.map(async (service) => {
+      const { Spec } = await readService(asked.engine, service.id, signal)
+      return { id: service.id, specs: [Spec, movedSpec(Spec, moveOf(plan, service, state))] as const }
+    }),
+  )
+  return withStackFiles(body, asked, action.stackFile, changes, stale)
 }
 
 /** Reasons why the backup may not be the one that the user means. */
@@ -134,30 +142,3 @@ const stale = (stack: string) =>
     `The file of stack ${stack} does not know of this.`,
     'Change volume and constraints there too, or its next deploy takes them back.',
   ] as const
-
-/** With what becomes of the file of each service that moves. */
-async function withStackFiles(
-  body: PreviewBody,
-  plan: RestorePlan,
-  { stackFile }: RestoreAction,
-  asked: Asked,
-): Promise<PreviewBody> {
-  const { engine, tools, signal } = asked
-  const state = await tools.picture(signal)
-  const told = await Promise.all(
-    plan.users.map(async (service) => {
-      const { Spec: spec } = await readService(engine, service.id, signal)
-      const specs = [spec, movedSpec(spec, moveOf(plan, service, state))] as const
-      return tools.stackFile.preview(asked, { service: service.id, stackFile }, specs, body, stale)
-    }),
-  )
-  const consequences = [body, ...told].flatMap((each) => each.consequences)
-  const files = told.flatMap((each) => each.stackFile ?? [])
-  const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
-  const path = listed([...new Set(files.map((file) => file.path))])
-  return {
-    ...body,
-    consequences: [...new Map(consequences.map((each) => [JSON.stringify(each), each])).values()],
-    ...(files.length > 0 && { stackFile: { path, now: joined('now'), after: joined('after') } }),
-  }
-}

@@ -114,7 +114,7 @@ describe.skipIf(!hasLab)('restores, on the lab', () => {
 
   async function backUpFiles(name: string, script = '') {
     createService(name, WEB, { [name]: '/data' })
-    await eventually(() => inTask(2, name, `cd /data; echo backup >note; ${script}`))
+    await eventually(() => void inTask(2, name, `cd /data; echo backup >note; ${script}`))
     const backup = await backUp(name, { kind: 'volume', volume: name, node: 'node2' })
     inTask(2, name, 'echo later >/data/note')
     return backup
@@ -124,7 +124,7 @@ describe.skipIf(!hasLab)('restores, on the lab', () => {
     labScript('databases')
     createService(name, POSTGRES, mounts)
     await eventually(
-      () => sql(2, name, 'CREATE TABLE items AS SELECT generate_series(1, 100) AS id'),
+      () => void sql(2, name, 'CREATE TABLE items AS SELECT generate_series(1, 100) AS id'),
       240_000,
     )
     const backup = await backUp(name, { kind: 'database', service: name })

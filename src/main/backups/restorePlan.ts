@@ -351,7 +351,6 @@ export const moveOf = (
 ): VolumeMove => ({
   from: from ?? volume,
   to: { name: volume, driver: 'local', options: {}, labels: {} },
-  replicas: null,
   nodeIds: [node.id],
   constraints: pinnedTo(node, constraints, state),
 })

@@ -23,7 +23,7 @@ it.skipIf(!hasVm)(
       rmSync(backups, { recursive: true })
       for (const [name, node] of Object.entries(services)) {
         tryInVm('lab.sh', 'exec', 'node1', 'docker', 'service', 'rm', name)
-        await eventually(() => dockerIn(node, 'volume', 'rm', '--force', name), patience)
+        await eventually(() => void dockerIn(node, 'volume', 'rm', '--force', name), patience)
       }
       inVm('rm', '-rf', FOLDER)
     }, patience)

@@ -31,7 +31,7 @@ export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, l
           .nodeHost(node.id, signal)
           .then(async (host) => {
             await tidyScratch(await host.engine(signal), signal)
-            await removeAbandonedStaging(host, nodeTools.logins, signal)
+            return removeAbandonedStaging(host, nodeTools.logins, signal)
           })
           .catch((error: unknown) =>
             log('warn', 'What a backup has left could not be removed', {
