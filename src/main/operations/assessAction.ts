@@ -143,18 +143,21 @@ async function assessNodeChange(action: NodeAction, context: Context): Promise<A
   const nodes = new Map(others).set(node.id, changed)
   const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
   const here = new Set(tasks.map(({ serviceId }) => serviceId))
+  // Removing a node deletes its tasks. Assessing the services that wait for it records where their data was.
+  const mayWaitForIt = ({ running, desired, constraints }: Service): boolean =>
+    action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
   const affected = withData.filter(
-    ({ id, constraints }) =>
-      here.has(id) || meetsConstraints(node, constraints) !== meetsConstraints(changed, constraints),
+    (service) =>
+      here.has(service.id) ||
+      mayWaitForIt(service) ||
+      meetsConstraints(node, service.constraints) !== meetsConstraints(changed, service.constraints),
   )
   const changes = await readUnchanged(affected, false, context)
-  const assessments = (await assessData(changes, depsFor(context, nodes), signal)).filter(
+  const assessments = (await assessData(changes, depsFor(context, nodes), signal)).map((each) => {
     // A risk that exists without this change is not its doing.
-    ({ change, location, volumes, risks }) => {
-      const earlier = findMove(change, location, volumes, others)
-      return risks.some(({ text }) => text !== earlier?.text)
-    },
-  )
+    const earlier = findMove(each.change, each.location, each.volumes, others)
+    return { ...each, risks: each.risks.filter(({ text }) => text !== earlier?.text) }
+  })
   return { assessments, nodes }
 }
 

@@ -90,6 +90,20 @@ describe('a change to a service with data', () => {
       { before: onNode('node2'), after: specOf(), node2: { state: 'down' } },
     ],
     ['no constraint after its node was removed', { before: onNode('node2'), after: specOf(), node2: null }],
+    [
+      'the same if the removal deleted its tasks',
+      { before: onNode('node2'), after: specOf(), node2: null, tasks: [] },
+    ],
+    [
+      'no label constraint after its recorded node was removed',
+      {
+        before: specOf({ constraints: ['node.labels.db==1'] }),
+        after: specOf(),
+        node2: null,
+        tasks: [],
+        last: { nodes: ['id-node2'] },
+      },
+    ],
     ['a drain', { node2: drained }],
     ['a restart on a paused node', { restarts: true, isPinned: true, node2: { availability: 'pause' } }],
     ['a start if two nodes have the volume', { ...starts, volumes: { node1: {}, node2: {} } }],

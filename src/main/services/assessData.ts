@@ -1,5 +1,5 @@
 // Reads where the data of some services is, and evaluates changes to them. Services without volumes cause no request.
-import { meetsConstraints } from '../../shared/constraintMatch.ts'
+import { constraintTest, meetsConstraints } from '../../shared/constraintMatch.ts'
 import { stable, type Json } from '../../shared/json.ts'
 import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
@@ -74,11 +74,13 @@ async function assess(
   deps: AssessmentDeps,
 ): Promise<Assessment | null> {
   const last = deps.lastLocation(change.id)
-  const location =
+  const found =
     replicaCount(change.before) === 0
       ? await locateStopped(change, last, deps)
       : // Tasks that keep failing push the last one that ran out of the task history.
         (locateData(tasks) ?? (last && { nodes: last.nodes, mounts: [] }))
+  const location =
+    found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
   if (location === null) return null
   let volumes = replicaCount(change.before) === null ? [] : localData(change, location)
   if (findMove({ ...change, isPinned: false }, location, volumes, deps.nodes) !== null) {
@@ -91,6 +93,14 @@ async function assess(
   }
   const move = findMove(change, location, volumes, deps.nodes)
   return { change, location, volumes, risks: [...findSwaps(change, location), ...(move ? [move] : [])] }
+}
+
+/** Removing a node deletes its tasks, so a constraint that names it may be the only trace. */
+function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
+  const missing = specFacts(before).constraints.find(
+    (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(constraintTest(each)),
+  )
+  return missing === undefined ? null : { nodes: [missing], mounts: [] }
 }
 
 function isOnNode(options: Readonly<Record<string, string>>): boolean {

@@ -145,7 +145,7 @@ function whyUnusable(
   fitting: readonly string[],
   dataNodes: number,
 ): string | null {
-  if (node === undefined) return 'That node is no longer in the swarm'
+  if (node === undefined) return 'That node is not in the swarm'
   const { hostname } = node
   const { constraints, update } = specFacts(change.after)
   if (node.state === 'down') return `${hostname} is down`
