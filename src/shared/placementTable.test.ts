@@ -131,7 +131,7 @@ describe('a service with a local volume on a lost node', () => {
     expect(remedies[0]?.button.does).toEqual({ open: 'restore', name: 'db' })
     expect(remedies.at(-1)).toMatchObject({
       button: { does: { kind: 'service.edit' } },
-      detail: expect.stringContaining('empty db'),
+      detail: expect.stringContaining('empty volume db'),
     })
   })
 

@@ -147,9 +147,7 @@ function remedies(
 
   const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
   const hasData = mode.kind === 'replicated' && volumes.length > 0
-  const startsEmpty = hasData
-    ? ` It then starts with an empty ${volumes.join(', ')}, unless its data is on that node.`
-    : ''
+  const startsEmpty = hasData ? ` On another node, it starts with an empty volume ${volumes.join(', ')}.` : ''
   const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
   const isNodeLost =
     allowed.length === 0
@@ -158,7 +156,7 @@ function remedies(
   if (hasData && isNodeLost) {
     found.push({
       title: 'Restore its data on another node',
-      detail: `${volumes.join(', ')} stays on the node where it ran. A restore loads a backup on another node and moves the service there.`,
+      detail: `Its volume ${volumes.join(', ')} stays on the node where it ran. A restore loads a backup on another node and moves the service there.`,
       button: { label: 'Restore on another node…', does: { open: 'restore', name } },
     })
   }

@@ -165,6 +165,13 @@ describe('a change to a service with data', () => {
     ])
   })
 
+  it('warns if removing a constraint lets a waiting task start anywhere', async () => {
+    const pending = { ...taskOn('node2', { day: 2 }), NodeID: '', Status: { State: 'pending' } }
+    const history = [taskOn('node2', { state: 'shutdown' }), pending]
+    expect(await verdict({ before: onNode('typo'), after: specOf(), tasks: history })).toBe('warned')
+    expect(await verdict({ before: onNode('typo'), after: onNode('node2'), tasks: history })).toBe('safe')
+  })
+
   it('finds the data of a stopped service by its record, else by its volume, and not by old tasks', async () => {
     const old = { ...starts, tasks: [taskOn('node3', { state: 'shutdown' })] }
     const last = { nodes: ['id-node2'], stoppedWith: dataSettings(specOf()) }

@@ -69,10 +69,12 @@ export async function assessData(
 }
 
 async function assess(
-  change: SpecChange,
+  given: SpecChange,
   tasks: readonly MountedTask[],
   deps: AssessmentDeps,
 ): Promise<Assessment | null> {
+  const isWaiting = tasks.some(({ isWanted, nodeId }) => isWanted && nodeId === '')
+  const change = { ...given, placesWaitingTask: isWaiting && changesConstraints(given) }
   const last = deps.lastLocation(change.id)
   const found =
     replicaCount(change.before) === 0

@@ -21,6 +21,8 @@ export interface SpecChange {
   readonly after: Json
   /** Whether running tasks are replaced. */
   readonly restarts: boolean
+  /** Whether new constraints may let a waiting task start. */
+  readonly placesWaitingTask?: boolean
   /** The caller pins the service while its tasks start, so it moves only if its node cannot take them. */
   readonly isPinned?: boolean
 }
@@ -34,8 +36,8 @@ export const writableVolumes = (mounts: Mounts): Mounts =>
 export const replicaCount = (spec: Json): number | null =>
   at(spec, 'Mode', 'Replicated') ? Number(at(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
 
-export const startsTasks = ({ before, after, restarts }: SpecChange): boolean =>
-  (replicaCount(after) ?? 0) > 0 && (restarts || replicaCount(before) === 0)
+export const startsTasks = ({ before, after, restarts, placesWaitingTask = false }: SpecChange): boolean =>
+  (replicaCount(after) ?? 0) > 0 && (restarts || placesWaitingTask || replicaCount(before) === 0)
 
 export const changesConstraints = ({ before, after }: SpecChange): boolean =>
   stable(specFacts(before).constraints) !== stable(specFacts(after).constraints)
