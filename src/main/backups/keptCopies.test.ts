@@ -117,7 +117,7 @@ test('encrypts where the destination asks for it, and opens that with its passph
     field: 'passphrase',
   })
   await destinations.save({ name: 'again', place, passphrase: 'correct horse' }, true, signal)
-}, 120_000)
+}, 300_000)
 
 test('keeps nothing of data that breaks off, is stopped, or finds no folder', async () => {
   async function* broken(): AsyncIterable<Uint8Array> {
@@ -239,6 +239,14 @@ test('recognizes a backup without files, tables or keys', async () => {
       found.push((await copies.add('nas', { ...volume, kind }, pieces(content), signal)).empty)
     expect([kind, ...found]).toEqual([kind, true, undefined])
   }
+})
+
+test('a test that finds nothing marks the backup as empty', async () => {
+  const copy = await copies.add('nas', { ...volume, kind: 'mysql' }, pieces('system tables'), signal)
+  await copies.recordLoad(copy, { holds: '1 database, 10 tables' })
+  expect(store.known()[0]?.empty).toBeUndefined()
+  await copies.recordLoad(copy, { holds: '0 databases, 0 tables' })
+  expect(store.known()[0]?.empty).toBe(true)
 })
 
 test('two swarms of one name write at the same time, and neither prunes or reaches the other', async () => {

@@ -1,7 +1,10 @@
-import { describe, expect, test } from 'vitest'
-import type { KeptCopy } from './copies.ts'
+import { describe, expect, test, vi } from 'vitest'
+import { AppError } from '../../shared/errors.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { emptyClusterState } from '../live/clusterState.ts'
+import type { Copies, KeptCopy } from './copies.ts'
 import { copyAt, LEGACY } from './copyFixture.ts'
-import { isTestDue } from './finishBackup.ts'
+import { finishBackup, isTestDue } from './finishBackup.ts'
 import { carriedForward, DAY_MS, expiredBackups, protectedBackups, sizeDrops } from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
@@ -119,4 +122,20 @@ test('a rule tests a database weekly, even if the tested backup is deleted, and 
   expect(isDue(history.run(6, 'a', 1))).toBe(false)
   expect(isDue(history.run(1, 'a', 1))).toBe(true)
   expect(isDue(history.run(1, 'a', 1, result(9, false)).run(1, 'a', 1))).toBe(true)
+})
+
+test('a restore test that does not pass fails the backup and deletes nothing', async () => {
+  const copy = copyAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
+  const prune = vi.fn<Copies['prune']>(async () => [])
+  const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
+  const steps = {
+    engine: () => Promise.reject(new AppError('link.lost', 'The link broke.')),
+    state: () => emptyClusterState({ state: 'idle' }),
+  }
+  const finish = (testEveryDays: number) =>
+    finishBackup(copy, { testEveryDays }, { tools, steps }, new AbortController().signal).next()
+  await expect(finish(7)).rejects.toMatchObject({ code: 'link.lost' })
+  expect(prune).not.toHaveBeenCalled()
+  await finish(0)
+  expect(prune).toHaveBeenCalledOnce()
 })
