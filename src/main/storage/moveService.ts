@@ -18,7 +18,6 @@ import type { VolumeWish } from './volumeVerbs.ts'
 export interface VolumeMove {
   readonly from: string
   readonly to: VolumeWish
-  readonly replicas?: null
   /** Placement constraints in place of its own, where the new volume is on another node. */
   readonly constraints?: readonly string[]
   /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
