@@ -108,7 +108,7 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
       tone: 'warn',
       summary: `${counted(unsupported.length, 'mount is', 'mounts are')} not supported`,
       names: unsupported.map(describeMount),
-      advice: 'Their data is in no backup. Move it to a named volume to back it up.',
+      advice: 'This data is in no backup. Move it to a named volume to back it up.',
     },
     {
       tone: 'idle',
