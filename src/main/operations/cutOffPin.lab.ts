@@ -94,6 +94,9 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)(
         service: 'db',
         changes: [{ field: 'constraints', to: [] }],
       }
+      await eventually(async () => {
+        expect((await next.preview(connection, unpin)).dataRisks).toMatchObject([{ needsConfirmation: true }])
+      }, 90_000)
       await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
       await docker('node', 'rm', 'node2')
       await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
