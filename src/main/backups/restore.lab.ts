@@ -98,7 +98,7 @@ describe.skipIf(!hasLab)('restores, on the lab', () => {
     await eventually(async () => {
       let nodes: unknown[] = []
       for await (const { data } of app.handlers.backups.read({ connectionId }, context))
-        nodes = data.filter((each) => each.name === name).map(({ node }) => node)
+        nodes = data.filter((each) => each.name === name && each.services.length > 0).map(({ node }) => node)
       expect(nodes).toEqual(['node2'])
     })
     await succeed({ kind: 'backup.create', sources: [source], destination })

@@ -124,8 +124,14 @@ function findUsers(
   { state, mounts }: Context,
 ): { readonly users: Service[]; readonly uses: VolumeUse[] } {
   const uses = volumes.flatMap((volume) =>
-    (mounts.get(volume) ?? []).map(({ id, target }) => {
-      const database = state.services.get(id)?.database
+    (mounts.get(volume) ?? []).map(({ id, name, target }) => {
+      const service = state.services.get(id)
+      // Mounts come from the manager, which can be a moment ahead of the cluster state.
+      if (service === undefined)
+        throw new AppError('engine.conflict', `${name} was just created and mounts ${volume}.`, {
+          hint: 'Try again in a few seconds.',
+        })
+      const { database } = service
       const isDataMount = database?.mount?.source === volume && database.mountAt === target
       return { serviceId: id, volume, folder: isDataMount ? database.folder : target }
     }),
