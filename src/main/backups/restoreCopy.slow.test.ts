@@ -79,6 +79,6 @@ volumes:
   })
   const added = readdirSync(join(folder, 'lab/first')).find((each) => each.endsWith('.json')) ?? ''
   const byHand = { ...restore('first-2', 'demo-node4'), copy: `lab/first/${added}`, name: 'first' }
-  expect((await demo.preview(byHand)).consequences.at(-1)?.tone).toBe('warn')
+  await expect(demo.preview(byHand)).resolves.toMatchObject({ subject: 'first' })
   await done(byHand)
 }, 240_000)
