@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
@@ -10,7 +11,7 @@ it('reports the distinct messages and hints of all items that failed', async () 
     new AppError('host.commandFailed', 'B refused the login.', { hint: 'Correct the password.' }),
     new AppError('engine.notFound', 'A is gone.', { hint: 'Deploy it.' }),
   ]
-  const places = errors.map((error) => ({ title: 'Back up', take: () => Promise.reject(error) }))
+  const places = errors.map((failure) => ({ title: 'Back up', take: () => Promise.reject(failure) }))
   const tools: StepTools = {
     engine: () => Promise.reject(new Error('no engine is needed')),
     state: () => emptyClusterState({ state: 'idle' }),
@@ -18,7 +19,7 @@ it('reports the distinct messages and hints of all items that failed', async () 
   const sightings = takeEach(places, (done) => `Backed up ${done}`, tools, new AbortController().signal, {
     inTurn: true,
   })
-  await expect(Array.fromAsync(sightings)).rejects.toMatchObject({
+  await expect(Readable.from(sightings).toArray()).rejects.toMatchObject({
     code: 'engine.notFound',
     message: 'A is gone. B refused the login. 1 more failed. Backed up 0.',
     hint: 'Deploy it. Correct the password.',

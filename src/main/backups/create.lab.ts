@@ -22,15 +22,15 @@ const pathOf = (volume: string): string => `/var/lib/docker/volumes/${volume}/_d
 
 function createVolume(node: number, name: string): void {
   dockerOn(node, 'volume', 'create', name)
-  onTestFinished(() =>
-    eventually(() => {
+  onTestFinished(async () => {
+    await eventually(() => {
       for (const each of [1, 2, 3])
         onNode(
           each,
           `docker ps -aq --filter volume=${name} | xargs -r docker rm -f; docker volume rm -f ${name}`,
         )
-    }),
-  )
+    })
+  })
 }
 
 function createService(name: string, ...options: string[]): void {

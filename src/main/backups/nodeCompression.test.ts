@@ -26,9 +26,9 @@ describe.skipIf(isWindows)('compression on the node', () => {
   let engine: Engine
   let apiRequests: number
   const server = createServer(({ url = '' }, response) => {
-    if (!url.includes('/archive')) return void response.end('{"Version":"28.5.1","ApiVersion":"1.51"}')
-    apiRequests += 1
-    response.end(archive)
+    const isArchive = url.includes('/archive')
+    if (isArchive) apiRequests += 1
+    response.end(isArchive ? archive : '{"Version":"28.5.1","ApiVersion":"1.51"}')
   })
   const program = (name: string, script: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\ncd "${folder}" || exit 99\n${script}\n`, { mode: 0o755 })

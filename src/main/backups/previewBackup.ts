@@ -104,7 +104,7 @@ function describeInterruptions(
       ? []
       : [consequence('warn', `${listed([...names])} ${is} ${verb} while ${its} copied.`, detail)]
   }
-  const running = [...groups.run.difference(groups.pause)]
+  const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
     ...during(
       groups.stop,

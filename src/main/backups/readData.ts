@@ -66,7 +66,7 @@ export async function readPlan(action: BackupAction, { engine, tools, signal }: 
   const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))
   let inventory: Inventory = { state, nodes: [], volumes: [], mounts: [] }
-  if (names.size > 0 && names.size <= MAX_FILTER_IDS && names.isSubsetOf(running)) {
+  if (names.size > 0 && names.size <= MAX_FILTER_IDS && [...names].every((name) => running.has(name))) {
     const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
     inventory = { ...inventory, mounts: (await rawServices(engine, ids, signal)).flatMap(otherMounts) }
   } else for await (inventory of readInventory({ engine, state, tools }, false, signal)) continue
