@@ -80,20 +80,11 @@ describe('acknowledged writes', () => {
   const moved = { ...history('d'), taskAfter: movedTask }
 
   test('the death of its own node excuses the move of an unpinned service', () => {
-    const result = { outcome: outcome('failed') }
-    expect(movedBySwarm(moved, result, 'node2')).toBe(true)
-    expect(movedBySwarm(moved, result, 'node1')).toBe(false)
-    expect(movedBySwarm(moved, result, undefined)).toBe(false)
-    expect(movedBySwarm({ ...moved, workload: 'pinned' }, result, 'node2')).toBe(false)
-    expect(movedBySwarm(history('d'), result, 'node2')).toBe(false)
-  })
-
-  test('an update excuses the move only if it reports no success and keeps the volume', () => {
-    const update = (status: Outcome['status']) => ({ outcome: outcome(status), updatesServices: true })
-    const swapped = { ...moved, taskAfter: { ...movedTask, volume: 'other' } }
-    expect(movedBySwarm(moved, update('failed'), undefined)).toBe(true)
-    expect(movedBySwarm(moved, update('succeeded'), undefined)).toBe(false)
-    expect(movedBySwarm(swapped, update('failed'), undefined)).toBe(false)
+    expect(movedBySwarm(moved, 'node2')).toBe(true)
+    expect(movedBySwarm(moved, 'node1')).toBe(false)
+    expect(movedBySwarm(moved, undefined)).toBe(false)
+    expect(movedBySwarm({ ...moved, workload: 'pinned' }, 'node2')).toBe(false)
+    expect(movedBySwarm(history('d'), 'node2')).toBe(false)
   })
 })
 

@@ -1,7 +1,7 @@
 // What has to be true after every step. These functions are pure: runStep.ts collects the observations.
 import type { Backup } from './backupLedger.ts'
 import type { Task } from './lab.ts'
-import type { ActionResult, BackupRequest } from './step.ts'
+import type { BackupRequest } from './step.ts'
 import type { Outcome } from './swarmdeck.ts'
 import { serviceName, type WorkloadName } from './workloads.ts'
 import type { Write } from './writer.ts'
@@ -41,19 +41,16 @@ const summarize = (ids: readonly string[]): string =>
 const locate = ({ node, volume }: Task): string => `${volume} on ${node}`
 
 /**
- * Swarm may start an unpinned service elsewhere, on an empty or stale volume, when its node dies or an update replaces its
- * task. The writes then only have to survive in the volumes that acknowledged them. Such an update must not report success.
+ * Swarm may start an unpinned service elsewhere, on an empty or stale volume, when its node dies.
+ * The writes then only have to survive in the volumes that acknowledged them.
  */
 export function movedBySwarm(
   { workload, taskBefore, taskAfter, during }: Omit<History, 'anywhere'>,
-  { outcome, updatesServices = false }: Pick<ActionResult, 'outcome' | 'updatesServices'>,
   killedNode: string | undefined,
 ): boolean {
   const tasks = [taskAfter, ...during.map(({ task }) => task)]
   if (workload !== 'floating' || tasks.every(({ node }) => node === taskBefore.node)) return false
-  if (killedNode === taskBefore.node) return true
-  const isUnsuccessful = outcome.status === 'failed' || outcome.status === 'interrupted'
-  return updatesServices && isUnsuccessful && taskAfter.volume === taskBefore.volume
+  return killedNode === taskBefore.node
 }
 
 /** No acknowledged write is gone, unless a restore was asked to replace it. `restored`: the writes in that backup. */

@@ -78,7 +78,7 @@ export class StepRunner {
         during: acknowledged.slice(early.length),
         after: end[workload].writes,
       }
-      const anywhere = movedBySwarm(history, result, killedNode) ? await lab.readAllVolumes(workload) : null
+      const anywhere = movedBySwarm(history, killedNode) ? await lab.readAllVolumes(workload) : null
       return { ...history, anywhere }
     })
 

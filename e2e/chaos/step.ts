@@ -30,8 +30,6 @@ export interface ActionResult {
   readonly backup?: BackupRequest
   /** A restore was asked to replace the workload's data with this backup. */
   readonly restored?: Backup
-  /** The action hands new service specs to Swarm, which then chooses the nodes. */
-  readonly updatesServices?: boolean
   /** Writes that the action deleted on purpose, as an application would. */
   readonly deletedWrites?: readonly string[]
   /** Runs once the failure is over, before the services have to run again. Returns claims that are false. */

@@ -18,7 +18,6 @@ export function deploy(random: Random): Action {
       const body = { name: STACK, compose, wait: OPERATION_TIMEOUT_S }
       return {
         outcome: await swarmdeck.change('POST', '/api/swarm/deploy-stack', body),
-        updatesServices: true,
         verify: ({ tasks: { [changed]: task } }) =>
           task.revision === stepId ? [] : [`${changed} still runs revision ${task.revision}`],
       }

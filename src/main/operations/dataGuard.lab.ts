@@ -208,7 +208,7 @@ volumes: { ${volume}: {} }
     await expect(lab.run({ kind: 'service.rollback', service: 'guard_app' })).rejects.toMatchObject(atRisk)
   })
 
-  it('is not updated by a rule, and an update that moves it does not end as a success', async () => {
+  it('refuses an unconfirmed update, and does not report success for a mount that moves it', async () => {
     const service = 'guard-update'
     await createUnpinned(service)
     const update: ActionInput = {
@@ -216,15 +216,18 @@ volumes: { ${volume}: {} }
       service,
       changes: [{ field: 'env', name: 'A', to: '1' }],
     }
-    const mount = await lab.preview({ kind: 'volume.mount', service, name: 'guard-more', target: '/more' })
-    expect(mount.dataRisks).toMatchObject([{ needsConfirmation: false, pin: { node: 'node2' } }])
+    const mount: ActionInput = { kind: 'volume.mount', service, name: 'guard-more', target: '/more' }
+    expect((await lab.preview(mount)).dataRisks).toMatchObject([
+      { needsConfirmation: false, pin: { node: 'node2' } },
+    ])
     const asRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'rule' } }
     const request = {
       connectionId: lab.connectionId,
       action: action.parse({ ...update, acceptDataLoss: true }),
     }
     await expect(lab.app.handlers.actions.run(request, asRule)).rejects.toMatchObject(atRisk)
-    expect(await lab.ended(update)).toMatchObject({ state: 'failed', error: { code: 'data.leftBehind' } })
+    await expect(lab.ended(update)).rejects.toMatchObject(atRisk)
+    expect(await lab.ended(mount)).toMatchObject({ state: 'failed', error: { code: 'data.leftBehind' } })
     await expectOn(service, /node[13]/)
   })
 

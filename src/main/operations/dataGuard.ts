@@ -1,5 +1,5 @@
-// The one place that keeps actions from separating a service from its data. A change that will do so needs `acceptDataLoss`,
-// a change that may do so is verified afterward, and a plain restart is pinned to its node. Backups, restores, migrations and
+// The one place that keeps actions from separating a service from its data. A change that can do so needs `acceptDataLoss`,
+// and a plain restart is pinned to its node. Backups, restores, migrations and
 // upgrades move data on purpose and are not checked here.
 import type { Action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'

@@ -70,7 +70,7 @@ async function assess(given: Case) {
 }
 const verdict = async (given: Case): Promise<string> => {
   const [risk] = (await assess(given))?.risks ?? []
-  return risk === undefined ? 'safe' : risk.needsConfirmation ? 'refused' : 'warned'
+  return risk === undefined ? 'safe' : 'refused'
 }
 
 const onNode = (name: string) => specOf({ constraints: [`node.hostname==${name}`] })
@@ -158,17 +158,17 @@ describe('a change to a service with data', () => {
     expect(await verdict(given)).toBe('safe')
   })
 
-  it('warns of an update of an unpinned service, and offers the node that it last ran on', async () => {
+  it('refuses an update of an unpinned service, and offers the node that it last ran on', async () => {
     const history = [taskOn('node3', { day: 2 }), taskOn('node1', { state: 'shutdown' })]
     expect((await assess({ restarts: true, tasks: history }))?.risks).toMatchObject([
-      { needsConfirmation: false, volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
+      { needsConfirmation: true, volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
     ])
   })
 
-  it('warns if removing a constraint lets a waiting task start anywhere', async () => {
+  it('refuses to remove a constraint if that lets a waiting task start anywhere', async () => {
     const pending = { ...taskOn('node2', { day: 2 }), NodeID: '', Status: { State: 'pending' } }
     const history = [taskOn('node2', { state: 'shutdown' }), pending]
-    expect(await verdict({ before: onNode('typo'), after: specOf(), tasks: history })).toBe('warned')
+    expect(await verdict({ before: onNode('typo'), after: specOf(), tasks: history })).toBe('refused')
     expect(await verdict({ before: onNode('typo'), after: onNode('node2'), tasks: history })).toBe('safe')
   })
 

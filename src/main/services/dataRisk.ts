@@ -95,10 +95,10 @@ export function findMove(
   const { constraints } = specFacts(after)
   const all = [...nodes.values()]
   const fitting = nodesFor(name, after, all).map(({ id }) => id)
-  const risk = (needsConfirmation: boolean, text: string, detail: string): DataRisk => ({
+  const risk = (text: string, detail: string): DataRisk => ({
     service: name,
     volumes: [...volumes],
-    needsConfirmation,
+    needsConfirmation: true,
     text,
     detail,
   })
@@ -116,7 +116,6 @@ export function findMove(
   const [first] = lost
   if (first !== undefined && targets.some((id) => !lost.some((each) => each.id === id))) {
     return risk(
-      true,
       `${name} would start on another node, without ${data(lost.map(({ id }) => id))}.`,
       `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To take the data along, restore a backup on another node or migrate the volume to a share.`,
     )
@@ -124,7 +123,6 @@ export function findMove(
   if (!startsTasks(change) || first !== undefined) return null
   if (location.isAmbiguous === true) {
     return risk(
-      change.isPinned === true,
       `${name} may start with old data.`,
       `${nodeNames(location.nodes, nodes)} each have a volume ${listed(volumes)}, and Swarmdeck cannot tell which is current. Add a constraint for the right node first.`,
     )
@@ -132,11 +130,11 @@ export function findMove(
   if (change.isPinned === true || fitting.every((id) => location.nodes.includes(id))) return null
   const text = `${name} may move to another node, without ${data(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
-  if (node === undefined) return risk(false, text, 'Add constraints that keep it on those nodes.')
+  if (node === undefined) return risk(text, 'Add constraints that keep it on those nodes.')
   const constraint = constraintFor(node, nodes)
   const from = [...specFacts(change.before).constraints]
   return {
-    ...risk(false, text, `The constraint ${constraint} keeps it there.`),
+    ...risk(text, `Add the constraint ${constraint} to keep it there.`),
     pin: { node: node.hostname, from, to: [...from, constraint] },
   }
 }

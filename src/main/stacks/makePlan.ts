@@ -200,8 +200,8 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     { engine, nodes: state.nodes, lastLocation: parts.lastLocation, readVolumes: async () => seen.volumes },
     signal,
   )
-  // The finding `plan.dataStays` covers services that only may move.
-  const dataRisks = assessed.flatMap(({ risks }) => risks).filter((risk) => risk.needsConfirmation)
+  // The constraint belongs in the file: this deploy would remove one that was added to the running service.
+  const dataRisks = assessed.flatMap(({ risks }) => risks).map(({ pin: _, ...risk }) => risk)
   const items = [
     ...networks.items,
     ...secrets.items,

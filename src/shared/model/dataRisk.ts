@@ -4,7 +4,7 @@ import { z } from 'zod'
 export const dataRisk = z.object({
   service: z.string(),
   volumes: z.array(z.string()),
-  /** True: the action is refused without `acceptDataLoss`. False: the service only may move, and a rule stops. */
+  /** False for actions that have no `acceptDataLoss`. They only warn, and fail if the service moves. */
   needsConfirmation: z.boolean(),
   text: z.string(),
   detail: z.string(),

@@ -57,7 +57,7 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
   return (
     <AttentionNotice
       tone="warn"
-      title={needsConfirmation ? 'This leaves data behind' : 'This may leave data behind'}
+      title="This can leave data behind"
       actions={
         pinnable.length === 0
           ? undefined
