@@ -447,3 +447,11 @@ export async function* watch(
   }
   return null
 }
+
+/** Returns a generator's result and discards its progress. */
+export async function runToEnd<Result>(work: AsyncGenerator<unknown, Result>): Promise<Result> {
+  for (;;) {
+    const next = await work.next()
+    if (next.done === true) return next.value
+  }
+}

@@ -4,6 +4,7 @@ import type { Service } from '../../shared/model/service.ts'
 import type { NodeVolume } from '../../shared/model/volume.ts'
 import { pause } from '../../shared/pause.ts'
 import type { ActionTools, StepTools } from '../actions/accepted.ts'
+import { runToEnd } from '../actions/steps.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { startingAgain, stopping, type StoppedService } from '../storage/stopServices.ts'
@@ -56,7 +57,7 @@ export async function backUpVolume(
   try {
     for (const service of stops) {
       reading.say(`Stopping ${service.name}`)
-      await toItsEnd(stopping(service, tools.secondTasks).take(steps, signal))
+      await runToEnd(stopping(service, tools.secondTasks).take(steps, signal))
       signal.throwIfAborted()
     }
     await waitUntilStopped(item.uses, stops, tools, signal)
@@ -76,7 +77,7 @@ async function restart(
 ): Promise<void> {
   try {
     const step = startingAgain(stops, tools.secondTasks)
-    const { state } = await toItsEnd(step.take(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
+    const { state } = await runToEnd(step.take(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
     if (state !== 'stopped') return
     const names = listed(stops.map(({ name }) => name))
     throw new AppError(
@@ -184,12 +185,5 @@ async function readOn(
   } finally {
     // After a cancel or a write error, the pipeline does not wait for its source, which still has to unpause the containers.
     await files.return(undefined)
-  }
-}
-
-async function toItsEnd<T>(work: AsyncGenerator<unknown, T>): Promise<T> {
-  for (;;) {
-    const next = await work.next()
-    if (next.done === true) return next.value
   }
 }

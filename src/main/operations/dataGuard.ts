@@ -9,7 +9,7 @@ import type { Accepted, StepTools } from '../actions/accepted.ts'
 import { consequence } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
 import { previewAction, runAction } from '../actions/registry.ts'
-import { insist } from '../actions/steps.ts'
+import { insist, runToEnd } from '../actions/steps.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { dataSettings, type Assessment } from '../services/assessData.ts'
 import { locateData, readMountedTasks } from '../services/dataLocation.ts'
@@ -116,7 +116,7 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
       ],
       verify: async (converged, steps, until) => {
         for (const { change } of converged ? pinned : [])
-          await finish(returnToNode(change.id, pins, steps, until))
+          await runToEnd(returnToNode(change.id, pins, steps, until))
         await verifyUnmoved(mayMove, steps, until)
       },
       ended: (how, detail) => {
@@ -171,7 +171,7 @@ async function verifyUnmoved(
 ): Promise<void> {
   if (assessed.length === 0) return
   const filters = { service: assessed.map(({ change }) => change.id) }
-  const tasks = await finish(
+  const tasks = await runToEnd(
     insist(tools, signal, (engine, until) => readMountedTasks(engine, filters, until)),
   )
   const errors = assessed.flatMap(({ change, location }) => {
@@ -185,11 +185,4 @@ async function verifyUnmoved(
   const [first] = errors
   if (first === undefined) return
   throw errors.length === 1 ? first : new AppError(first.code, errors.map(({ message }) => message).join(' '))
-}
-
-async function finish<Result>(work: AsyncGenerator<unknown, Result>): Promise<Result> {
-  for (;;) {
-    const next = await work.next()
-    if (next.done === true) return next.value
-  }
 }
