@@ -38,7 +38,8 @@ checksum() {
 /**
  * Containers of no service: the engine starts them again only where their restart policy says so. Those that ran are noted
  * before each stop, one file each in `plain`, and started after each start. That goes on beside the job, outliving it and its
- * folder: one in an overlay network cannot start before its node is unlocked and back in the swarm.
+ * folder: one in an overlay network cannot start before its node is unlocked and back in the swarm. The files are never removed,
+ * because a container can start between the listing and a second stop.
  */
 const plainContainers = String.raw`
 own_docker() {
@@ -64,8 +65,7 @@ wake_now() {
     failed=
     for id in $left; do
       # One that was run with --rm went with the engine.
-      if said=$(own_docker start "$id" 2>&1) || [ "${'$'}{said#*No such container}" != "$said" ]; then rm -f "$dir/plain/$id"
-      else failed="$failed $id"; fi
+      said=$(own_docker start "$id" 2>&1) || [ "${'$'}{said#*No such container}" != "$said" ] || failed="$failed $id"
     done
     left=$failed; tries=$((tries+1))
   done
