@@ -22,7 +22,7 @@ function ask(path: string, method = 'GET', body?: unknown): Promise<{ status: nu
       response.on('end', () => answered({ status: response.statusCode ?? 0, bytes: Buffer.concat(chunks) }))
     })
     sent.on('error', failed)
-    sent.end(body === undefined ? undefined : JSON.stringify(body))
+    sent.end(body === undefined || Buffer.isBuffer(body) ? body : JSON.stringify(body))
   })
 }
 const json = async (path: string): Promise<unknown> => JSON.parse((await ask(path)).bytes.toString())
@@ -46,7 +46,10 @@ describe('the demo engine', () => {
     const made = z
       .object({ Id: z.string() })
       .parse(JSON.parse((await ask('/containers/create', 'POST', {})).bytes.toString()))
-    expect((await ask(`/containers/${made.Id}/archive?path=/data`, 'PUT', {})).status).toBe(200)
+    const archive = `/containers/${made.Id}/archive?path=/data`
+    const emptyTar = Buffer.alloc(1024)
+    expect((await ask(archive, 'PUT', emptyTar)).status).toBe(200)
+    expect((await ask(archive, 'PUT', {})).status).toBe(500)
     expect((await ask(`/containers/${made.Id}?force=true`, 'DELETE')).status).toBe(204)
     expect((await ask(`/containers/${made.Id}`, 'DELETE')).status).toBe(404)
   })

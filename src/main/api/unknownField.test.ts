@@ -14,7 +14,7 @@ it.each([
   [
     { kind: 'service.scale', service: 'web', replicas: 2, colour: 'blue' },
     'colour',
-    'There are service, replicas, from, stackFile.',
+    'There are service, replicas, from, stackFile, acceptDataLoss.',
   ],
 ])('%j is refused with what there is instead', (given, field, hint) => {
   expect(() => refuseUnknown(action, given)).toThrow(
