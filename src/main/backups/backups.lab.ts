@@ -115,7 +115,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
         'mkdir -p /data/a && echo hello >/data/a/hello && chown 33:33 /data/a/hello && chmod 640 /data/a/hello',
       )
     })
-  }, 300_000)
+  }, 900_000)
   afterAll(async () => {
     await removeStack(stack)
     await removeVolumes()
@@ -280,24 +280,34 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
     const write = (text: string): string =>
       labScript('exec', 'node2', 'sh', '-c', `echo ${text} >/var/lib/docker/volumes/notes/_data/note`)
     write('first')
-    labScript(
-      'exec',
-      'node2',
-      'sh',
-      '-c',
-      'head -c 100000000 /dev/urandom >/var/lib/docker/volumes/notes/_data/large',
-    )
     const sources = [{ kind: 'volume', volume: 'notes', node: 'node2' }] as const
+    const expectedEvents = {
+      pause: ['pause', 'archive-path', 'unpause'],
+      stop: ['die', 'archive-path', 'start'],
+    }
+    const now = (): string => String(Date.now() / 1000)
     for (const meanwhile of ['pause', 'stop'] as const) {
-      const running = await lab.run({ kind: 'backup.create', sources: [...sources], destination, meanwhile })
-      const standing = meanwhile === 'pause' ? /Paused/ : /^$/
-      await eventually(() =>
-        expect(tryOn(2, 'docker', 'ps', '--filter', 'name=notes', '--format', '{{.Status}}')).toMatch(
-          standing,
-        ),
-      )
-      const operation = await lab.until(running, ({ state }) => state !== 'running')
+      const since = now()
+      const operation = await lab.ended({
+        kind: 'backup.create',
+        sources: [...sources],
+        destination,
+        meanwhile,
+      })
       expect(operation.state, told(operation)).toBe('converged')
+      // The backup can finish between two polls, so the engine's events show the order.
+      const filters = expectedEvents[meanwhile].map((event) => `--filter=event=${event}`)
+      const events = dockerOn(
+        2,
+        'events',
+        '--since',
+        since,
+        '--until',
+        now(),
+        ...filters,
+        '--format={{.Action}} {{.Actor.Attributes.name}}',
+      )
+      expect(events.match(/^(?:archive-path|\S+(?= notes\.))/gm)).toEqual(expectedEvents[meanwhile])
       await eventually(() => expect(dockerOn(2, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^(]*$/))
     }
     write('second')

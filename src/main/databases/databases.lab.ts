@@ -125,6 +125,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     })
 
     it('goes on with the old version where the load fails', async () => {
+      dockerOn(3, 'pull', '--quiet', image('postgres:15'))
       // It notes each write that the database has confirmed.
       const writes = `trap exit TERM; while :; do t=$(cat /proc/sys/kernel/random/uuid); psql "$URL" -qc "INSERT INTO writes VALUES ('$t')" && echo $t >>/log/confirmed; sleep 0.2; done`
       const where = [
