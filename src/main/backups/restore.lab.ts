@@ -57,7 +57,8 @@ function createService(name: string, image: string, mounts: Record<string, strin
   )
 }
 
-describe.skipIf(!hasLab)('restores, on the lab', () => {
+// The first database test also builds and pushes the database images.
+describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-'))
   let lab: LabApp
   const addDestination = ({ app, context }: LabApp) =>
