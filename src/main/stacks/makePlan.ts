@@ -201,7 +201,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     signal,
   )
   // The constraint belongs in the file: this deploy would remove one that was added to the running service.
-  const dataRisks = assessed.flatMap(({ risks }) => risks).map(({ pin: _, ...risk }) => risk)
+  const dataRisks = assessed.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
   const items = [
     ...networks.items,
     ...secrets.items,
