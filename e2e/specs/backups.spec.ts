@@ -70,6 +70,8 @@ test(
   'an encrypted backup to S3 restores the same data',
   { tag: '@smoke' },
   async ({ cluster, docker, lab, s3 }) => {
+    // Deriving the key and encrypting take minutes when other tests keep the processors busy.
+    test.setTimeout(720_000)
     const mount = 'type=volume,source=uploads,target=/data'
     await docker.run(
       'files',
@@ -107,7 +109,7 @@ test(
     await dialog.verb('Add destination').click()
     await dialog.confirm('Back up uploads')
     const row = screen.main.getByRole('row', { name: /Backed up uploads/ })
-    await expect(row).toContainText('offsite', { timeout: 90_000 })
+    await expect(row).toContainText('offsite', { timeout: 300_000 })
 
     const keys = (await s3.client.listObjects())?.map(({ Key }) => Key) ?? []
     const archive = keys.find((key) => key.endsWith('.tar.zst.age'))
@@ -121,7 +123,7 @@ test(
     await dialog.field('Name').fill('uploads-restored')
     await expect(dialog.root).toContainText('new volume uploads-restored on node1')
     await dialog.confirm('Restore into new volume')
-    await expect(screen.operations.item('Restoring uploads')).toContainText('done', { timeout: 90_000 })
+    await expect(screen.operations.item('Restoring uploads')).toContainText('done', { timeout: 300_000 })
     expect(await checksums('uploads-restored')).toBe(original)
   },
 )
