@@ -1,6 +1,13 @@
 # Images of databases from Debian's packages, with the variables, folders and first start of the official images. Sourced by lab.sh.
 # They share one layer.
 
+# Every lab imports, pushes and pulls the layer, so it holds little besides the servers and their clients.
+UNUSED_IN_DATABASES=(
+  ./{dev,proc,sys,var/cache}/'*' ./var/lib/{apt,dpkg,mysql,postgresql}/'*' ./usr/share/{doc,man,locale,i18n}/'*'
+  'libLLVM*' 'libz3*' llvmjit.so 'python3*' systemd './usr/bin/aria_*' './usr/bin/myisam*'
+  ./usr/bin/mariadb-{binlog,conv,import,plugin,show,slap,waitpid} ./usr/bin/{innochecksum,perror,replace,resolve_stack_dump,docker-entrypoint.sh}
+)
+
 # $1 empty: those of Debian 12; newer: those of Debian 13
 push_databases() {
   local name=databases postgres=15 mariadb=10.11 redis=7 root
@@ -8,9 +15,7 @@ push_databases() {
   [ ! -e "$LAB/$name" ] || return 0
   base "$name"; root=$(base_of "$name")
   mkdir -p "$root/docker-entrypoint-initdb.d"
-  tar -C "$root" -c --exclude='./var/cache/*' --exclude='./var/lib/apt/*' --exclude='./var/lib/mysql/*' --exclude='./var/lib/postgresql/*' \
-    --exclude='./usr/share/doc/*' --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' --exclude='libLLVM*' --exclude='llvmjit.so' \
-    --exclude='./dev/*' --exclude='./proc/*' --exclude='./sys/*' --exclude=./usr/bin/docker-entrypoint.sh . \
+  printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --exclude-from=- . \
     -C "$HERE" --mode=a+rx --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,' database-start.sh | on node1 docker import - databases >/dev/null
   push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" postgres 'STOPSIGNAL SIGINT'
   push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' mariadbd
