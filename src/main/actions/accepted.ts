@@ -93,8 +93,8 @@ export interface Accepted {
   readonly commands?: readonly string[]
   /** Told the id of its operation, before that does anything. */
   readonly begun?: (operationId: string) => void
-  /** Checks the result before the operation ends. If it throws, an operation that converged fails with that error. */
-  readonly verify?: (converged: boolean, tools: StepTools, signal: AbortSignal) => Promise<void>
+  /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
+  readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
   /** Told once it is over. */
   readonly ended?: (state: OperationState, detail: string) => void
   /**

@@ -74,7 +74,13 @@ export const attach = defineAction<'database.attach'>({
       action,
       undo:
         wasAttached && former !== undefined
-          ? { ...action, prefix: former.prefix, passwordAs: former.passwordAs }
+          ? {
+              kind: 'database.attach',
+              service: name,
+              app: wish.app,
+              prefix: former.prefix,
+              passwordAs: former.passwordAs,
+            }
           : { kind: 'database.detach', service: name },
       steps: [
         attaching({ app, name, record, former, password: readPassword(database, asked.tools) }),

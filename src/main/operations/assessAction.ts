@@ -4,6 +4,8 @@ import { meetsConstraints } from '../../shared/constraintMatch.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Asked } from '../actions/define.ts'
+import { detaching } from '../databases/appAccess.ts'
+import { findDatabase } from '../databases/findDatabase.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { patiently } from '../live/leaderless.ts'
 import { getNode, listNodes } from '../live/nodes.ts'
@@ -27,7 +29,15 @@ type ServiceAction = ActionOf<
   'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
 >
 type RestartingAction = ActionOf<
-  'cluster.rebalance' | 'volume.mount' | 'volume.unmount' | 'secret.rotate' | 'config.rotate'
+  | 'cluster.rebalance'
+  | 'volume.mount'
+  | 'volume.unmount'
+  | 'secret.rotate'
+  | 'config.rotate'
+  | 'database.add'
+  | 'database.attach'
+  | 'database.detach'
+  | 'database.remove'
 >
 
 interface Context extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
@@ -49,29 +59,28 @@ export async function assessAction(action: Action, context: Context): Promise<As
   if (withData.length === 0) return nothing
   const restarted = new Set(await findRestarted(action, context))
   const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
-  const { assessments, nodes } = await assessChanges(await readUnchanged(chosen, true, context), context)
-  if (action.kind === 'cluster.rebalance') return { assessments, nodes }
-  // These actions have no `acceptDataLoss`, so they only warn, and fail if the service moves.
-  const warnings = assessments.map((each) => ({
-    ...each,
-    risks: each.risks.map((risk) => ({ ...risk, needsConfirmation: false })),
-  }))
-  return { assessments: warnings, nodes }
+  // An unmounted volume still counts: if the service moves, mounting it again would not bring its data back.
+  return assessChanges(await readUnchanged(chosen, true, context), context)
 }
 
 /** @returns names or ids */
-async function findRestarted(
-  action: RestartingAction,
-  { engine, signal }: Context,
-): Promise<readonly string[]> {
+async function findRestarted(action: RestartingAction, context: Context): Promise<readonly string[]> {
+  const { engine, signal } = context
   if (action.kind === 'cluster.rebalance') return action.services
   if (action.kind === 'volume.mount' || action.kind === 'volume.unmount') return [action.service]
+  if (action.kind === 'database.add' || action.kind === 'database.attach') return [action.app]
+  if (action.kind === 'database.detach' || action.kind === 'database.remove') {
+    const database = await findDatabase(action.service, context)
+    return (await detaching(database, context)) === null ? [] : [database.record.app]
+  }
   const objects = await listObjects(engine, action.kind === 'secret.rotate' ? 'secret' : 'config', signal)
   return planRotation(action, objects).movers.map(({ id }) => id)
 }
 
 const isRestartingAction = (action: Action): action is RestartingAction =>
-  /^(?:cluster\.rebalance|volume\.(?:un)?mount|(?:secret|config)\.rotate)$/.test(action.kind)
+  /^(?:cluster\.rebalance|volume\.(?:un)?mount|(?:secret|config)\.rotate|database\.(?:add|attach|detach|remove))$/.test(
+    action.kind,
+  )
 const isServiceAction = (action: Action): action is ServiceAction =>
   /^(?:service\.(?:scale|image|edit|restart|rollback)|task\.replace)$/.test(action.kind)
 const isNodeAction = (action: Action): action is NodeAction =>

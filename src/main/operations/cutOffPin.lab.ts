@@ -95,7 +95,7 @@ describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)(
         changes: [{ field: 'constraints', to: [] }],
       }
       await eventually(async () => {
-        expect((await next.preview(connection, unpin)).dataRisks).toMatchObject([{ needsConfirmation: true }])
+        expect((await next.preview(connection, unpin)).dataRisks).toHaveLength(1)
       }, 90_000)
       await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
       await docker('node', 'rm', 'node2')

@@ -182,9 +182,7 @@ volumes: { ${volume}: {} }
     const service = 'guard-drain'
     await createUnpinned(service)
     const drain = { kind: 'node.drain', node: 'node2' } as const
-    expect((await lab.preview(drain)).dataRisks).toContainEqual(
-      expect.objectContaining({ service, needsConfirmation: true }),
-    )
+    expect((await lab.preview(drain)).dataRisks).toContainEqual(expect.objectContaining({ service }))
     await expect(lab.run(drain)).rejects.toMatchObject(atRisk)
     await expect(
       lab.run({ kind: 'node.availability', node: 'node2', availability: 'drain' }),
@@ -199,16 +197,14 @@ volumes: { ${volume}: {} }
     await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
     inContainer('guard_app', 'echo kept > /data/row')
     const { id, dataRisks } = await plan(stack, 'two')
-    expect(dataRisks).toMatchObject([
-      { service: 'guard_app', volumes: ['guard_one'], needsConfirmation: true },
-    ])
+    expect(dataRisks).toMatchObject([{ service: 'guard_app', volumes: ['guard_one'] }])
     await expect(lab.run({ kind: 'stack.deploy', stack, plan: id })).rejects.toMatchObject(atRisk)
     expect(inContainer('guard_app', 'cat /data/row')).toBe('kept')
     await converge({ kind: 'stack.deploy', stack, plan: id, acceptDataLoss: true })
     await expect(lab.run({ kind: 'service.rollback', service: 'guard_app' })).rejects.toMatchObject(atRisk)
   })
 
-  it('refuses an unconfirmed update, and does not report success for a mount that moves it', async () => {
+  it('refuses an unconfirmed update or mount', async () => {
     const service = 'guard-update'
     await createUnpinned(service)
     const update: ActionInput = {
@@ -217,9 +213,7 @@ volumes: { ${volume}: {} }
       changes: [{ field: 'env', name: 'A', to: '1' }],
     }
     const mount: ActionInput = { kind: 'volume.mount', service, name: 'guard-more', target: '/more' }
-    expect((await lab.preview(mount)).dataRisks).toMatchObject([
-      { needsConfirmation: false, pin: { node: 'node2' } },
-    ])
+    expect((await lab.preview(mount)).dataRisks).toMatchObject([{ pin: { node: 'node2' } }])
     const asRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'rule' } }
     const request = {
       connectionId: lab.connectionId,
@@ -227,8 +221,9 @@ volumes: { ${volume}: {} }
     }
     await expect(lab.app.handlers.actions.run(request, asRule)).rejects.toMatchObject(atRisk)
     await expect(lab.ended(update)).rejects.toMatchObject(atRisk)
-    expect(await lab.ended(mount)).toMatchObject({ state: 'failed', error: { code: 'data.leftBehind' } })
-    await expectOn(service, /node[13]/)
+    await expect(lab.run(mount)).rejects.toMatchObject(atRisk)
+    expectWithData(service)
+    await converge({ ...mount, acceptDataLoss: true })
   })
 
   it('waits for its node instead of starting empty, and loses the temporary constraint once it runs', async () => {

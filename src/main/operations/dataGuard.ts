@@ -5,15 +5,14 @@ import type { Action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import type { ActionPreview } from '../../shared/model/operation.ts'
-import type { Accepted, StepTools } from '../actions/accepted.ts'
+import type { Accepted } from '../actions/accepted.ts'
 import { consequence } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
 import { previewAction, runAction } from '../actions/registry.ts'
-import { insist, runToEnd } from '../actions/steps.ts'
+import { runToEnd } from '../actions/steps.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { dataSettings, type Assessment } from '../services/assessData.ts'
-import { locateData, readMountedTasks } from '../services/dataLocation.ts'
-import { leftDataBehind, nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
+import { nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
 import { pinService, removePin, type PinJournal } from '../storage/nodePin.ts'
 import { returnToNode } from '../storage/stopServices.ts'
 import { assessAction, assessChanges, type AssessedAction } from './assessAction.ts'
@@ -50,9 +49,8 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
     return {
       ...body,
       consequences: [...body.consequences, ...stays],
-      ...(dataRisks.length > 0 && { dataRisks }),
       // Undoing the change does not bring back what is written in the meantime.
-      ...(dataRisks.some(({ needsConfirmation }) => needsConfirmation) && { destructive: true, note: null }),
+      ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
     }
   }
 
@@ -63,9 +61,7 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
     const isAccepted = !isRule && 'acceptDataLoss' in action && action.acceptDataLoss === true
     const assessed: Assessment[] = []
     const check = ({ assessments }: AssessedAction): void => {
-      const risks = assessments
-        .flatMap((each) => each.risks)
-        .filter((risk) => isRule || risk.needsConfirmation)
+      const risks = assessments.flatMap((each) => each.risks)
       if (risks.length > 0 && !isAccepted) throw atRisk(risks, isRule)
       assessed.push(...assessments)
     }
@@ -95,14 +91,13 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
     for (const { change, location, risks } of assessed) {
       if (location.isAmbiguous === true || location.nodes.length === 0) continue
       const stopped = replicaCount(change.after) === 0
-      const moves = !stopped && risks.some(({ needsConfirmation }) => needsConfirmation)
+      const moves = !stopped && risks.length > 0
       store.saveLocation(connectionId, change.id, {
         nodes: moves ? [] : location.nodes,
         ...(stopped && { stoppedWith: dataSettings(change.after) }),
       })
     }
     const risks = assessed.flatMap((each) => each.risks)
-    const mayMove = isAccepted ? [] : assessed.filter((each) => each.risks.length > 0)
     return {
       ...accepted,
       // Repeating the operation must ask again.
@@ -110,14 +105,9 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
         'acceptDataLoss' in accepted.action
           ? { ...accepted.action, acceptDataLoss: undefined }
           : accepted.action,
-      warnings: [
-        ...accepted.warnings,
-        ...risks.map(({ text }) => (isAccepted ? `Data loss was accepted: ${text}` : text)),
-      ],
-      verify: async (converged, steps, until) => {
-        for (const { change } of converged ? pinned : [])
-          await runToEnd(returnToNode(change.id, pins, steps, until))
-        await verifyUnmoved(mayMove, steps, until)
+      warnings: [...accepted.warnings, ...risks.map(({ text }) => `Data loss was accepted: ${text}`)],
+      verify: async (steps, until) => {
+        for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, until))
       },
       ended: (how, detail) => {
         for (const { change } of pinned) pins.releaseLater(change.id)
@@ -161,28 +151,4 @@ function atRisk(dataRisks: readonly DataRisk[], isRule: boolean): AppError {
     }),
     details: { dataRisks },
   })
-}
-
-/** Errors: `data.leftBehind`. */
-async function verifyUnmoved(
-  assessed: readonly Assessment[],
-  tools: StepTools,
-  signal: AbortSignal,
-): Promise<void> {
-  if (assessed.length === 0) return
-  const filters = { service: assessed.map(({ change }) => change.id) }
-  const tasks = await runToEnd(
-    insist(tools, signal, (engine, until) => readMountedTasks(engine, filters, until)),
-  )
-  const errors = assessed.flatMap(({ change, location }) => {
-    const now = locateData(tasks?.value.filter(({ serviceId }) => serviceId === change.id) ?? [])?.nodes ?? []
-    const left = location.nodes.filter((id) => !now.includes(id))
-    const arrived = now.filter((id) => !location.nodes.includes(id))
-    return left.length > 0 && arrived.length > 0
-      ? [leftDataBehind(change.name, left, arrived, tools.state().nodes)]
-      : []
-  })
-  const [first] = errors
-  if (first === undefined) return
-  throw errors.length === 1 ? first : new AppError(first.code, errors.map(({ message }) => message).join(' '))
 }

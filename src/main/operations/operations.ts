@@ -286,7 +286,8 @@ export class Operations {
         const detail =
           next === null ? sighting.detail : `Replaced by the next change from here: ${next.title}`
         const seen = next === null ? sighting : { ...sighting, detail, log: [detail] }
-        this.#see(id, connectionId, await this.#verify(connectionId, accepted, seen, signal))
+        if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#see(id, connectionId, seen)
       }
       this.#refresh(connectionId, accepted)
     } catch (error) {
@@ -317,7 +318,8 @@ export class Operations {
     try {
       let at = ''
       for await (const sighting of run(surroundings, signal)) {
-        this.#see(id, connectionId, await this.#verify(connectionId, accepted, sighting, signal))
+        if (sighting.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#see(id, connectionId, sighting)
         const now = sighting.steps.map((step) => step.state).join()
         if (now !== at && sighting.state === 'running' && !signal.aborted) note()
         at = now
@@ -350,27 +352,14 @@ export class Operations {
     this.#refresh(connectionId, accepted)
   }
 
-  /** Throws if a change that converged fails its check. Any other result keeps its state and gains the message. */
-  async #verify<Seen extends Sighting | StepSighting>(
-    connectionId: string,
-    { verify }: Accepted,
-    seen: Seen,
-    signal: AbortSignal,
-  ): Promise<Seen> {
-    if (verify === undefined || seen.state === 'running' || seen.state === 'superseded') return seen
+  /** Runs the action's final check before success is reported. If the check throws, the caller fails the operation. */
+  async #verify(connectionId: string, { verify }: Accepted, signal: AbortSignal): Promise<void> {
     const { clusters } = this.#parts
     const tools = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       state: () => clusters.get(connectionId).feed.state,
     }
-    try {
-      await verify(seen.state === 'converged', tools, signal)
-      return seen
-    } catch (error) {
-      if (seen.state === 'converged' || !(error instanceof AppError)) throw error
-      const detail = `${seen.detail}. ${error.message.replace(/\.$/, '')}`
-      return { ...seen, detail, log: [...seen.log, error.message] }
-    }
+    await verify?.(tools, signal)
   }
 
   /** Once a deploy has converged, its last line says where its ports answer. */

@@ -161,7 +161,7 @@ describe('a change to a service with data', () => {
   it('refuses an update of an unpinned service, and offers the node that it last ran on', async () => {
     const history = [taskOn('node3', { day: 2 }), taskOn('node1', { state: 'shutdown' })]
     expect((await assess({ restarts: true, tasks: history }))?.risks).toMatchObject([
-      { needsConfirmation: true, volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
+      { volumes: ['db'], pin: { from: [], to: ['node.hostname==node3'] } },
     ])
   })
 

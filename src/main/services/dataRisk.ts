@@ -66,7 +66,6 @@ export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataL
     return {
       service: name,
       volumes: [used.Source],
-      needsConfirmation: true,
       text: `${name} would mount ${next.Source} instead of ${used.Source} at ${used.Target}.`,
       detail: `Its current data stays in ${used.Source} and is not copied, so it starts with empty or old data. Keep ${used.Source}, or use Migrate under Storage to copy the data.`,
     }
@@ -98,7 +97,6 @@ export function findMove(
   const risk = (text: string, detail: string): DataRisk => ({
     service: name,
     volumes: [...volumes],
-    needsConfirmation: true,
     text,
     detail,
   })

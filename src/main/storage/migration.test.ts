@@ -41,7 +41,13 @@ it('backup rules and the stack file follow a migration to a CIFS share, and a ne
   const preview = await demo.preview(migrate)
   expect(preview.stackFile?.after, JSON.stringify(preview.consequences)).toContain('${SHARE_PASSWORD_TEAM}')
   const migrated = await runToSuccess(demo, migrate)
-  await runToSuccess(demo, { kind: 'volume.mount', service: 'm_app', name: 'extra', target: '/extra' })
+  await runToSuccess(demo, {
+    kind: 'volume.mount',
+    service: 'm_app',
+    name: 'extra',
+    target: '/extra',
+    acceptDataLoss: true,
+  })
 
   const plan = await planSavedFile(demo, 'm')
   expect(serviceVerbs(plan)).toEqual(['leave'])

@@ -5,7 +5,7 @@ import { passwordAs, usualName } from '../databaseRecord.ts'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../shellQuote.ts'
 import { appName } from './apps.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { volumeName } from './storage.ts'
 
 const onService = on('service')
@@ -42,6 +42,7 @@ export const addDatabase = describeAction(
       /** Left out: the one with the most free disk. */
       node: reference.optional(),
       ...access,
+      acceptDataLoss,
     })
     .superRefine(({ engine, image }, context) => {
       if (image !== undefined && majorOf(engine, image) === null)
@@ -57,7 +58,13 @@ export const addDatabase = describeAction(
 
 /** Gives an app the network and the variables of a database that no other app is attached to. */
 export const attachDatabase = describeAction(
-  z.object({ kind: z.literal('database.attach'), service: reference, app: appName, ...access }),
+  z.object({
+    kind: z.literal('database.attach'),
+    service: reference,
+    app: appName,
+    ...access,
+    acceptDataLoss,
+  }),
   {
     verb: () => 'Attach',
     words: ({ service, app }) => onService(service, `Attaching ${service} to ${app}`, `attach to ${app}`),
@@ -67,7 +74,7 @@ export const attachDatabase = describeAction(
 
 /** Takes them from its app again; the database keeps running. */
 export const detachDatabase = describeAction(
-  z.object({ kind: z.literal('database.detach'), service: reference }),
+  z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss }),
   {
     verb: () => 'Detach',
     words: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
@@ -81,6 +88,7 @@ export const removeDatabase = describeAction(
     service: reference,
     /** Its volumes and its password go, too. */
     withData: z.boolean().default(false),
+    acceptDataLoss,
   }),
   {
     verb: () => 'Remove',

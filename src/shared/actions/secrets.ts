@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../shellQuote.ts'
 import { parts, stackLabel } from '../stackParts.ts'
-import { type ActionWords, describeAction, on, reference } from './describe.ts'
+import { type ActionWords, acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { objectName, pairs } from './objectName.ts'
 
 /** What a secret or config holds. Main makes what is generated; `hidden` stands where a value was taken out. */
@@ -33,6 +33,7 @@ const rotated = {
   data: objectData,
   /** Old versions that stay, newest first; older ones that nobody uses are removed. */
   keep: z.number().int().min(0).max(50).default(1),
+  acceptDataLoss,
 }
 const named = z.array(reference).min(1).max(500)
 

@@ -4,7 +4,7 @@ import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../shellQuote.ts'
 import { maskedOptions } from '../volumeOptions.ts'
 import { parts } from '../stackParts.ts'
-import { describeAction, on } from './describe.ts'
+import { acceptDataLoss, describeAction, on } from './describe.ts'
 
 /** What the engine takes as a volume's name. */
 export const volumeName = z
@@ -132,6 +132,7 @@ export const mountVolume = describeAction(
     ...made,
     options: volumeOptions.default({}),
     stackFile,
+    acceptDataLoss,
   }),
   {
     verb: () => 'Mount a volume in',
@@ -167,6 +168,7 @@ export const unmountVolume = describeAction(
     service,
     target: containerPath,
     stackFile: z.boolean().optional(),
+    acceptDataLoss,
   }),
   {
     parts: (wish) => parts('service', wish.service),

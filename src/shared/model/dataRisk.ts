@@ -4,8 +4,6 @@ import { z } from 'zod'
 export const dataRisk = z.object({
   service: z.string(),
   volumes: z.array(z.string()),
-  /** False for actions that have no `acceptDataLoss`. They only warn, and fail if the service moves. */
-  needsConfirmation: z.boolean(),
   text: z.string(),
   detail: z.string(),
   /** The service's constraints now, and with one that keeps it on its node. */

@@ -15,6 +15,7 @@ export interface DataConsent {
   readonly setAccepted: (isAccepted: boolean) => void
   /** The action must wait for the checkbox. */
   readonly isMissing: boolean
+  readonly onPinned: (risk: DataRisk) => void
   readonly apply: (action: ActionInput) => ActionInput
 }
 
@@ -23,9 +24,13 @@ export function useDataConsent(
   previewed: readonly DataRisk[] | undefined,
   refusal: AppErrorData | null,
 ): DataConsent {
-  const refused = dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []
+  // A refusal is not refreshed like a preview, so the risks that a pin has resolved are dropped from it.
+  const [resolved, setResolved] = useState<readonly { refusal: AppErrorData | null; text: string }[]>([])
+  const refused = (dataRiskDetails.safeParse(refusal?.details).data?.dataRisks ?? []).filter(
+    ({ text }) => !resolved.some((each) => each.refusal === refusal && each.text === text),
+  )
   const risks = [...new Map([...(previewed ?? []), ...refused].map((risk) => [risk.text, risk])).values()]
-  const key = risks.flatMap(({ needsConfirmation, text }) => (needsConfirmation ? [text] : [])).join('\n')
+  const key = risks.map(({ text }) => text).join('\n')
   // The consent is for these risks only.
   const [acceptedKey, setAcceptedKey] = useState<string | null>(null)
   const isAccepted = key !== '' && acceptedKey === key
@@ -34,6 +39,7 @@ export function useDataConsent(
     isAccepted,
     setAccepted: (accepted) => setAcceptedKey(accepted ? key : null),
     isMissing: key !== '' && !isAccepted,
+    onPinned: ({ text }) => setResolved((before) => [...before, { refusal, text }]),
     apply: (action) => (isAccepted ? Object.assign({ acceptDataLoss: true }, action) : action),
   }
 }
@@ -50,9 +56,8 @@ interface DataRiskNoticeProps {
 }
 
 export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRiskNoticeProps) {
-  const { risks, isAccepted, setAccepted, isMissing } = consent
+  const { risks, isAccepted, setAccepted, onPinned } = consent
   if (risks.length === 0) return null
-  const needsConfirmation = isAccepted || isMissing
   const pinnable = risks.filter(({ pin }) => pin !== undefined)
   return (
     <AttentionNotice
@@ -61,7 +66,9 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
       actions={
         pinnable.length === 0
           ? undefined
-          : pinnable.map((risk) => <PinButton key={risk.service} connectionId={connectionId} risk={risk} />)
+          : pinnable.map((risk) => (
+              <PinButton key={risk.service} connectionId={connectionId} risk={risk} onPinned={onPinned} />
+            ))
       }
     >
       <Stack gap={6}>
@@ -71,7 +78,7 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
           </p>
         ))}
         {isRule && <p>A rule stops with an error as long as this risk exists.</p>}
-        {!isRule && needsConfirmation && (
+        {!isRule && (
           <Checkbox
             label="Continue without the current data"
             checked={isAccepted}
@@ -83,7 +90,12 @@ export function DataRiskNotice({ connectionId, consent, isRule = false }: DataRi
   )
 }
 
-function PinButton({ connectionId, risk }: { readonly connectionId: string; readonly risk: DataRisk }) {
+interface PinButtonProps extends Pick<DataConsent, 'onPinned'> {
+  readonly connectionId: string
+  readonly risk: DataRisk
+}
+
+function PinButton({ connectionId, risk, onPinned }: PinButtonProps) {
   const client = useClient()
   const { service, pin } = risk
   const addConstraint = useMutation({
@@ -97,6 +109,7 @@ function PinButton({ connectionId, risk }: { readonly connectionId: string; read
           stackFile: true,
         },
       }),
+    onSuccess: () => onPinned(risk),
     onError: tellFailure,
   })
   if (pin === undefined) return null

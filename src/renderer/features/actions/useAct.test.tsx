@@ -279,7 +279,7 @@ describe('changing the image', () => {
 
 describe('an action that leaves data behind', () => {
   const restart = { kind: 'service.restart', service: 'db' } as const
-  const risk = { service: 'db', volumes: ['data'], needsConfirmation: true, text: 'db moves.', detail: '' }
+  const risk = { service: 'db', volumes: ['data'], text: 'db moves.', detail: '' }
   const confirm = () => screen.findByRole('button', { name: 'Restart' })
   const consent = () => screen.findByRole('checkbox', { name: /without the current data/ })
 
@@ -306,12 +306,20 @@ describe('an action that leaves data behind', () => {
     ])
   })
 
-  it('needs no confirmation if the service only may move, and offers to pin it', async () => {
+  it('needs no confirmation once the service of a refused action is pinned', async () => {
+    const dataRisks = [{ ...risk, pin: { node: 'node2', from: [], to: ['node.hostname==node2'] } }]
+    const { run } = open([restart], { preview: () => preview({ confirm: 'Restart' }) })
+    run.mockRejectedValueOnce(new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks } }))
+    await userEvent.click(await confirm())
+    await userEvent.click(await screen.findByRole('button', { name: 'Pin db to node2' }))
+    await waitFor(() => expect(screen.getByRole('button', { name: 'Restart' })).toBeEnabled())
+  })
+
+  it('offers to pin a service that may move', async () => {
     const pin = { node: 'node2', from: [], to: ['node.hostname==node2'] }
-    const dataRisks = [{ ...risk, needsConfirmation: false, pin }]
+    const dataRisks = [{ ...risk, pin }]
     const { run } = open([restart], { preview: () => preview({ confirm: 'Restart', dataRisks }) })
-    expect(await confirm()).toBeEnabled()
-    await userEvent.click(screen.getByRole('button', { name: 'Pin db to node2' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Pin db to node2' }))
     expect(run.mock.calls.map(([{ action }]) => action)).toMatchObject([
       { kind: 'service.edit', service: 'db', changes: [{ field: 'constraints', to: pin.to }] },
     ])

@@ -225,9 +225,7 @@ describe('a plan', () => {
 
 describe('a plan that leaves data behind', () => {
   it('is deployed only after the checkbox is selected', async () => {
-    const dataRisks = [
-      { service: 'shop_db', volumes: ['db'], needsConfirmation: true, text: 'It moves.', detail: '' },
-    ]
+    const dataRisks = [{ service: 'shop_db', volumes: ['db'], text: 'It moves.', detail: '' }]
     const run = vi.fn(() => operation())
     draw({ ...planned({ dataRisks }), 'actions.run': run })
     const consent = await screen.findByRole('checkbox', { name: /without the current data/ })

@@ -13,6 +13,7 @@ import {
   type PlanFinding,
 } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
+import { useOperations } from '../../../api/cluster.ts'
 import { errorData } from '../../../api/followStream.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
@@ -239,6 +240,17 @@ type Planned = { readonly source: StackSource } | { readonly revision: string }
 function usePlan(connectionId: string, stack: string, planned: Planned, choices: PlanChoices): UsePlan {
   const client = useClient()
   const { prune, resolveImage } = choices
+  // A volume that is created from a finding changes the plan.
+  const lastVolumeCreation = useOperations()
+    .filter(
+      (each) =>
+        each.connectionId === connectionId &&
+        each.action.kind === 'volume.create' &&
+        each.state !== 'running',
+    )
+    .map(({ startedAt }) => startedAt)
+    .toSorted()
+    .at(-1)
   const answer = useQuery({
     queryKey: [
       'c',
@@ -248,6 +260,7 @@ function usePlan(connectionId: string, stack: string, planned: Planned, choices:
       'source' in planned ? sourceKey(planned.source) : planned.revision,
       prune,
       resolveImage,
+      lastVolumeCreation,
     ],
     queryFn: ({ signal }) =>
       'source' in planned
