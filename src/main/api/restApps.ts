@@ -1,6 +1,7 @@
 // REST: apps from Git repositories. `POST /create` and `POST /remove` are the short way for scripts.
 import { z } from 'zod'
 import { appName, changeApp, deployApp } from '../../shared/actions/apps.ts'
+import { acceptDataLoss } from '../../shared/actions/describe.ts'
 import { action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { appSource, appWishes, type App } from '../../shared/model/app.ts'
@@ -59,6 +60,7 @@ const wanted = z.object({
     .optional(),
   /** Seconds within which it has to run; left out: the answer comes after 300 s in any case. */
   wait: z.number().min(0).max(3600).optional(),
+  acceptDataLoss,
 })
 
 /** As actions name the fields of a script: `auto_deploy` is `autoDeploy`. */
@@ -101,13 +103,16 @@ async function appNamed(request: RestRequest, name: string): Promise<App> {
 }
 
 /** By the beginning of its commit. */
-async function versionNamed(request: RestRequest): Promise<{ name: string; image: string }> {
-  const { commit } = checked(z.object({ commit: z.string().min(4) }), request.body)
+async function versionNamed(request: RestRequest) {
+  const { commit, ...consent } = checked(
+    z.object({ commit: z.string().min(4), acceptDataLoss }),
+    request.body,
+  )
   const { name, versions } = await appNamed(request, request.param('app'))
   const version = versions.find((each) => each.commit.startsWith(commit.slice(0, 12)))
   if (version === undefined)
     throw new AppError('input.invalid', `${name} has no version of commit ${commit}.`, { field: 'commit' })
-  return { name, image: version.image }
+  return { app: name, image: version.image, ...consent }
 }
 
 const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, edited?: string) =>
@@ -235,16 +240,14 @@ export const appRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/apps/:app/switch',
     run: async (request) => {
-      const { name, image } = await versionNamed(request)
-      return data(await ended(request, { kind: 'app.switch', app: name, image }))
+      return data(await ended(request, { kind: 'app.switch', ...(await versionNamed(request)) }))
     },
   },
   {
     method: 'POST',
     path: '/api/apps/:app/beside',
     run: async (request) => {
-      const { name, image } = await versionNamed(request)
-      return data(await ended(request, { kind: 'app.beside', app: name, image }))
+      return data(await ended(request, { kind: 'app.beside', ...(await versionNamed(request)) }))
     },
   },
   ...(['share', 'settle'] as const).map((verb): Route => ({

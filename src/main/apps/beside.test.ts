@@ -57,6 +57,12 @@ it('the app takes over the networks of its next version and keeps its names', ()
   ])
 })
 
+it('keeps a pin that was added after the canary started', () => {
+  const Placement = { Constraints: ['node.hostname==node2'] }
+  const pinned = { ...present, TaskTemplate: { ...present.TaskTemplate, Placement } }
+  expect(replacedBy(pinned, next, 'shop').TaskTemplate.Placement).toEqual(Placement)
+})
+
 it('shares are refused where any other label differs, because Traefik would drop the route', () => {
   refuseUnequal('shop', withWeight(present, 'shop', 9), withWeight(next, 'shop', 1))
   const other = {

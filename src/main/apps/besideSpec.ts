@@ -71,5 +71,16 @@ export function replacedBy(present: RawSpec, next: RawSpec, app: string): RawSpe
   const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)
   const led =
     record === null ? present : withRecord(withPort(present, app, record.port, port), { ...record, port })
-  return takenOver(led, next)
+  return takenOver(led, withPinsOf(present, next))
+}
+
+const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
+
+/** The app may have been pinned to the node with its data after the canary started. */
+function withPinsOf(present: RawSpec, next: RawSpec): RawSpec {
+  const pins = (present.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
+  const constraints = next.TaskTemplate.Placement?.Constraints ?? []
+  if (pins.length === 0 || constraints.some(isPin)) return next
+  const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...pins] }
+  return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement } }
 }

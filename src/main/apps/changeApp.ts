@@ -63,7 +63,7 @@ function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord,
 }
 
 /** How the service changes, and where it has to run because of its volumes. Errors: `engine.notFound`, `input.invalid` at the field. */
-async function changeOf(
+export async function changeOf(
   engine: Engine,
   wish: ChangeApp,
   tools: ActionTools,

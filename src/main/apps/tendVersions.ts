@@ -3,6 +3,7 @@
 // requests go back, too.
 import type { Action } from '../../shared/actions/index.ts'
 import { nextShare, shareStepMs, weightKey } from '../../shared/appRecord.ts'
+import { AppError } from '../../shared/errors.ts'
 import type { App } from '../../shared/model/app.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
@@ -78,7 +79,14 @@ export function tendVersions({ apps, errors, run, log }: TendedParts, isOurs: ()
     const key = [connectionId, app.name, app.next?.since, JSON.stringify(wish)].join(' ')
     if (now - (begun.get(key) ?? 0) < againMs) return
     begun.set(key, now)
-    await run(connectionId, wish)
+    try {
+      await run(connectionId, wish)
+    } catch (error) {
+      if (!(error instanceof AppError && error.code === 'data.atRisk')) throw error
+      // Only a user can confirm. Returning the requests shows the reason on the app's page and ends the retries.
+      const why = 'Replacing the old version can leave its data behind and needs your confirmation.'
+      await run(connectionId, { kind: 'app.share', app: app.name, percent: 0, grows: false, why })
+    }
   }
   return inTurns({ every: everyMs, all: apps, isOurs, log }, tend)
 }

@@ -1,9 +1,14 @@
 // Translates an action into the changes it makes to services with volumes, and has those assessed.
 import type { Action, ActionOf } from '../../shared/actions/index.ts'
+import { markIn } from '../../shared/appPreviews.ts'
+import { recordIn } from '../../shared/appRecord.ts'
 import { meetsConstraints } from '../../shared/constraintMatch.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Asked } from '../actions/define.ts'
+import { labelsOf } from '../apps/appSpec.ts'
+import { findService } from '../apps/beside.ts'
+import { specAfter, type AppAction } from '../apps/specAfter.ts'
 import { detaching } from '../databases/appAccess.ts'
 import { findDatabase } from '../databases/findDatabase.ts'
 import type { ClusterState } from '../live/clusterState.ts'
@@ -18,7 +23,14 @@ import { planRotation } from '../secrets/rotationPlan.ts'
 import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from '../services/assessData.ts'
 import { canonical, restartsTasks } from '../services/canonical.ts'
 import { readMountedTasks } from '../services/dataLocation.ts'
-import { findMove, maxTasksPerNode, replicaCount, type SpecChange } from '../services/dataRisk.ts'
+import {
+  findMove,
+  maxTasksPerNode,
+  mountsOf,
+  replicaCount,
+  writableVolumes,
+  type SpecChange,
+} from '../services/dataRisk.ts'
 import { editedSpec } from '../services/edit.ts'
 import { namesFor } from '../services/specNames.ts'
 import { scaledTo } from '../storage/stopServices.ts'
@@ -53,6 +65,7 @@ const nothing: AssessedAction = { assessments: [], nodes: new Map() }
 
 export async function assessAction(action: Action, context: Context): Promise<AssessedAction> {
   if (isServiceAction(action)) return assessChanges(await findServiceChanges(action, context), context)
+  if (isAppAction(action)) return assessChanges(await findAppChanges(action, context), context)
   if (isNodeAction(action)) return assessNodeChange(action, context)
   if (!isRestartingAction(action)) return nothing
   const withData = await findServicesWithData(context)
@@ -83,6 +96,8 @@ const isRestartingAction = (action: Action): action is RestartingAction =>
   )
 const isServiceAction = (action: Action): action is ServiceAction =>
   /^(?:service\.(?:scale|image|edit|restart|rollback)|task\.replace)$/.test(action.kind)
+const isAppAction = (action: Action): action is AppAction =>
+  /^app\.(?:deploy|switch|beside|settle|settings)$/.test(action.kind)
 const isNodeAction = (action: Action): action is NodeAction =>
   action.kind === 'node.availability'
     ? action.availability === 'drain'
@@ -122,8 +137,21 @@ async function findServiceChanges(action: ServiceAction, context: Context): Prom
     action.kind === 'service.edit'
       ? editedSpec(before, action.changes, await namesFor(engine, action.changes, signal))
       : (previous ?? before)
-  const restarts = restartsTasks(canonical(before, new Map()), canonical(after, new Map()))
-  return [{ ...unchanged(service, restarts), after }]
+  return [changedTo(service, after)]
+}
+
+async function findAppChanges(action: AppAction, context: Context): Promise<SpecChange[]> {
+  const service = await findService(context.engine, action.app, context.signal)
+  if (service === null || writableVolumes(mountsOf(service.Spec)).length === 0) return []
+  const labels = labelsOf(service.Spec)
+  // The data of a preview is disposable.
+  if (recordIn(labels) === null || markIn(labels) !== null) return []
+  return [changedTo(service, await specAfter(action, service.Spec, context))]
+}
+
+function changedTo(service: RawService, after: RawSpec): SpecChange {
+  const restarts = restartsTasks(canonical(service.Spec, new Map()), canonical(after, new Map()))
+  return { ...unchanged(service, restarts), after }
 }
 
 const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecChange => ({

@@ -8,7 +8,7 @@ import { containerPath, replicaCount, serviceName } from '../model/serviceSpec.t
 import { proxyDraft, proxyNetwork } from '../proxyService.ts'
 import { shellLine } from '../shellQuote.ts'
 import { registryStack } from '../swarmRegistry.ts'
-import { describeAction, on } from './describe.ts'
+import { acceptDataLoss, describeAction, on } from './describe.ts'
 import { createNetwork } from './networks.ts'
 import { createService } from './services.ts'
 import { volumeName } from './storage.ts'
@@ -132,6 +132,7 @@ export const deployApp = describeAction(
     preview: previewMark.optional(),
     /** Nobody asked for it just now: refused where somebody began to deploy this commit before. */
     automatic: z.boolean().default(false),
+    acceptDataLoss,
   }),
   {
     verb: () => 'Deploy',
@@ -148,7 +149,7 @@ export const deployApp = describeAction(
 
 /** Runs another version that was built before. */
 export const switchApp = describeAction(
-  z.object({ kind: z.literal('app.switch'), app: appName, image: z.string().min(1) }),
+  z.object({ kind: z.literal('app.switch'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
     verb: () => 'Switch',
     words: ({ app }) => onService(app, `Switching ${app} to another version`, 'run another version'),
@@ -158,7 +159,7 @@ export const switchApp = describeAction(
 
 /** Starts another version beside the present one; it gets no requests yet. */
 export const startBeside = describeAction(
-  z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1) }),
+  z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
     verb: () => 'Start another version of',
     words: ({ app }) =>
@@ -189,7 +190,12 @@ export const shareRequests = describeAction(
 
 /** Ends the time of two versions: one stays, with all requests. */
 export const settleApp = describeAction(
-  z.object({ kind: z.literal('app.settle'), app: appName, keep: z.enum(['present', 'next']) }),
+  z.object({
+    kind: z.literal('app.settle'),
+    app: appName,
+    keep: z.enum(['present', 'next']),
+    acceptDataLoss,
+  }),
   {
     verb: () => 'Settle',
     words: ({ app, keep }) =>
@@ -241,6 +247,7 @@ export const changeApp = describeAction(
     /** Traefik asks again for certificates that it did not get: it does so when its configuration changes. */
     asksCertificates: z.literal(true).optional(),
     ...means,
+    acceptDataLoss,
   }),
   {
     verb: () => 'Change settings of',
