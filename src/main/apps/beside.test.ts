@@ -1,7 +1,9 @@
 // Two versions behind one Traefik service: Traefik 3 merges services of the same name where all but their servers is equal, and
 // each server keeps the weight of its own labels.
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { Action } from '../../shared/actions/index.ts'
 import { appsOf, nextLabel, recordIn, recordLabel, weightKey, weightsFor } from '../../shared/appRecord.ts'
+import { AppError } from '../../shared/errors.ts'
 import type { App } from '../../shared/model/app.ts'
 import type { ServiceHealth } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
@@ -10,7 +12,7 @@ import { sampleService, sampleTask } from '../live/samples.ts'
 import { labelsOf, withPort } from './appSpec.ts'
 import { besideSpec, refuseUnequal, replacedBy, withWeight } from './besideSpec.ts'
 import { routeLabels } from './proxy.ts'
-import { dueFor } from './tendVersions.ts'
+import { dueFor, tendVersions } from './tendVersions.ts'
 
 const at = '2026-12-01T10:00:00.000Z'
 const version = { image: 'shop@sha256:2', commit: 'b09e3d4a7f15', at, subject: '', by: '' }
@@ -153,6 +155,24 @@ it('the old version is replaced half an hour after the new one has all requests'
     keep: 'next',
   })
   expect(dueFor(tended({ present: 1, next: 1 }), later(300), 0)).toBeNull()
+})
+
+it('returns the requests to the old version if the promotion could leave data behind', async () => {
+  vi.useFakeTimers({ now: later(30) })
+  onTestFinished(() => void vi.useRealTimers())
+  const actions: Action[] = []
+  const run = async (_: string, action: Action): Promise<void> => {
+    actions.push(action)
+    if (action.kind === 'app.settle') throw new AppError('data.atRisk', 'shop may move.')
+  }
+  const apps = () => [{ connectionId: 'lab', ...tended({ present: 0, next: 1 }) }]
+  const stop = tendVersions({ apps, errors: async () => 0, run, log: () => {} }, () => true)
+  await vi.advanceTimersToNextTimerAsync()
+  stop()
+  expect(actions).toMatchObject([
+    { kind: 'app.settle' },
+    { kind: 'app.share', percent: 0, why: expect.stringContaining('data') },
+  ])
 })
 
 it('a share that grows by itself takes the next step after ten minutes, once all tasks run', () => {
