@@ -7,8 +7,9 @@ import { AppError } from '../../shared/errors.ts'
 import type { App } from '../../shared/model/app.ts'
 import type { ServiceHealth } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { rawSpec } from '../live/rawService.ts'
+import { rawSpec, type RawSpec } from '../live/rawService.ts'
 import { sampleService, sampleTask } from '../live/samples.ts'
+import { mountsOf } from '../storage/mountVolume.ts'
 import { labelsOf, withPort } from './appSpec.ts'
 import { besideSpec, refuseUnequal, replacedBy, withWeight } from './besideSpec.ts'
 import { routeLabels } from './proxy.ts'
@@ -63,6 +64,24 @@ it('keeps a pin that was added after the canary started', () => {
   const Placement = { Constraints: ['node.hostname==node2'] }
   const pinned = { ...present, TaskTemplate: { ...present.TaskTemplate, Placement } }
   expect(replacedBy(pinned, next, 'shop').TaskTemplate.Placement).toEqual(Placement)
+})
+
+const withMounts = (spec: RawSpec, ...Mounts: object[]): RawSpec => ({
+  ...spec,
+  TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts } },
+})
+const data = { Type: 'volume', Source: 'data', Target: '/data' }
+const uploads = { Type: 'volume', Source: 'uploads', Target: '/uploads' }
+
+it('keeps a mount that was added after the canary started', () => {
+  const canary = besideSpec(withMounts(present, data), withMounts(present, data), record)
+  expect(mountsOf(replacedBy(withMounts(present, data, uploads), canary, 'shop'))).toEqual([data, uploads])
+})
+
+it('drops a mount that the canary was deployed without', () => {
+  const before = withMounts(present, data, uploads)
+  const canary = besideSpec(before, withMounts(present, data), record)
+  expect(mountsOf(replacedBy(before, canary, 'shop'))).toEqual([data])
 })
 
 it('shares are refused where any other label differs, because Traefik would drop the route', () => {

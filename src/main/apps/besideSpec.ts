@@ -3,11 +3,18 @@
 import { nextLabel, recordIn, weightKey, type NextRecord } from '../../shared/appRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { RawSpec } from '../live/rawService.ts'
+import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/mountVolume.ts'
 import { takenOver, withoutAliases } from './appNetworks.ts'
 import { labelsOf, withPort, withRecord } from './appSpec.ts'
 import { portKey } from './proxy.ts'
 
 export const nextName = (app: string): string => `${app}-next`
+
+/** On a canary: the paths at which the app had a mount that the canary was deployed without, one on each line. */
+const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
+
+const missingMounts = (present: RawSpec, next: RawSpec): RawMount[] =>
+  mountsOf(present).filter(({ Target }) => mountAt(next, Target) === undefined)
 
 /** Without what each version has its own. */
 const routeOf = (spec: RawSpec, app: string): [string, string][] =>
@@ -27,6 +34,7 @@ export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
       hint: 'Only Traefik can share requests between two versions: give the app a domain.',
     })
+  const unmounted = missingMounts(present, wanted).map(({ Target }) => Target)
   return {
     Name: nextName(app),
     Labels: {
@@ -34,6 +42,7 @@ export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord
       ...(port === undefined ? {} : { [portKey(app)]: port }),
       [weightKey(app)]: '0',
       ...nextLabel(record),
+      ...(unmounted.length > 0 && { [UNMOUNTED_LABEL]: unmounted.join('\n') }),
     },
     TaskTemplate: withoutAliases(wanted.TaskTemplate),
     Mode: wanted.Mode,
@@ -71,7 +80,14 @@ export function replacedBy(present: RawSpec, next: RawSpec, app: string): RawSpe
   const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)
   const led =
     record === null ? present : withRecord(withPort(present, app, record.port, port), { ...record, port })
-  return takenOver(led, withPinsOf(present, next))
+  return takenOver(led, withPinsOf(present, withAddedMounts(present, next)))
+}
+
+/** A volume may have been mounted in the app after the canary started. */
+function withAddedMounts(present: RawSpec, next: RawSpec): RawSpec {
+  const unmounted = labelsOf(next)[UNMOUNTED_LABEL]?.split('\n') ?? []
+  const added = missingMounts(present, next).filter(({ Target }) => !unmounted.includes(Target))
+  return added.length === 0 ? next : withMounts(next, [...mountsOf(next), ...added])
 }
 
 const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
