@@ -35,6 +35,10 @@ let stand: EngineStandIn
 let volumes: Set<string>
 let replicas: number
 let mounted: string
+let oldOptions: object
+let otherMounts: object[]
+/** The tasks that run on the old volume. */
+let tasks: object[]
 /** How the update to the new volume ends. */
 let moved: string
 /** How the container that copies stands. */
@@ -51,6 +55,9 @@ beforeEach(async () => {
   volumes = new Set(['data'])
   replicas = 2
   mounted = 'data'
+  oldOptions = {}
+  otherMounts = []
+  tasks = []
   moved = 'paused'
   copy = { Status: 'running', ExitCode: 0 }
   printed = ''
@@ -67,7 +74,18 @@ const service = (): object => ({
   Spec: {
     Name: 'app',
     TaskTemplate: {
-      ContainerSpec: { Image: 'db', Mounts: [{ Type: 'volume', Source: mounted, Target: '/data' }] },
+      ContainerSpec: {
+        Image: 'db',
+        Mounts: [
+          {
+            Type: 'volume',
+            Source: mounted,
+            Target: '/data',
+            VolumeOptions: { DriverConfig: { Options: oldOptions } },
+          },
+          ...otherMounts,
+        ],
+      },
     },
     Mode: { Replicated: { Replicas: replicas } },
   },
@@ -87,7 +105,7 @@ function answer({ method, path, body }: Recorded): Answer | undefined {
       if (JSON.stringify(body).includes('"Source":"data-2"')) mounted = 'data-2'
       return { body: {} }
     case 'GET /tasks':
-      return { body: [] }
+      return { body: replicas > 0 && mounted === 'data' ? tasks : [] }
     case 'POST /volumes/create':
       volumes.add(z.object({ Name: z.string() }).parse(body).Name)
       return { status: 201, body: {} }
@@ -117,12 +135,14 @@ const host = {
   engine: async () => stand.engine,
   close: async () => {},
 }
+const pinnedTo: Array<readonly string[]> = []
 const tools: ActionTools = toolsWith({
   picture: async () => state,
   nodeHost: async () => host,
   secondTasks: {
     note: (task) => void noted.set(task.id, task),
     forget: (id) => void noted.delete(id),
+    pins: { add: ({ nodes }) => void pinnedTo.push(nodes), get: () => null, remove() {}, releaseLater() {} },
   },
 })
 
@@ -157,6 +177,32 @@ describe('a migration that stops services for its copy', () => {
     expect(notedThen).toEqual([[app], [app]])
     expect(replicas).toBe(2)
     expect(noted.size).toBe(0)
+  })
+})
+
+describe('a migration keeps a service on its node', () => {
+  const share = { type: 'nfs', device: ':/srv/data', o: 'addr=nas.invalid' }
+  beforeEach(() => {
+    const Status = { State: 'running', ContainerStatus: { ContainerID: 'c1' } }
+    tasks = [{ ServiceID: 's1', NodeID: node.id, Slot: 1, DesiredState: 'running', Status }]
+    copy = { Status: 'exited', ExitCode: 0 }
+    pinnedTo.length = 0
+  })
+
+  it('if it moves to a share, but only while it has another local volume', async () => {
+    const toShare = { ...wish, options: share, copy: false, stopFirst: false }
+    await taken(toShare)
+    expect({ mounted, pinnedTo }).toEqual({ mounted: 'data-2', pinnedTo: [] })
+    mounted = 'data'
+    otherMounts = [{ Type: 'volume', Source: 'uploads', Target: '/uploads' }]
+    await taken(toShare)
+    expect(pinnedTo).toEqual([[node.id]])
+  })
+
+  it.each([true, false])('if its share is copied to a local volume (stopFirst: %s)', async (stopFirst) => {
+    oldOptions = share
+    await taken({ ...wish, stopFirst })
+    expect(pinnedTo).toEqual([[node.id]])
   })
 })
 

@@ -99,12 +99,17 @@ export async function migrationPlan(
   })
   const owners = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
   const wish = owners.size === 1 ? (services[0]?.move.to ?? target) : target
-  const running = known.flatMap(({ id, name, mode }) =>
-    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
+  const gainsLocalData = !isShare && copies.length > 0
+  const running = known.flatMap(({ id, name, mode, data }) =>
+    mode.kind === 'replicated' && mode.replicas > 0
+      ? [{ id, name, replicas: mode.replicas, gainsLocalData, data }]
+      : [],
   )
   const isStopping = copies.length > 0 && action.stopFirst
   const stops = isStopping ? running : []
-  const holds = isStopping || isShare ? [] : running
+  const holds = isStopping
+    ? []
+    : running.filter(({ data }) => !isShare || data.localVolumes.some((volume) => volume !== action.volume))
   const goOn =
     copies.length === 0
       ? []

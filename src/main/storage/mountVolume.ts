@@ -27,7 +27,7 @@ const place = (target: string): string => target.replace(/(?<=.)[/\\]+$/, '')
 export const mountAt = (spec: RawSpec, target: string): RawMount | undefined =>
   mountsOf(spec).find((each) => place(each.Target) === place(target))
 
-const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec => ({
+export const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,

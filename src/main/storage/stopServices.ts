@@ -32,20 +32,22 @@ export interface StoppedService {
   readonly name: string
   /** As they were. */
   readonly replicas: number
+  /** Its data is about to be copied to its nodes' disks, so it is pinned even if it has no local data yet. */
+  readonly gainsLocalData?: boolean
 }
 
 /**
  * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
  * @param noted the journal from which the next start finishes the job after a crash
  */
-export function stopping({ id, name, replicas }: StoppedService, noted: NotedTasks): Step {
+export function stopping({ id, name, replicas, gainsLocalData }: StoppedService, noted: NotedTasks): Step {
   return {
     title: `Stop ${name}`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const stop = async (engine: Engine, until: AbortSignal): Promise<void> => {
         const apply = async (service: RawService): Promise<RawSpec> => {
           const { pins } = noted
-          const dataNodes = pins && (await findDataNodes(engine, service, until))
+          const dataNodes = pins && (await findDataNodes(engine, service, until, gainsLocalData))
           const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
           return scaledTo(spec, 0)
         }
@@ -63,12 +65,16 @@ export function stopping({ id, name, replicas }: StoppedService, noted: NotedTas
 }
 
 /** Pins a service that is updated without being stopped. `startingAgain` removes the pin. */
-export function holding({ id, name }: Pick<StoppedService, 'id' | 'name'>, { pins }: NotedTasks): Step {
+export function holding(
+  { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
+  { pins }: NotedTasks,
+): Step {
   return {
     title: `Keep ${name} on its node`,
     async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const held = yield* insist(tools, signal, async (engine, until) => {
-        const dataNodes = pins && (await findDataNodes(engine, await readService(engine, id, until), until))
+        const dataNodes =
+          pins && (await findDataNodes(engine, await readService(engine, id, until), until, gainsLocalData))
         if (!dataNodes || dataNodes.length === 0) return null
         const { nodes } = tools.state()
         await pinService(engine, id, dataNodes, { nodes, journal: pins }, until)
@@ -87,11 +93,12 @@ async function findDataNodes(
   engine: Engine,
   { ID: id, Spec: spec }: RawService,
   signal: AbortSignal,
+  gainsLocalData = false,
 ): Promise<readonly string[] | null> {
   if ((replicasOf(spec) ?? 0) === 0) return null
   const tasks = await readMountedTasks(engine, { service: [id] }, signal)
   const { localVolumes, hostPaths } = specFacts(spec)
-  if (localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
+  if (gainsLocalData || localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
   return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
 }
 
