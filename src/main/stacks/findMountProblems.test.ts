@@ -54,6 +54,12 @@ volumes:
     expect(JSON.stringify(planned)).not.toMatch(/front|ro%41|uid=4711/)
   })
 
+  it('does not block the plan if an unknown option follows it', async () => {
+    const planned = await plan(file.replace('vers=3.0', 'sloppy,newoption'), { PW: 'plain' })
+    expect(codesOf(planned)).toContain('plan.passwordComma')
+    expect(planned.blocked).toBe(false)
+  })
+
   it('is accepted with its commas doubled', async () => {
     expect((await plan(file, { PW: 'front,,back' })).blocked).toBe(false)
   })

@@ -28,7 +28,7 @@ export function findHiddenDatabaseMounts(
 
 /**
  * The kernel ends a CIFS password at a single comma.
- * @returns an error for each such volume, and requests in which the commas are doubled, so that the plan masks all of the password
+ * @returns a finding for each such volume, and requests in which the commas are doubled, so that the plan masks all of the password
  */
 export function checkSharePasswords(
   requests: StackRequests,
@@ -43,16 +43,23 @@ export function checkSharePasswords(
     const variable = withComma.find(([, value]) => starts.some((start) => options.startsWith(value, start)))
     if (variable === undefined && !unescapedPasswordComma(options)) return mount
     const volume = textOf(at(mount, 'Source'))
+    const finding = { code: 'plan.passwordComma', item: volume, kind: 'volume', place: null } as const
+    if (variable === undefined) {
+      // The text after the comma may be a valid option that Swarmdeck does not know.
+      findings.set(volume, {
+        ...finding,
+        severity: 'warning',
+        message: `The password of the volume ${volume} may contain a comma, which would make the mount fail.`,
+        hint: 'Write each comma in the password twice (,,). If it has none, make the password the last option.',
+      })
+      return mount
+    }
     findings.set(volume, {
+      ...finding,
       severity: 'error',
-      code: 'plan.passwordComma',
       message: `The password of the volume ${volume} contains a comma, so the mount would fail.`,
-      hint: `Write each comma twice (,,) in ${variable === undefined ? 'the password' : `the variable ${variable[0]}`}.`,
-      item: volume,
-      kind: 'volume',
-      place: null,
+      hint: `Write each comma twice (,,) in the variable ${variable[0]}.`,
     })
-    if (variable === undefined) return mount
     const escaped = options.replaceAll(variable[1], () => escapePassword(variable[1]))
     return withAt(recordOf(mount), [...OPTIONS, 'o'], escaped)
   }
