@@ -18,8 +18,8 @@ export interface Place {
 }
 
 /**
- * Yields how it stands after each change. If some failed, throws one error with the distinct messages and hints and the count; what had
- * not begun when `signal` aborts is left out.
+ * Yields the progress after each change. If some items fail, throws one error with their distinct messages and hints and the
+ * count. Items that have not started when `signal` aborts are skipped.
  * @param words what was done in all of them, and in some: `created on 3 nodes`
  * @param inTurn one after the other, and what is seen of it is told
  */

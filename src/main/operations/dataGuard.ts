@@ -1,6 +1,6 @@
 // The one place that keeps actions from separating a service from its data. A change that can do so needs `acceptDataLoss`,
-// and a plain restart is pinned to its node. Backups, restores, migrations and
-// upgrades move data on purpose and are not checked here.
+// and a plain restart is pinned to its node. Backups, restores, migrations and upgrades move data on purpose and are not
+// checked here.
 import type { Action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { DataRisk } from '../../shared/model/dataRisk.ts'

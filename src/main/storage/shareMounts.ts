@@ -113,7 +113,7 @@ export function parseMounts(output: string): Mount[] {
 
 /**
  * `stat -f` always asks the server. If the kernel does not let a blocked `stat` be killed, it keeps the lock on the volume's
- * folder, so no second one starts. The script does not wait for it, because only `cat` runs in the foreground.
+ * folder, so no second one starts. The script does not wait for it, because only `head` runs in the foreground.
  */
 const statScript = (mounts: readonly Mount[], seconds: number): string =>
   [

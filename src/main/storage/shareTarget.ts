@@ -4,6 +4,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { ShareFix } from '../../shared/model/share.ts'
 import { mountOption, shareAddress, volumeKind } from '../../shared/shareOptions.ts'
 import { shellQuote } from '../../shared/shellQuote.ts'
+import { runToEnd } from '../actions/steps.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { runContainer } from '../images/runContainer.ts'
 import { mountFailure, type MountFailure } from '../live/mountInWords.ts'
@@ -154,10 +155,7 @@ export const containerRunner =
     const limit = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
     try {
       const running = runContainer(host, body, { about: 'the share check', what: 'Checking', logins }, limit)
-      for (;;) {
-        const step = await running.next()
-        if (step.done === true) return step.value
-      }
+      return await runToEnd(running)
     } catch (error) {
       signal.throwIfAborted()
       if (limit.aborted)
