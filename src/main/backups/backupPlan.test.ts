@@ -105,6 +105,15 @@ describe('an abandoned volume', () => {
     expect(abandoned(planBackup(moved, only(on('old', 'node2')), [earlier]))).toEqual([true])
     expect(abandoned(planBackup(moved, only(on('old', 'node2'))))).toEqual([false])
   })
+
+  it('is not a share that is in use under another name in the same backup', () => {
+    const nfs = { options: NFS_OPTIONS }
+    const cluster = inventory(
+      [web],
+      [volume('old', 'node1', [], nfs), volume('uploads', 'node1', ['web'], nfs)],
+    )
+    expect(abandoned(planBackup(cluster, only(on('old', 'node1'), on('uploads', 'node1'))))).toEqual([false])
+  })
 })
 
 it("includes a volume of another stack that the stack's services mount", () => {

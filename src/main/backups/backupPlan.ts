@@ -130,6 +130,7 @@ function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
     data: { ...item.data, services: services.map(({ name }) => name) },
     services,
     databases: [...new Set([...item.databases, ...other.databases])],
+    isUnused: item.isUnused && other.isUnused,
     uses: [...item.uses, ...other.uses.filter(({ on }) => !item.uses.some((use) => use.on === on))],
   }
 }

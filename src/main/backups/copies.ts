@@ -39,6 +39,7 @@ export interface BackupStore extends StoredBackups {
     data: BackupData,
     signal: AbortSignal,
   ): Promise<KeptCopy>
+  /** Newest first. A backup that appears in several of the folders is listed once, under the first of them. */
   listFolders(destination: string, folders: readonly string[], signal: AbortSignal): Promise<KeptCopy[]>
   /** The backups at all destinations as last seen, newest first. Reads no destination. */
   known(): readonly KeptCopy[]

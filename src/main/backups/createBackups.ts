@@ -23,10 +23,10 @@ import { whileReading, type Reading } from './whileReading.ts'
 
 type Present = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
-const tries = 3
-const againMs = 5000
-/** Swarm starts tasks anew on a node that it had lost. */
-const restartingMs = 5 * 60_000
+const MAX_ATTEMPTS = 3
+const RETRY_DELAY_MS = 5000
+/** Swarm restarts the tasks of a node that was unreachable. */
+const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
 export async function createBackups(action: BackupAction, asked: Asked): Promise<Accepted> {
@@ -146,38 +146,38 @@ async function* backUp(
       return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
         try {
           return await (item.kind === 'database'
-            ? keepDump(item.data, context, reading, signal, attempt === 1 ? 0 : restartingMs)
+            ? backUpDatabase(item.data, context, reading, signal, attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS)
             : backUpVolume(item, context, reading, signal))
         } finally {
           begun = reading.bytes > 0
         }
       })
     } catch (error) {
-      if (signal.aborted || !begun || attempt === tries || !passes(error)) throw error
+      if (signal.aborted || !begun || attempt === MAX_ATTEMPTS || !passes(error)) throw error
       const because = error instanceof Error ? error.message : String(error)
       yield {
         detail: `Waiting to read ${item.data.name} again`,
         log: [`${item.data.name} broke off: ${because}`],
       }
-      await pause(againMs, signal)
+      await pause(RETRY_DELAY_MS, signal)
     }
   }
 }
 
-async function keepDump(
+async function backUpDatabase(
   data: Present['data'],
   { action, tools, steps, compressorOf }: BackupContext,
   reading: Reading,
   signal: AbortSignal,
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<KeptCopy> {
   const { name, kind, image } = data
-  if (kind === 'volume') throw new AppError('internal', `${name} is no database.`)
-  const until = Date.now() + patienceMs
+  if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
+  const until = Date.now() + timeoutMs
   let task = runningTask(steps, name)
   while (task === undefined && Date.now() < until && !signal.aborted) {
     reading.say(`Waiting until ${name} runs again`)
-    await pause(againMs, signal)
+    await pause(RETRY_DELAY_MS, signal)
     task = runningTask(steps, name)
   }
   reading.say(null)

@@ -1,10 +1,12 @@
 // Copies in a folder: their files, what stays of a copy that breaks off, and which ones are kept.
 import { randomBytes } from 'node:crypto'
 import {
+  existsSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   truncateSync,
   utimesSync,
   writeFileSync,
@@ -13,6 +15,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { Encrypter } from 'age-encryption'
 import { pack } from 'tar-stream'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Caller } from '../../shared/contract/index.ts'
@@ -103,6 +106,11 @@ test('encrypts where the destination asks for it, and opens that with its passph
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
   expect((await buffer(copies.read(copy, signal))).toString()).toBe('secret data')
 
+  // The file's header sets the cost of scrypt, so the remaining attempts use a cheap one.
+  const cheap = new Encrypter()
+  cheap.setScryptWorkFactor(1)
+  cheap.setPassphrase('correct horse')
+  writeFileSync(dataFile(copy), await cheap.encrypt('secret data'))
   const error: unknown = await buffer(copies.read({ ...copy, destination: 'other' }, signal)).catch(
     (thrown: unknown) => thrown,
   )
@@ -301,4 +309,34 @@ test('removes what an interrupted backup left, and no other file', async () => {
   await copies.remove(await copies.list('nas', signal), signal)
   expect(files()).toEqual(['notes.txt'])
   expect(await copies.list('nas', signal)).toEqual([])
+})
+
+test('does not mistake backups for leftovers if the name of their folder contains .part', async () => {
+  const partners = { ...volume, name: 'shop.partners' }
+  const first = await copies.add('nas', partners, pieces('1'), signal)
+  utimesSync(dataFile(first), new Date('2026-12-20'), new Date('2026-12-20'))
+  await copies.add('nas', partners, pieces('2'), signal)
+  nextDay()
+  await copies.add('nas', partners, pieces('3'), signal)
+  expect((await buffer(copies.read(first, signal))).toString()).toBe('1')
+  expect(files()).toHaveLength(6)
+})
+
+test('counts each backup once if a rename changed only the case and the file system ignores case', async () => {
+  const before = await copies.add('nas', { ...volume, cluster: 'prod' }, pieces('1'), signal)
+  // On a case-sensitive file system, a link has the same effect.
+  if (!existsSync(join(folder, 'Prod'))) symlinkSync('prod', join(folder, 'Prod'))
+  nextDay()
+  const added = await copies.add('nas', { ...volume, cluster: 'Prod' }, pieces('2'), signal)
+  await copies.prune(added, { copies: 2, days: 0 }, signal)
+  expect([before, added].map((copy) => existsSync(dataFile(copy)))).toEqual([true, true])
+  await copies.prune(added, { copies: 1, days: 0 }, signal)
+  expect([before, added].map((copy) => existsSync(dataFile(copy)))).toEqual([false, true])
+})
+
+test('lists a manifest that an editor saved with a byte order mark', async () => {
+  const copy = await copies.add('nas', volume, pieces('data'), signal)
+  const manifest = join(folder, copy.path)
+  writeFileSync(manifest, `\uFEFF${readFileSync(manifest, 'utf8')}`)
+  expect(await copies.list('nas', signal)).toEqual([copy])
 })

@@ -24,7 +24,7 @@ import { compressed, decompressed, Passage } from './packing.ts'
 import { partSuffix, type Place, type PlacedFile } from './places/place.ts'
 import { carriedForward } from './retention.ts'
 
-interface Parts {
+interface Deps {
   readonly book: DestinationBook
   readonly destinations: Pick<Destinations, 'find' | 'open' | 'passphrase' | 'note'>
   readonly log: Log
@@ -44,8 +44,8 @@ const PARALLEL_READS = 8
 /** Another process may use the same database, and its writes raise no change event here. */
 const KNOWN_CACHE_MS = 30_000
 
-export function keptCopies({ book, destinations, log, now = () => new Date() }: Parts): BackupStore {
-  /** Data that is written now. */
+export function keptCopies({ book, destinations, log, now = () => new Date() }: Deps): BackupStore {
+  /** The paths of data files that are being written. */
   const underWay = new Set<string>()
   let cache: { checkedAt: number; readonly version: number; readonly copies: readonly KeptCopy[] } | null =
     null
@@ -155,7 +155,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
   ): Promise<void> => {
     const paths = new Set(files.map(({ path }) => path))
     const leftovers = files.flatMap(({ path, changedAt }) => {
-      const whole = path.replace(partSuffix, '')
+      const whole = finalPath(path)
       const isOrphan =
         isDataPath(whole) && !paths.has(whole.replace(/\.[^/]*$/, '.json')) && !underWay.has(whole)
       return isOrphan && now().getTime() - changedAt.getTime() > LEFTOVER_AGE_MS ? path : []
@@ -177,7 +177,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
         (each) =>
           each.destination === destination && belongsTo(each, swarm) && dataIdOfCopy(each) === copy.dataId,
       )
-      const there = new Set(files.map(({ path }) => path.replace(partSuffix, '')))
+      const there = new Set(files.map(({ path }) => finalPath(path)))
       const ending = `.${endings[copy.kind]}.zst${encrypted ? '.age' : ''}`
       // Two swarms of one name share this folder, and their schedules may fire in the same second.
       const swarmSuffix = copy.swarmId
@@ -284,10 +284,14 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
     },
     listFolders: async (destination, folders, signal) => {
       const place = await open(destination, signal)
-      const copies: KeptCopy[] = []
+      const unique = new Map<string, KeptCopy>()
       for (const folder of new Set(folders))
-        copies.push(...(await scan(destination, place, folder, signal)).copies)
-      return copies.sort(newestFirst)
+        for (const copy of (await scan(destination, place, folder, signal)).copies) {
+          // On a file system that ignores case, `prod` and `Prod` list the same files.
+          const key = `${copy.createdAt} ${copy.file} ${copy.sha256}`
+          if (!unique.has(key)) unique.set(key, copy)
+        }
+      return [...unique.values()].sort(newestFirst)
     },
     amend: async ({ destination, path }, change, signal) => {
       const place = await open(destination, signal)
@@ -317,7 +321,11 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
 const asIs = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 const newestFirst = (a: KeptCopy, b: KeptCopy): number => b.createdAt.localeCompare(a.createdAt)
 
-/** As a folder on any system. */
+/** The path that an unfinished file gets when it is complete. A folder's name may contain the suffix, too. */
+const finalPath = (path: string): string =>
+  path.endsWith(partSuffix) ? path.slice(0, -partSuffix.length) : path
+
+/** A folder name that is valid on every system. */
 const fileName = (name: string): string =>
   name.replaceAll(/[^\p{L}\p{N} ._-]/gu, '_').replace(/^\.+|[. ]+$/g, '_')
 

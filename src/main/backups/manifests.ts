@@ -42,7 +42,8 @@ export async function readManifest(place: Place, path: string, signal: AbortSign
     pieces.push(piece)
   }
   try {
-    const manifest = backupManifest.parse(JSON.parse(Buffer.concat(pieces).toString()))
+    // TextDecoder drops a byte order mark, which some editors add.
+    const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(pieces))))
     if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
     throw new Error('it names no data')
   } catch (error) {

@@ -9,14 +9,14 @@ import { takeEach } from '../actions/takeEach.ts'
 import { seriesIdOf } from './identity.ts'
 import { protectedBackups } from './retention.ts'
 
-type Wish = ActionOf<'backup.remove'>
+type RemoveAction = ActionOf<'backup.remove'>
 
-const whatIn = ({ copies }: Wish): string =>
+const describeSelection = ({ copies }: RemoveAction): string =>
   copies.length === 1 ? `1 backup of ${copies[0]?.name ?? ''}` : `${copies.length} backups`
 
 async function warningsAt(
   destination: string,
-  { copies }: Wish,
+  { copies }: RemoveAction,
   { tools, signal }: Asked,
 ): Promise<Consequence[]> {
   const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
@@ -50,10 +50,10 @@ async function warningsAt(
   }
 }
 
-export async function previewRemoval(wish: Wish, asked: Asked): Promise<PreviewBody> {
-  const what = whatIn(wish)
-  const places = [...new Set(wish.copies.map(({ destination }) => destination))]
-  const names = [...new Set(wish.copies.map(({ name }) => name))]
+export async function previewRemoval(action: RemoveAction, asked: Asked): Promise<PreviewBody> {
+  const what = describeSelection(action)
+  const places = [...new Set(action.copies.map(({ destination }) => destination))]
+  const names = [...new Set(action.copies.map(({ name }) => name))]
   return {
     subject: what,
     title: `Remove ${what}?`,
@@ -61,9 +61,9 @@ export async function previewRemoval(wish: Wish, asked: Asked): Promise<PreviewB
     consequences: [
       consequence(
         'bad',
-        `${counted(wish.copies.length, 'backup')} of ${listed(names)} ${wish.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
+        `${counted(action.copies.length, 'backup')} of ${listed(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
       ),
-      ...(await Promise.all(places.map((destination) => warningsAt(destination, wish, asked)))).flat(),
+      ...(await Promise.all(places.map((destination) => warningsAt(destination, action, asked)))).flat(),
       consequence('ok', 'The data in the cluster stays.'),
     ],
     confirm: `Remove ${what}`,
@@ -73,9 +73,9 @@ export async function previewRemoval(wish: Wish, asked: Asked): Promise<PreviewB
   }
 }
 
-export async function removeCopies(wish: Wish, { tools }: Asked): Promise<Accepted> {
-  const what = whatIn(wish)
-  const places = [...Map.groupBy(wish.copies, ({ destination }) => destination)].map(
+export async function removeCopies(action: RemoveAction, { tools }: Asked): Promise<Accepted> {
+  const what = describeSelection(action)
+  const places = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
     ([destination, copies]) => ({
       title: `Remove ${counted(copies.length, 'backup')} from ${destination}`,
       take: async (signal: AbortSignal) => {
@@ -101,6 +101,6 @@ export async function removeCopies(wish: Wish, { tools }: Asked): Promise<Accept
     },
     warnings: [],
     undo: null,
-    action: wish,
+    action,
   }
 }

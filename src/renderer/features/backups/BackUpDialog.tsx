@@ -249,7 +249,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         onClose={control.close}
         onConfirm={() => save.mutate(ruleAction)}
         confirm="Save"
-        note="Applies from the next run."
+        note="The next run deletes any excess backups."
         busy={save.isPending}
         waiting={!isValid}
         error={save.error === null ? null : errorData(save.error)}
