@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { databaseError } from './databaseErrors.ts'
+import { databaseError, loadError } from './databaseErrors.ts'
+import { failedTest } from './manifests.ts'
 
 const FALLBACK = 'fallback'
 const errorOf = (output: string, code = 1) => databaseError('Failed', { code, output }, FALLBACK)
@@ -46,3 +47,19 @@ describe('the error of a database tool', () => {
     ['something else', 1, /^fallback$/],
   ])('has a hint for the cause: %s', (output, code, hint) => expect(errorOf(output, code).hint).toMatch(hint))
 })
+
+it.each([
+  ['ERROR:  53100: could not extend file "base/5/1": No space left on device', 1, false],
+  ["ERROR 1114 (HY000) at line 3: The table 'a' is full", 1, false],
+  ['ERROR:  53200: out of memory', 1, false],
+  ['swarmdeck: no data files', 1, false],
+  ['', 137, false],
+  ['', 132, false],
+  ['ERROR:  42601: syntax error', 1, true],
+  ['something else', 1, true],
+])(
+  'a failed load counts against the backup only if the node is not the cause: %s (%i)',
+  (output, code, counts) => {
+    expect(failedTest(loadError('Failed', { code, output }, FALLBACK), '') !== null).toBe(counts)
+  },
+)

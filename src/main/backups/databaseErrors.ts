@@ -14,16 +14,26 @@ export const COPY_FILES_HINT = 'set the service label swarmdeck.backup=volume to
 export const LOCK_HINT = 'End the transaction that holds the lock, or schedule the backup for another time.'
 const IMAGE_HINT = 'Use an image with the same version and extensions as the one that was backed up.'
 
+/** Causes that lie in the node or the service's mounts, and say nothing about a backup. */
+const NODE_REASONS = {
+  outsideVolume: 'the server keeps its files outside the volume',
+  diskFull: 'the disk is full',
+  kernel: 'this MongoDB version does not run on the kernel of the node',
+  memory: 'the server ran out of memory',
+  processor: 'the processor lacks an instruction that the server needs',
+  killed: 'it was killed',
+}
+
 /** The first match wins. `$1` in a reason is the pattern's group, which must only match a name. */
 const CAUSES: readonly Cause[] = [
   [
     /^swarmdeck: no data files/,
-    'the server keeps its files outside the volume',
+    NODE_REASONS.outsideVolume,
     'Mount the volume at the data folder of the image.',
   ],
   [
     /no space left|disk (?:is )?full|^ERROR (?:1021|1114)\b/i,
-    'the disk is full',
+    NODE_REASONS.diskFull,
     'Free space on the node, then try again.',
   ],
   [
@@ -41,11 +51,7 @@ const CAUSES: readonly Cause[] = [
     'a row exceeds the largest packet of 1 GiB',
     `Make the row smaller, or ${COPY_FILES_HINT}.`,
   ],
-  [
-    /kernel versions 6\.19/,
-    'this MongoDB version does not run on the kernel of the node',
-    'Use a node with another kernel, or MongoDB 7.0.',
-  ],
+  [/kernel versions 6\.19/, NODE_REASONS.kernel, 'Use a node with another kernel, or MongoDB 7.0.'],
   [
     /can't handle RDB format|unsupported version|server version mismatch/i,
     'the versions do not match',
@@ -76,7 +82,7 @@ const CAUSES: readonly Cause[] = [
   [/ERROR: +23\w{3}:|^ERROR (?:1452|4025)\b/, 'a row violates a constraint'],
   [/ERROR: +22\w{3}:|^ERROR (?:1292|1366|1406)\b/, 'a value is not valid for its column'],
   [/ERROR: +42601|^ERROR 1064\b/, 'the server does not understand a statement', IMAGE_HINT],
-  [/out of memory|cannot allocate memory|could not resize shared memory/i, 'the server ran out of memory'],
+  [/out of memory|cannot allocate memory|could not resize shared memory/i, NODE_REASONS.memory],
   [
     /lost connection|gone away|closed the connection|terminating connection|connection reset/i,
     'the server closed the connection',
@@ -93,11 +99,8 @@ const CAUSES: readonly Cause[] = [
 
 const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: string]>> = {
   127: ['the image lacks the database tools', `Use the official image, or ${COPY_FILES_HINT}.`],
-  132: [
-    'the processor lacks an instruction that the server needs',
-    'MongoDB needs AVX or ARMv8.2. Use another node.',
-  ],
-  137: ['it was killed', 'Check that the service and the node have enough memory.'],
+  132: [NODE_REASONS.processor, 'MongoDB needs AVX or ARMv8.2. Use another node.'],
+  137: [NODE_REASONS.killed, 'Check that the service and the node have enough memory.'],
 }
 
 /** PostgreSQL's SQLSTATE, the error number of MariaDB and MySQL, or MongoDB's. */
@@ -129,6 +132,15 @@ export function databaseError(
       hint: hint ?? fallbackHint,
     },
   )
+}
+
+/** A `host.commandFailed` marks the backup as failed, so a failure that the node caused gets another code. */
+export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
+  const error = databaseError(summary, failure, fallbackHint)
+  const { message, hint } = error
+  return Object.values(NODE_REASONS).some((reason) => message.includes(reason))
+    ? new AppError('operation.failed', message, { hint })
+    : error
 }
 
 function findCause(lines: readonly string[]): readonly [reason: string, hint?: string] | undefined {

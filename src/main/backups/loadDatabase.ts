@@ -18,7 +18,7 @@ import { dropContainer, makeContainer } from '../images/makeContainer.ts'
 import { tarOf } from '../images/tar.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
-import { COPY_FILES_HINT, databaseError, type ToolFailure } from './databaseErrors.ts'
+import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { databaseTools } from './databaseTools.ts'
 import { scratchLabels, scratchName } from './scratch.ts'
@@ -55,7 +55,7 @@ const CHECK_MARKER =
 
 /**
  * @returns what the server holds, as in `3 databases, 42 tables`
- * Errors: `host.commandFailed`, `engine.conflict` if the data would not end up in the volume, `image.unresolved`, what `dump.data` throws
+ * Errors: `host.commandFailed`, `operation.failed` if the node is the cause, `engine.conflict` if the data would not end up in the volume, `image.unresolved`, what `dump.data` throws
  */
 export async function loadDatabase(
   engine: Engine,
@@ -114,8 +114,7 @@ export async function loadDatabase(
     const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
     const options = { signal, env, ...(tools.loadsFile ? {} : { input: data }) }
     const { code, stdout, stderr } = await execIn(engine, id, ['sh', '-c', script], options)
-    if (code !== 0)
-      throw databaseError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
+    if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
     if (volume !== null) await post('stop', { t: stopping })
     const holds = stdout.toString().trim().split('\n').at(-1) ?? ''
     return holds.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
@@ -187,7 +186,7 @@ async function untilReady(
       const request = { method: 'GET', path: `/containers/${id}/logs`, query, about } as const
       const log = await engineRequest(engine, request, signal)
       const output = Buffer.isBuffer(log) ? log.toString() : ''
-      throw databaseError('A new server did not start', { code: State.ExitCode, output }, FAILURE_HINT)
+      throw loadError('A new server did not start', { code: State.ExitCode, output }, FAILURE_HINT)
     }
     try {
       const { code, stderr } = await execIn(engine, id, ['sh', '-c', ready], { signal, env })
