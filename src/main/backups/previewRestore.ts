@@ -6,9 +6,17 @@ import { consequence, listed } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
 import { dayOf } from '../cluster/recovery/recoveryScene.ts'
 import { readService } from '../live/rawService.ts'
+import { assessChanges } from '../operations/assessAction.ts'
 import { withStackFiles } from '../storage/migrationPreview.ts'
 import { movedSpec } from '../storage/moveService.ts'
-import { moveOf, pinnedTo, restorePlan, type RestoreAction, type RestorePlan } from './restorePlan.ts'
+import {
+  moveOf,
+  otherVolumeChanges,
+  pinnedTo,
+  restorePlan,
+  type RestoreAction,
+  type RestorePlan,
+} from './restorePlan.ts'
 import { roomOn } from './roomOn.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 
@@ -23,9 +31,9 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
   const day = dayOf(copy.createdAt)
   const pins = users.flatMap((service) => {
     const after = pinnedTo(node, service.constraints, state)
-    const gone = service.constraints.filter((each) => !after.includes(each))
-    const come = after.filter((each) => !service.constraints.includes(each))
-    return gone.length + come.length === 0 ? [] : [{ name: service.name, gone, come }]
+    const removed = service.constraints.filter((each) => !after.includes(each))
+    const added = after.filter((each) => !service.constraints.includes(each))
+    return removed.length + added.length === 0 ? [] : [{ name: service.name, removed, added }]
   })
   const loaded = consequence(
     'busy',
@@ -55,13 +63,13 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
             `The new volume is on the disk of ${node.hostname}, so all replicas run there and fail with that node. To stay on the share, restore in place.`,
           ),
         ]),
-    ...pins.map(({ name, gone, come }) =>
+    ...pins.map(({ name, removed, added }) =>
       consequence(
         'warn',
         `${name} will run on ${node.hostname} only, where its data is.`,
         [
-          gone.length === 0 ? '' : `${listed(gone)} is removed from its constraints.`,
-          come.length === 0 ? '' : `${listed(come)} is added.`,
+          removed.length === 0 ? '' : `${listed(removed)} is removed from its constraints.`,
+          added.length === 0 ? '' : `${listed(added)} is added.`,
         ]
           .filter(Boolean)
           .join(' '),
@@ -113,7 +121,16 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
       return { id: service.id, specs: [Spec, movedSpec(Spec, moveOf(plan, service, state))] as const }
     }),
   )
-  return withStackFiles(body, asked, action.stackFile, changes, stale)
+  const { assessments } = await assessChanges(await otherVolumeChanges(plan, state, asked), {
+    ...asked,
+    state,
+    lastLocation: () => null,
+  })
+  const dataRisks = assessments.flatMap(({ risks }) => risks)
+  return {
+    ...(await withStackFiles(body, asked, action.stackFile, changes, stale)),
+    ...(dataRisks.length > 0 && { dataRisks }),
+  }
 }
 
 /** Reasons why the backup may not be the one that the user means. */

@@ -81,4 +81,11 @@ volumes:
   const byHand = { ...restore('first-2', 'demo-node4'), copy: `lab/first/${added}`, name: 'first' }
   await expect(demo.preview(byHand)).resolves.toMatchObject({ subject: 'first' })
   await done(byHand)
+
+  // On another node, the service's other volumes would be empty.
+  const elsewhere = { ...byHand, into: restore('first-3', 'demo-node5').into }
+  const dataRisks = [{ service: 'notes_app', volumes: ['notes_new', 'second'] }]
+  expect(await demo.preview(elsewhere)).toMatchObject({ dataRisks })
+  await expect(demo.run(elsewhere)).rejects.toMatchObject({ code: 'data.atRisk', details: { dataRisks } })
+  await done({ ...elsewhere, acceptDataLoss: true })
 }, 240_000)

@@ -16,6 +16,7 @@ import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './lo
 import {
   hasStarted,
   moveOf,
+  otherVolumeChanges,
   restorePlan,
   volumeExists,
   type RestoreAction,
@@ -32,7 +33,13 @@ import {
 } from './restoreStaging.ts'
 import { isScratch, tidyScratch } from './scratch.ts'
 import { runShareScript, SHARE_BEFORE_PREFIX, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
-import { findImageWithShell, runVolumeScript, type ScriptJob, type ScriptResult } from './swapVolumes.ts'
+import {
+  describeScriptFailure,
+  findImageWithShell,
+  runVolumeScript,
+  type ScriptJob,
+  type ScriptResult,
+} from './swapVolumes.ts'
 import { verifyingServices, verifyVolume } from './verifyRestore.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
@@ -41,7 +48,7 @@ const STOP_TIMEOUT_MS = 60_000
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const FALLBACK_IMAGE = 'busybox:stable'
 
-/** Nothing is changed before the first step. Errors: those of `restorePlan`. */
+/** Nothing is changed before the first step. Errors: `data.atRisk`, those of `restorePlan`. */
 export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<Accepted> {
   const { tools } = asked
   const plan = await restorePlan(action, asked)
@@ -80,6 +87,7 @@ export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<
 async function moves(plan: RestorePlan, { stackFile }: RestoreAction, asked: Asked): Promise<Step[]> {
   const { tools } = asked
   const state = await tools.picture(asked.signal)
+  await tools.guardData?.(await otherVolumeChanges(plan, state, asked))
   return plan.users.map((service) => {
     const move = moveOf(plan, service, state)
     const options = { service: service.id, stackFile }
@@ -326,12 +334,12 @@ class Restore {
     return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
   }
 
-  #check({ status, output }: ScriptResult): void {
-    if (status === 0) return
+  #check(result: ScriptResult): void {
+    if (result.status === 0) return
     const { copy, volume, share, isInPlace } = this.#plan
     const error = new AppError(
       'host.commandFailed',
-      `The backup could not be put into ${volume}: ${output || `status ${status}`}.`,
+      `The backup could not be put into ${volume}: ${describeScriptFailure(result)}.`,
       isInPlace ? { hint: 'Restore into a new volume and move the services to it.' } : {},
     )
     throw explainLoadError(error, copy, share !== null)

@@ -13,8 +13,9 @@ import type { Asked } from '../actions/define.ts'
 import { askJson } from '../engine/ask.ts'
 import { list, parseRecord, text } from '../engine/fields.ts'
 import type { ClusterState } from '../live/clusterState.ts'
-import { readService } from '../live/rawService.ts'
-import type { VolumeMove } from '../storage/moveService.ts'
+import { readService, type RawSpec } from '../live/rawService.ts'
+import type { SpecChange } from '../services/dataRisk.ts'
+import { movedSpec, type VolumeMove } from '../storage/moveService.ts'
 import { readVolumes } from '../storage/readVolumes.ts'
 import { serviceMounts, type ServiceMounts } from '../storage/serviceMounts.ts'
 import { placedTo, type MadeOf } from '../storage/sharePlace.ts'
@@ -326,7 +327,7 @@ const container = z.object({
   User: z.string().nullish(),
 })
 
-/** As the service runs it now; as the copy remembers it where there is no such service any more. */
+/** Uses the service's current settings, or the backup's image if the service is gone. */
 export async function serverOf(
   copy: KeptCopy,
   kind: DatabaseKind,
@@ -361,10 +362,33 @@ export const moveOf = (
   constraints: pinnedTo(node, constraints, state),
 })
 
-/**
- * The constraints of a service whose data is on this node: those that the node meets stay, and where other nodes meet them, too, one that
- * names it comes along. Pure.
- */
+const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
+
+/** How moving affects the services' other volumes, which stay on their node. The restored mount is omitted, since it changes on purpose. */
+export async function otherVolumeChanges(
+  plan: RestorePlan,
+  state: ClusterState,
+  { engine, signal }: Asked,
+): Promise<SpecChange[]> {
+  if (plan.isInPlace) return []
+  return Promise.all(
+    plan.users.map(async (service) => {
+      const { id, name } = service
+      const { Spec } = await readService(engine, id, signal)
+      const { ContainerSpec } = Spec.TaskTemplate
+      const Mounts = parseRecord(mountSources, ContainerSpec ?? {}, name).Mounts.filter(
+        ({ Source }) => Source !== plan.from,
+      )
+      const before: RawSpec = {
+        ...Spec,
+        TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Mounts } },
+      }
+      return { id, name, before, after: movedSpec(before, moveOf(plan, service, state)), restarts: true }
+    }),
+  )
+}
+
+/** Keeps the constraints that the node meets. If other nodes meet them too, adds one that names the node. Pure. */
 export function pinnedTo(
   { id, hostname }: SwarmNode,
   constraints: readonly string[],

@@ -9,7 +9,7 @@ import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { createVolume, holdersOf, removeVolume, volumeOn } from '../storage/volumeVerbs.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratch.ts'
 import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
+import { BEFORE_IS_UNUSED, describeScriptFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
 
 /** Holds a `Staging` as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
@@ -61,10 +61,10 @@ export async function removeStaging(
   const engine = await host.engine(signal)
   if ((await volumeOn(engine, staging.staging, signal)) === null) return { isUntouched }
   const job = { host, image, logins, volume: target }
-  const failure = ({ status, output }: ScriptResult): AppError =>
-    status === SHARE_IS_MIXED
+  const failure = (result: ScriptResult): AppError =>
+    result.status === SHARE_IS_MIXED
       ? mixedShare(staging)
-      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${output || `status ${status}`}.`)
+      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeScriptFailure(result)}.`)
   // Mounting a volume that is gone would create an empty one.
   if (isShare && (await volumeOn(engine, target, signal)) !== null) {
     const result = await runShareScript(job, 'clean', staging, signal)

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { SHARE_IS_MIXED, shareScripts } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, volumeScripts } from './swapVolumes.ts'
+import { BEFORE_IS_UNUSED, describeScriptFailure, volumeScripts } from './swapVolumes.ts'
 
 /** A path that ends in a slash is a folder. */
 function folderWith(entries: Record<string, string>, ...args: string[]) {
@@ -118,3 +118,14 @@ describe.skipIf(process.platform === 'win32')('swapping the content of a share',
     expect(interrupted).toMatchObject({ [`${before}/a`]: 'earlier', [`${stage}/volume/z`]: 'backup' })
   })
 })
+
+it.each([
+  [
+    "mv: can't rename './payroll.pdf': Permission denied; mv: can't rename './b': Permission denied",
+    'Permission denied',
+  ],
+  ["mv: cannot move './payroll.pdf' to 'before/payroll.pdf': Read-only file system", 'Read-only file system'],
+  ["mv: cannot overwrite './Payroll: Jane doe'", 'status 1'],
+])('reports a failed script without file names: %s', (output, reason) =>
+  expect(describeScriptFailure({ status: 1, output })).toBe(reason),
+)

@@ -53,6 +53,12 @@ export interface ScriptResult {
   readonly output: string
 }
 
+/** Keeps only the system's reasons, such as `Permission denied`, because the output also names the user's files. */
+export function describeScriptFailure({ status, output }: ScriptResult): string {
+  const reasons = new Set(output.match(/(?<=: )[A-Z][a-z]+(?:[ /-][a-z]+)+(?=; |$)/g))
+  return [...reasons].join('; ') || `status ${status}`
+}
+
 /** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */
 export async function runScript(
   { host, image, logins, volume }: ScriptJob,

@@ -1,4 +1,4 @@
-// A tested restore: the copy is loaded into a scratch container, and how that went is noted beside it.
+// Tests a restore: loads the backup into a scratch container and records the result in its manifest.
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
@@ -21,7 +21,7 @@ interface Plan extends Loading {
   readonly node: SwarmNode
 }
 
-/** On the node that it came from, where that can be reached: it has the image. */
+/** Prefers the node that the backup came from, because that node has the image. */
 export async function testPlan(
   { destination, copy: path, name }: Omit<Wish, 'kind'>,
   { engine, tools, signal }: Pick<Asked, 'engine' | 'tools' | 'signal'>,

@@ -1,7 +1,7 @@
 // What makes, tests and restores backups of volumes and databases.
 import { z } from 'zod'
 import { dataSource, keepRule } from '../model/backup.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { volumeName } from './storage.ts'
 
 const onVolume = on('volume')
@@ -74,6 +74,7 @@ export const restoreBackup = describeAction(
     ]),
     /** Writes the volume and constraints of services that move into the files of their stacks, too, where those are known. */
     stackFile: z.boolean().default(true),
+    acceptDataLoss,
   }),
   {
     isShared: true,
