@@ -3,6 +3,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { DataSource } from '../../shared/model/backup.ts'
 import { taskOf } from '../services/sceneFixture.ts'
 import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
+import { describeOmissions } from './createBackups.ts'
 import { inventory, NFS_OPTIONS, service, volume } from './dataFixture.ts'
 import { describePlan } from './previewBackup.ts'
 
@@ -151,5 +152,15 @@ describe('the preview', () => {
     const plan = planBackup(inventory(services, [uploads]), only(on('uploads', 'node1')))
     expect(plan.unsupported).toHaveLength(1)
     expect(warnings(plan, 'run')).toEqual([expect.stringContaining('/srv/docs')])
+  })
+
+  it('names a selected service that has only unsupported mounts, in the preview and the result', () => {
+    const services = [web, service('wiki', ['/srv/wiki:/pages', ':/cache']), service('other', ['/srv:/srv'])]
+    const action = { ...only(on('uploads', 'node1')), reportedServices: ['wiki'] }
+    const plan = planBackup(inventory(services, [uploads]), action)
+    expect(warnings(plan, 'run')).toEqual([expect.stringContaining('not supported: wiki at /cache')])
+    expect(describeOmissions(plan)).toMatchObject([
+      { names: ['wiki at /cache (anonymous volume)', 'wiki at /pages (bind mount of /srv/wiki)'] },
+    ])
   })
 })

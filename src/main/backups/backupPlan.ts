@@ -72,7 +72,12 @@ interface Context extends Inventory {
 /** Data that is gone or unreachable becomes a `missing` item, so that the rest is still backed up. */
 export function planBackup(
   inventory: Inventory,
-  { sources, stack, meanwhile }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile'>,
+  {
+    sources,
+    stack,
+    meanwhile,
+    reportedServices = [],
+  }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices'>,
   earlier: readonly EarlierBackup[] = [],
 ): BackupPlan {
   const { state, volumes, mounts } = inventory
@@ -84,7 +89,9 @@ export function planBackup(
     return {
       items: items.map((item) => markAbandoned(item, items, state, earlier)),
       excluded: [],
-      unsupported: unsupported.filter(({ service, excluded }) => services.has(service) && !excluded),
+      unsupported: unsupported.filter(
+        ({ service, excluded }) => reportedServices.includes(service) || (services.has(service) && !excluded),
+      ),
       skippedNodes: [],
     }
   }

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { backUpData } from '../../shared/actions/backups.ts'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { backupManifest, type BackupManifest } from '../../shared/model/backup.ts'
 import type { BackedData } from '../../shared/model/backupReading.ts'
@@ -60,6 +61,27 @@ test('a rule tests its first backup, and a manual backup deletes nothing', async
     ['rule', undefined],
     ['manual', undefined],
   ])
+})
+
+test("previews only the rule's own backups that its next run deletes", async () => {
+  for (const ruleId of ['hourly', 'hourly', null]) await backUp('shop_cache', ruleId, { testEveryDays: 0 })
+  const preview = async (ruleId: string, copies: number, days = 0, nextAt: string | null = null) => {
+    const sources = [{ kind: 'database', service: 'shop_cache' }]
+    const edited = backUpData.schema.parse({
+      kind: 'backup.create',
+      sources,
+      destination,
+      keep: { copies, days },
+    })
+    const input = { connectionId: demo.connectionId, ruleId, nextAt, action: edited }
+    const { text, detail } = await demo.app.handlers.backups.previewRetention(input, demo.context)
+    return `${text} ${detail}`
+  }
+  expect(await preview('hourly', 2)).toMatch(/deletes 1 older backup\. shop_cache: \d{4}-/)
+  expect(await preview('hourly', 3)).toContain('deletes no')
+  expect(await preview('other', 1)).toContain('deletes no')
+  expect(await preview('hourly', 1, 1)).toContain('deletes no')
+  expect(await preview('hourly', 1, 1, '2099-01-01T00:00:00.000Z')).toContain('deletes 2 older backups')
 })
 
 test('the last full backup stays until its smaller successor is accepted', async () => {

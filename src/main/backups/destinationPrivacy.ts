@@ -14,7 +14,9 @@ const HIDDEN = 'hidden'
 export function visibleDestination(state: DestinationState, { access }: Caller): DestinationState {
   if (access === undefined || (access.role !== 'viewer' && access.clusters === null)) return state
   const problem = state.problem && maskError(AppError.fromData(state.problem), state).toData()
-  return { ...state, place: hiddenPlace(state.place), problem }
+  // The hint about damaged manifests names backups of all clusters.
+  const visible = problem?.code === 'backup.damaged' ? { ...problem, hint: '' } : problem
+  return { ...state, place: hiddenPlace(state.place), problem: visible }
 }
 
 /** The shape stays valid, so that scripts that read the list keep working. */

@@ -7,6 +7,7 @@ import type {
   BackupPlace,
   DestinationDraft,
 } from '../../shared/model/backupDestination.ts'
+import { isAvailable } from '../../shared/model/backupReading.ts'
 import type { Host, OpenHost } from '../engine/hosts/host.ts'
 import { expandPath } from '../platform/paths.ts'
 import { splitEndpoint, strangersOn, type EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -96,13 +97,13 @@ export class Destinations {
     return saved
   }
 
-  /** Remembers how it is. @param error what keeps it from being used; null where nothing does */
+  /** Records the destination's current problem, or that it has none. */
   note(name: string, error: AppError | null): void {
     const { book } = this.#parts
     const known = book.list().find((each) => each.name === name)
     if (known === undefined) return
-    const seenAt = error === null ? new Date().toISOString() : known.seenAt
-    book.save({ ...known, seenAt, problem: error?.toData() ?? null })
+    const problem = error?.toData() ?? null
+    book.save({ ...known, seenAt: isAvailable(problem) ? new Date().toISOString() : known.seenAt, problem })
   }
 
   /** What is kept there stays. */

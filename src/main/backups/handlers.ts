@@ -3,6 +3,7 @@ import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { BackupsReading, DestinationState } from '../../shared/model/backupReading.ts'
 import type { ActionTools } from '../actions/accepted.ts'
+import type { Log } from '../deps.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import { backedData, type BackupRule } from './backedData.ts'
@@ -12,8 +13,10 @@ import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
 import type { DataReading } from './findData.ts'
 import { belongsTo, dataIdOfCopy } from './identity.ts'
+import { previewRetention } from './previewBackup.ts'
 import { readData } from './readData.ts'
 import { sizeDrops } from './retention.ts'
+import { swarmCopies } from './swarmCopies.ts'
 
 interface Parts {
   readonly clusters: Clusters
@@ -22,6 +25,7 @@ interface Parts {
   readonly book: DestinationBook
   readonly destinations: Destinations
   readonly copies: BackupStore
+  readonly log: Log
   readonly rules: (connectionId: string) => readonly BackupRule[]
   /** Names of the rules that back up to it, of all clusters. */
   readonly rulesTo: (destination: string) => readonly string[]
@@ -99,6 +103,21 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
         if (asked.size > 0) yield reading(connectionId, caller, found, false)
       }
       yield reading(connectionId, caller, found, true)
+    },
+    previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
+      const connection = clusters.connection(connectionId)
+      const engine = await clusters.engine(connectionId, signal)
+      // More backups may have passed the age limit by the time of the run.
+      const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
+      const ofRule = swarmCopies(
+        { store: copies, swarm: () => clusters.connection(connectionId), log: parts.log, now: () => runsAt },
+        { ...caller, ruleId },
+      )
+      return previewRetention(action, {
+        engine,
+        tools: { ...parts.tools(connection), copies: ofRule },
+        signal,
+      })
     },
     acceptSize: async ({ connectionId, dataId }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

@@ -2,9 +2,11 @@
 import { randomBytes } from 'node:crypto'
 import {
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   symlinkSync,
   truncateSync,
@@ -24,6 +26,7 @@ import { passingDatabase } from '../store/database.ts'
 import { Secrets } from '../store/secrets.ts'
 import type { BackupStore, Copies, KeptCopy, NewCopy } from './copies.ts'
 import { destinationBook } from './destinationBook.ts'
+import { visibleDestination } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { keptCopies } from './keptCopies.ts'
 import { swarmCopies } from './swarmCopies.ts'
@@ -46,6 +49,7 @@ const unexpected = (): never => {
 let folder: string
 let now: Date
 let store: BackupStore
+let openStore: () => BackupStore
 let copies: Copies
 let destinations: Destinations
 beforeEach(async () => {
@@ -56,7 +60,8 @@ beforeEach(async () => {
   const safe = { persistent: false, reason: null, seal: unexpected, open: unexpected }
   const secrets = new Secrets(database, safe, () => {})
   destinations = new Destinations({ book, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
-  store = keptCopies({ book, destinations, log: () => {}, now: () => now })
+  openStore = () => keptCopies({ book, destinations, log: () => {}, now: () => now })
+  store = openStore()
   copies = copiesFor('swarm1')
   await destinations.save({ name: 'nas', place: { kind: 'folder', path: folder } }, true, signal)
 })
@@ -77,6 +82,7 @@ const files = (): string[] =>
     .filter((entry) => entry.isFile() && entry.name !== '.swarmdeck')
     .map(({ name }) => name)
     .sort()
+const makeOld = (file: string): void => utimesSync(file, new Date('2020-01-01'), new Date('2020-01-01'))
 const nextDay = (): void => {
   now = new Date(now.getTime() + 24 * 60 * 60_000)
 }
@@ -85,7 +91,7 @@ test('keeps a copy that zstd unpacks and that is read back as it was given', asy
   const data = randomBytes(3_000_000)
   const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), signal)
 
-  expect(copy.path).toBe('prod_eu/shop_uploads/2026-12-23T030000Z-swarm1.json')
+  expect(copy.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)
   const file = join(folder, 'prod_eu/shop_uploads', copy.file)
   expect(zstdDecompressSync(readFileSync(file)).equals(data)).toBe(true)
   expect((await buffer(copies.read(copy, signal))).equals(data)).toBe(true)
@@ -101,7 +107,7 @@ test('encrypts where the destination asks for it, and opens that with its passph
   await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
   await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
   const copy = await copies.add('safe', volume, pieces('secret data'), signal)
-  expect(copy.file).toBe('2026-12-23T030000Z-swarm1.tar.zst.age')
+  expect(copy.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
   const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', copy.file))
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
   expect((await buffer(copies.read(copy, signal))).toString()).toBe('secret data')
@@ -301,8 +307,7 @@ test('removes what an interrupted backup left, and no other file', async () => {
   const left = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
   writeFileSync(left, 'half')
   writeFileSync(join(folder, 'prod_eu/shop_uploads/notes.txt'), 'mine')
-  for (const name of files())
-    utimesSync(join(folder, 'prod_eu/shop_uploads', name), new Date('2026-12-20'), new Date('2026-12-20'))
+  for (const name of files()) makeOld(join(folder, 'prod_eu/shop_uploads', name))
   await copies.add('nas', volume, pieces('2'), signal)
   expect(files()).toHaveLength(5)
 
@@ -314,7 +319,7 @@ test('removes what an interrupted backup left, and no other file', async () => {
 test('does not mistake backups for leftovers if the name of their folder contains .part', async () => {
   const partners = { ...volume, name: 'shop.partners' }
   const first = await copies.add('nas', partners, pieces('1'), signal)
-  utimesSync(dataFile(first), new Date('2026-12-20'), new Date('2026-12-20'))
+  makeOld(dataFile(first))
   await copies.add('nas', partners, pieces('2'), signal)
   nextDay()
   await copies.add('nas', partners, pieces('3'), signal)
@@ -339,4 +344,97 @@ test('lists a manifest that an editor saved with a byte order mark', async () =>
   const manifest = join(folder, copy.path)
   writeFileSync(manifest, `\uFEFF${readFileSync(manifest, 'utf8')}`)
   expect(await copies.list('nas', signal)).toEqual([copy])
+})
+
+test('reports an unreadable manifest until it is repaired, keeps its data, and continues to back up', async () => {
+  const copy = await copies.add('nas', volume, pieces('1'), signal)
+  const manifest = join(folder, copy.path)
+  const intact = readFileSync(manifest)
+  truncateSync(manifest, 20)
+  makeOld(dataFile(copy))
+  await copies.list('nas', signal)
+  await copies.add('nas', volume, pieces('2'), signal)
+  const saved = destinations.find('nas')
+  expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(copy.path) })
+  const access = { id: 't', role: 'admin', clusters: new Set(['c']), stacks: null, find: () => ({}) } as const
+  const visible = visibleDestination(
+    { ...saved, copies: 1, storedBytes: 1 },
+    { via: 'rest', user: 't', access },
+  )
+  expect(JSON.stringify(visible)).not.toContain(copy.name)
+
+  writeFileSync(manifest, intact)
+  await copies.list('nas', signal)
+  expect(destinations.find('nas').problem).toBeNull()
+  expect((await buffer(copies.read(copy, signal))).toString()).toBe('1')
+})
+
+test('does not report a JSON file that has no backup data beside it', async () => {
+  await copies.add('nas', volume, pieces('1'), signal)
+  for (const name of ['notes.json', '2026-01-01T030000Z.json'])
+    writeFileSync(join(folder, 'prod_eu/shop_uploads', name), '{}')
+  expect(await copies.list('nas', signal)).toHaveLength(1)
+  expect(destinations.find('nas').problem).toBeNull()
+})
+
+test.each([
+  ['a volume and a database of one name', () => store, 'postgres'],
+  ['two processes', () => openStore(), 'volume'],
+] as const)('keeps both backups that %s start in the same second', async (_, otherStore, kind) => {
+  const copy = { ...volume, swarmId: 'swarm1', dataId: 'first' }
+  await Promise.all([
+    store.add('nas', copy, pieces('first'), signal),
+    otherStore().add('nas', { ...copy, kind, dataId: 'second' }, pieces('second'), signal),
+  ])
+  const stored = await store.list('nas', signal)
+  const contents = await Promise.all(
+    stored.map(async (each) => String(await buffer(store.read(each, signal)))),
+  )
+  expect(contents.sort()).toEqual(['first', 'second'])
+})
+
+test('does not mistake a backup for a leftover if its manifest arrives during another backup', async () => {
+  const other = await copies.add('nas', volume, pieces('1'), signal)
+  makeOld(dataFile(other))
+  const manifest = join(folder, other.path)
+  renameSync(manifest, `${manifest}.part`)
+  async function* slow(): AsyncIterable<Uint8Array> {
+    renameSync(`${manifest}.part`, manifest)
+    yield Buffer.from('2')
+  }
+  nextDay()
+  await copies.add('nas', volume, slow(), signal)
+  expect(existsSync(dataFile(other))).toBe(true)
+})
+
+test('keeps the upload of another process if the clock is ahead of the destination', async () => {
+  const copy = await copies.add('nas', volume, pieces('1'), signal)
+  const upload = join(folder, copy.path, '../2026-12-23T040000Z-other.tar.zst.part')
+  writeFileSync(upload, 'half')
+  now = new Date('2099-01-01')
+  await copies.add('nas', volume, pieces('2'), signal)
+  expect(existsSync(upload)).toBe(true)
+})
+
+test('keeps data that was moved to a subfolder, or whose manifest was renamed', async () => {
+  const copy = await copies.add('nas', volume, pieces('1'), signal)
+  const own = join(folder, copy.path, '..')
+  renameSync(join(folder, copy.path), join(own, '2026-12-23T030000Z-good.json'))
+  mkdirSync(join(own, 'keep'))
+  const moved = join(own, 'keep/2020-01-01T030000Z.tar.zst')
+  writeFileSync(moved, 'data')
+  for (const file of [moved, dataFile(copy)]) makeOld(file)
+  await copies.add('nas', volume, pieces('2'), signal)
+  expect([moved, dataFile(copy)].map((file) => existsSync(file))).toEqual([true, true])
+})
+
+test('keeps the history after a clock that was ahead is corrected', async () => {
+  const keep = { copies: 2, days: 0 }
+  const deleted: KeptCopy[] = []
+  for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
+    now = new Date(day)
+    deleted.push(...(await copies.prune(await copies.add('nas', volume, pieces(day), signal), keep, signal)))
+    if (day === '2026-12-24') expect(deleted).toEqual([])
+  }
+  expect(deleted).toMatchObject([{ createdAt: '2026-12-23T00:00:00.000Z' }])
 })

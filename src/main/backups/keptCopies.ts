@@ -1,8 +1,10 @@
-// Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-SWARM.tar.zst, and beside each its
+// Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst, and beside each its
 // manifest (`….json`), which is written last. Data without a manifest is not a backup.
-import { createHash } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { AppError } from '../../shared/errors.ts'
 import type { BackupManifest, DataKind } from '../../shared/model/backup.ts'
+import { isAvailable } from '../../shared/model/backupReading.ts'
+import { counted, listed } from '../actions/consequence.ts'
 import type { Log } from '../deps.ts'
 import type { BackupStore, KeptCopy } from './copies.ts'
 import type { DestinationBook, SeenCopy } from './destinationBook.ts'
@@ -29,6 +31,13 @@ interface Deps {
   readonly destinations: Pick<Destinations, 'find' | 'open' | 'passphrase' | 'note'>
   readonly log: Log
   readonly now?: () => Date
+}
+
+interface Scan {
+  readonly files: readonly PlacedFile[]
+  readonly copies: KeptCopy[]
+  /** The paths of manifests that cannot be parsed. A JSON file without a data file beside it is not counted. */
+  readonly unreadable: readonly string[]
 }
 
 const endings: Readonly<Record<DataKind, string>> = {
@@ -104,16 +113,12 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
   }
 
   /** Lists a folder, reads new manifests, compares each with its data file, and updates the database. */
-  const scan = async (
-    name: string,
-    place: Place,
-    folder: string,
-    signal: AbortSignal,
-  ): Promise<{ readonly files: readonly PlacedFile[]; readonly copies: KeptCopy[] }> => {
+  const scan = async (name: string, place: Place, folder: string, signal: AbortSignal): Promise<Scan> => {
     // Read before the listing, so that a backup that is added meanwhile does not look deleted.
     const before = new Map(book.seen(name, folder).map((each) => [each.path, each]))
     const files = await place.list(folder, signal)
     const sizes = new Map(files.map(({ path, bytes }) => [path, bytes]))
+    const damaged = new Set<string>()
     const inspect = async (file: PlacedFile): Promise<SeenCopy[]> => {
       const { path } = file
       const version = `${file.bytes} ${file.changedAt.toISOString()}`
@@ -129,6 +134,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
         if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
           throw error
         log('warn', 'A manifest of a backup cannot be read', { path, error: error.message })
+        if (error.code === 'backup.damaged') damaged.add(path)
         return []
       }
     }
@@ -144,21 +150,29 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
     })
     if (gone.length > 0) book.forget(name, gone)
     if (changed.length > 0) book.see(name, changed)
-    return { files, copies: found.map(toCopy(name)).sort(newestFirst) }
+    const unreadable = files.flatMap(({ path }) =>
+      damaged.has(manifestPathOf(path)) && isDataPath(path) ? manifestPathOf(path) : [],
+    )
+    return { files, copies: found.map(toCopy(name)).sort(newestFirst), unreadable }
   }
 
+  /** Measures age against the manifest that was just written, because the destination's clock may differ from ours. */
   const removeLeftovers = async (
     place: Place,
-    folder: string,
-    files: readonly PlacedFile[],
+    newManifest: string,
+    { files, copies }: Scan,
     signal: AbortSignal,
   ): Promise<void> => {
-    const paths = new Set(files.map(({ path }) => path))
+    const folder = folderOf(newManifest)
+    const times = new Map(files.map(({ path, changedAt }) => [path, changedAt.getTime()]))
+    const cutoff = (times.get(newManifest) ?? 0) - LEFTOVER_AGE_MS
+    const referenced = new Set(copies.map((copy) => dataPath(copy.path, copy)))
     const leftovers = files.flatMap(({ path, changedAt }) => {
       const whole = finalPath(path)
-      const isOrphan =
-        isDataPath(whole) && !paths.has(whole.replace(/\.[^/]*$/, '.json')) && !underWay.has(whole)
-      return isOrphan && now().getTime() - changedAt.getTime() > LEFTOVER_AGE_MS ? path : []
+      // A manifest protects its data even if it cannot be read.
+      const isNeeded = times.has(manifestPathOf(whole)) || referenced.has(whole) || underWay.has(whole)
+      const isOrphan = folderOf(path) === folder && isDataPath(whole) && !isNeeded
+      return isOrphan && changedAt.getTime() < cutoff ? path : []
     })
     if (leftovers.length > 0) await place.remove(leftovers, signal)
     await place.cleanUp?.(folder, signal)
@@ -171,23 +185,15 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
       const place = await open(destination, signal)
       const folder = `${fileName(copy.cluster)}/${fileName(copy.name)}`
       const createdAt = now()
-      const { files } = await scan(destination, place, folder, signal)
+      await scan(destination, place, folder, signal)
       const swarm = { swarmId: copy.swarmId, name: copy.cluster }
       const earlier = known().filter(
         (each) =>
           each.destination === destination && belongsTo(each, swarm) && dataIdOfCopy(each) === copy.dataId,
       )
-      const there = new Set(files.map(({ path }) => finalPath(path)))
       const ending = `.${endings[copy.kind]}.zst${encrypted ? '.age' : ''}`
-      // Two swarms of one name share this folder, and their schedules may fire in the same second.
-      const swarmSuffix = copy.swarmId
-        .toLowerCase()
-        .replaceAll(/[^a-z0-9]/g, '')
-        .slice(0, 8)
-      const stem = firstFree(
-        `${folder}/${createdAt.toISOString().slice(0, 19).replaceAll(':', '')}Z-${swarmSuffix}`,
-        (path) => there.has(`${path}.json`) || there.has(path + ending) || underWay.has(path + ending),
-      )
+      // Other swarms, other processes and other data of the same name may write to this folder in the same second.
+      const stem = `${folder}/${createdAt.toISOString().slice(0, 19).replaceAll(':', '')}Z-${randomBytes(4).toString('hex')}`
       const path = stem + ending
       const manifestPath = `${stem}.json`
       underWay.add(path)
@@ -215,10 +221,11 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
           ...carriedForward(earlier),
         }
         let added: KeptCopy | undefined
+        let after: Scan
         try {
           await writeManifest(place, manifestPath, manifest, signal)
-          const { copies } = await scan(destination, place, folder, signal)
-          added = copies.find((each) => each.path === manifestPath)
+          after = await scan(destination, place, folder, signal)
+          added = after.copies.find((each) => each.path === manifestPath)
           if (added === undefined || added.fileProblem !== undefined)
             throw new AppError(
               'backup.destinationRefused',
@@ -232,8 +239,8 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
           book.forget(destination, [manifestPath])
           throw error
         }
-        if (destinations.find(destination).problem !== null) destinations.note(destination, null)
-        await removeLeftovers(place, folder, files, signal).catch((error: unknown) =>
+        if (!isAvailable(destinations.find(destination).problem)) destinations.note(destination, null)
+        await removeLeftovers(place, manifestPath, after, signal).catch((error: unknown) =>
           log('warn', 'Files of interrupted backups could not be removed', {
             destination,
             error: String(error),
@@ -278,8 +285,8 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
         manifest: await readManifest(await open(destination, signal), path, signal),
       }),
     list: async (destination, signal) => {
-      const { copies } = await scan(destination, await open(destination, signal), '', signal)
-      destinations.note(destination, null)
+      const { copies, unreadable } = await scan(destination, await open(destination, signal), '', signal)
+      destinations.note(destination, unreadable.length === 0 ? null : unreadableManifests(unreadable))
       return copies
     },
     listFolders: async (destination, folders, signal) => {
@@ -329,12 +336,15 @@ const finalPath = (path: string): string =>
 const fileName = (name: string): string =>
   name.replaceAll(/[^\p{L}\p{N} ._-]/gu, '_').replace(/^\.+|[. ]+$/g, '_')
 
-function firstFree(name: string, isTaken: (name: string) => boolean): string {
-  for (let number = 1; ; number += 1) {
-    const tried = number === 1 ? name : `${name}-${number}`
-    if (!isTaken(tried)) return tried
-  }
-}
+const manifestPathOf = (path: string): string => path.replace(/\.[^/]*$/, '.json')
+
+/** Only the hint names the files, because they may belong to another cluster, and alerts show the message. */
+const unreadableManifests = (paths: readonly string[]): AppError =>
+  new AppError(
+    'backup.damaged',
+    `${counted(paths.length, 'backup is not listed because its manifest is', 'backups are not listed because their manifests are')} damaged or from a newer version of Swarmdeck.`,
+    { hint: `Repair ${listed(paths)}, or move each with its data file out of the destination.` },
+  )
 
 const isOfZstd = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && /^(?:ZSTD_error|Z_BUF_ERROR)/.test(String(error.code))

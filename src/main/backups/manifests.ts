@@ -4,7 +4,7 @@ import { backupManifest, type BackupManifest, type CopyTest } from '../../shared
 import { crypted } from './encryption.ts'
 import type { Place } from './places/place.ts'
 
-/** The time, then the start of the swarm id (absent in legacy backups), then a counter if that name was taken. */
+/** The time, then suffixes that make the name unique. Legacy backups may have none. */
 const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
 const MANIFEST_PATH = new RegExp(String.raw`^[^/]+/[^/]+/${STEM}\.json$`)
 const DATA_NAME = new RegExp(String.raw`^${STEM}\.(?:tar|sql|archive|rdb)\.zst(?:\.age)?$`)

@@ -3,6 +3,7 @@ import { backUpData } from '../../shared/actions/backups.ts'
 import type { Action } from '../../shared/actions/index.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
+import { isAvailable } from '../../shared/model/backupReading.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Failure } from '../alerts/failures.ts'
@@ -73,6 +74,7 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
     book,
     destinations,
     copies,
+    log: deps.log,
     rules: (connectionId) =>
       rules(connectionId).flatMap((rule) =>
         backupsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
@@ -97,7 +99,9 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
           about: `destination ${name}`,
           what: 'automation',
           target: name,
-          text: `Backups cannot be kept in ${name}`,
+          text: isAvailable(problem)
+            ? `A backup in ${name} cannot be read`
+            : `Backups cannot be kept in ${name}`,
           because: maskError(AppError.fromData(problem), saved).message,
           isBackup: true,
         },

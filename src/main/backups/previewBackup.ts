@@ -124,13 +124,30 @@ function describeInterruptions(
   ]
 }
 
+const dataIdsOf = (items: readonly BackupItem[]): string[] =>
+  items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
+
+/** `asked.tools.copies` must be the rule's view. Errors: those of the destination. */
+export async function previewRetention(action: BackupAction, asked: Asked): Promise<Consequence> {
+  const { items } = await readPlan(action, asked)
+  const { destination, keep } = action
+  const deleted = await asked.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, asked.signal)
+  return deleted.length === 0
+    ? consequence('ok', 'The next run deletes no existing backup.')
+    : consequence(
+        'warn',
+        `The next run deletes ${counted(deleted.length, 'older backup')}.`,
+        listDeletions(deleted),
+      )
+}
+
 /** Reports whether the destination responds, the size of the previous backups, and the backups that are deleted. */
 async function atDestination(
   items: readonly BackupItem[],
   { destination, keep }: BackupAction,
   { tools, signal }: Asked,
 ): Promise<Consequence[]> {
-  const dataIds = items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
+  const dataIds = dataIdsOf(items)
   try {
     const copies = await tools.copies.listOwn(destination, signal)
     const newest = new Map(copies.toReversed().map((copy) => [dataIdOfCopy(copy), copy.storedBytes]))
@@ -144,8 +161,7 @@ async function atDestination(
   }
 }
 
-function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
-  if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
+function listDeletions(deleted: readonly KeptCopy[]): string {
   const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, copies]) => {
     const times = copies
       .map(({ createdAt }) => createdAt)
@@ -155,9 +171,14 @@ function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
       ? `${name}: ${listed(times)}.`
       : `${name}: ${times.length} backups from ${times[0]} to ${times.at(-1)}.`
   })
+  return groups.join(' ')
+}
+
+function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
+  if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
   return consequence(
     'warn',
     `${counted(deleted.length, 'older backup')} ${be(deleted.length)} deleted afterward.`,
-    groups.join(' '),
+    listDeletions(deleted),
   )
 }

@@ -66,7 +66,8 @@ export async function readPlan(action: BackupAction, { engine, tools, signal }: 
   const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))
   let inventory: Inventory = { state, nodes: [], volumes: [], mounts: [] }
-  if (names.size > 0 && names.size <= MAX_FILTER_IDS && [...names].every((name) => running.has(name))) {
+  const hasOnlyDatabases = [...names].every((name) => running.has(name)) && !action.reportedServices?.length
+  if (names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
     const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
     inventory = { ...inventory, mounts: (await rawServices(engine, ids, signal)).flatMap(otherMounts) }
   } else for await (inventory of readInventory({ engine, state, tools }, false, signal)) continue

@@ -70,7 +70,8 @@ export function expiredBackups(
   for (const copy of series) {
     if (isLegacy(copy) || copy.ruleId !== ruleId) continue
     if (usable >= keep.copies && Date.parse(copy.createdAt) <= cutoff && !spared.has(copy)) expired.push(copy)
-    if (isUsable(copy)) usable += 1
+    // Backups from a clock that was ahead must not displace newer ones.
+    if (isUsable(copy) && Date.parse(copy.createdAt) <= now.getTime()) usable += 1
   }
   return expired
 }

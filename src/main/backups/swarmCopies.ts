@@ -90,7 +90,7 @@ export function swarmCopies(
       // A series spans several folders after a connection or a share's volume was renamed.
       const folders = [added, ...sameData(store.known(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
-      // If a clock was set back, the new backup is not the newest of its series.
+      // If another run overlapped, the new backup is not the newest of its series.
       const expired = expiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path)
       await store.remove(expired, signal)
       return expired

@@ -1,7 +1,10 @@
 // Backups of volumes and databases, and where they are kept. What makes, tests, restores and removes them are actions.
 import { z } from 'zod'
+import { backUpData } from '../actions/backups.ts'
+import { reference } from '../actions/describe.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
 import { backupsReading, destinationState } from '../model/backupReading.ts'
+import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 
@@ -14,6 +17,15 @@ export const backupsContract = {
    * the whole again with each answer, and ends.
    */
   read: stream('latest', onConnection, backupsReading),
+  /** The backups that a rule's next run deletes if the rule has this action. `nextAt` is null if it has no schedule. */
+  previewRetention: query(
+    onConnection.extend({
+      ruleId: reference,
+      nextAt: z.iso.datetime().nullable(),
+      action: backUpData.schema,
+    }),
+    consequence,
+  ),
   /**
    * Accepts that the data is now empty or smaller. This ends the alert, and retention may delete the last full backup.
    * Errors: `backup.notFound`, `connection.readOnly`, those of a destination.

@@ -73,6 +73,10 @@ export const destinationState = backupDestination.extend({
 })
 export type DestinationState = z.infer<typeof destinationState>
 
+/** A damaged manifest is reported as the destination's problem, but the destination still works. */
+export const isAvailable = (problem: DestinationState['problem']): boolean =>
+  problem === null || problem.code === 'backup.damaged'
+
 export const backupsReading = z.object({
   nodes: z.array(nodeReading),
   data: z.array(backedData),

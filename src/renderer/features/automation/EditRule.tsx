@@ -3,7 +3,7 @@ import { Button, Group, SegmentedControl, Select, Text, TextInput } from '@manti
 import { useMutation } from '@tanstack/react-query'
 import { useState, type FormEvent } from 'react'
 import { commandLine, inWords } from '../../../shared/actions/index.ts'
-import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
+import type { AutomationDraft, AutomationState } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
@@ -14,7 +14,7 @@ import { useWhen } from './useWhen.ts'
 import { useWhenKinds, WhenFields } from './WhenFields.tsx'
 import form from '../../ui/DialogForm.module.css'
 
-export const openRule = (rule: AutomationRule): void =>
+export const openRule = (rule: AutomationState): void =>
   openDialog(rule.name, (control) => <EditRule rule={rule} control={control} />)
 
 const overlaps = [
@@ -22,7 +22,7 @@ const overlaps = [
   { value: 'wait', label: 'Run as soon as it is done' },
 ] as const
 
-function EditRule({ rule, control }: { readonly rule: AutomationRule; readonly control: DialogControl }) {
+function EditRule({ rule, control }: { readonly rule: AutomationState; readonly control: DialogControl }) {
   const { close: onClose } = control
   const client = useClient()
   const [name, setName] = useState(rule.name)
@@ -58,6 +58,7 @@ function EditRule({ rule, control }: { readonly rule: AutomationRule; readonly c
         wanted={{ kind: 'sources', sources: edited.sources }}
         control={{ ...control, close: () => setEditedIndex(null) }}
         editing={{
+          rule,
           action: edited,
           onSave: async (changed) => {
             const next = actions.map((each) => (each === edited ? changed : each))

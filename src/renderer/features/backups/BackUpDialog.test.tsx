@@ -15,8 +15,32 @@ const destination = {
   copies: 0,
   storedBytes: 0,
 }
+const uploads = {
+  source: { kind: 'volume', volume: 'uploads', node: 'node1' },
+  kind: 'volume',
+  name: 'uploads',
+  services: ['web'],
+  stack: null,
+  node: 'node1',
+  image: null,
+  version: null,
+  sizeBytes: null,
+  excluded: false,
+  dataId: 'volume:uploads@node1',
+  state: 'none',
+  why: null,
+  cluster: null,
+  copies: [],
+}
 const answers = {
-  'backups.read': () => [{ nodes: [], data: [], unsupported: [], destinations: [destination], ended: true }],
+  'backups.previewRetention': () => ({
+    tone: 'warn',
+    text: 'The next run deletes 1 older backup.',
+    detail: '',
+  }),
+  'backups.read': () => [
+    { nodes: [], data: [uploads], unsupported: [], destinations: [destination], ended: true },
+  ],
   'actions.preview': () => ({
     title: 'Back up all data?',
     intro: '',
@@ -74,7 +98,15 @@ it('gives a rule retention and a restore test, and previews no deletion for it',
   expect(JSON.stringify(inputsOf('actions.preview'))).not.toContain('keep')
 })
 
-it("edits a rule's action and keeps its other fields", async () => {
+it('reports a selected service that has no data to back up', async () => {
+  const { inputsOf } = open('now', { wanted: { kind: 'services', names: ['web', 'wiki'] } })
+  await press('Back up all data')
+  const action = { ...base, sources: [uploads.source], reportedServices: ['wiki'] }
+  expect(inputsOf('actions.preview').at(-1)).toMatchObject({ action })
+  expect(inputsOf('actions.run')).toEqual([{ connectionId: 'c1', action }])
+})
+
+it("edits a rule's action, previews its deletions and keeps its other fields", async () => {
   const action: ActionOf<'backup.create'> = {
     kind: 'backup.create',
     sources: [],
@@ -85,8 +117,13 @@ it("edits a rule's action and keeps its other fields", async () => {
     meanwhile: 'pause',
   }
   const onSave = vi.fn(async () => {})
-  open('now', { editing: { action, onSave } })
+  const { inputsOf } = open('now', { editing: { rule: { id: 'nightly', nextAt: null }, action, onSave } })
   await userEvent.type(await screen.findByLabelText('Backups of this rule to keep'), '0')
+  await screen.findByText('The next run deletes 1 older backup.')
+  expect(inputsOf('backups.previewRetention').at(-1)).toMatchObject({
+    ruleId: 'nightly',
+    action: { keep: { copies: 300 } },
+  })
   await press('Save')
   await waitFor(() => expect(onSave).toHaveBeenCalledWith({ ...action, keep: { copies: 300, days: 90 } }))
 })

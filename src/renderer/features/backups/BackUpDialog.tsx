@@ -1,10 +1,12 @@
 // Backs up now or on a schedule, or edits the backup of a rule: the destination, retention, and what happens to services meanwhile.
 import { Button, Checkbox, MultiSelect, NumberInput, Select } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useMutation, useQuery } from '@tanstack/react-query'
+import { useMemo, useState, type ReactNode } from 'react'
 import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
+import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import { isAvailable, type BackedData } from '../../../shared/model/backupReading.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -29,10 +31,13 @@ export interface BackUpDialogProps {
   readonly wanted: WantedData
   readonly control: DialogControl
   /** Edits the action of a rule instead of running a backup. */
-  readonly editing?: {
-    readonly action: BackupAction
-    readonly onSave: (action: BackupAction) => Promise<void>
-  }
+  readonly editing?: EditedRule
+}
+
+interface EditedRule {
+  readonly rule: Pick<AutomationState, 'id' | 'nextAt'>
+  readonly action: BackupAction
+  readonly onSave: (action: BackupAction) => Promise<void>
 }
 
 type Meanwhile = BackupAction['meanwhile']
@@ -76,19 +81,21 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   const [deletesOlder, setDeletesOlder] = useState(false)
   const [testsRestore, setTestsRestore] = useState(initial?.testEveryDays !== 0)
   const [isRule, setRule] = useState(editing !== undefined)
-  const save = useMutation({
-    mutationFn: async (action: BackupAction) => editing?.onSave(action),
-    onSuccess: control.close,
-  })
   const destinations = reading?.destinations ?? []
   const found = useMemo(() => {
     if (initial !== undefined) return sources
     if (wanted.kind === 'sources') return wanted.sources
     return (reading?.data ?? []).filter((each) => isWanted(wanted, each)).map(({ source }) => source)
   }, [initial, sources, wanted, reading])
+  // Without a source, a selected service would not appear in the preview or the result.
+  const reportedServices = useMemo(() => {
+    if (wanted.kind !== 'services') return []
+    const covered = new Set(reading?.data.flatMap((each) => (isWanted(wanted, each) ? each.services : [])))
+    return wanted.names.filter((name) => !covered.has(name))
+  }, [wanted, reading])
   const isFound = wanted.kind === 'sources' || (reading !== null && (reading.ended || found.length > 0))
   const usual =
-    destinations.find(({ problem, copies: count }) => problem === null && count > 0) ?? destinations[0]
+    destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? usual?.name ?? ''
   const keep = useMemo(
     () => (isCount(copies, 1, 1000) && isCount(days, 0, 3650) ? { copies, days } : undefined),
@@ -101,10 +108,11 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
       kind: 'backup.create',
       // A rule then also takes what the stack gets later.
       ...(wanted.kind === 'stack' ? { sources: [], stack: wanted.name } : { sources: [...found] }),
+      ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
       meanwhile,
     }),
-    [wanted, found, destination, meanwhile],
+    [wanted, found, reportedServices, destination, meanwhile],
   )
   // A new rule is previewed without `keep`: it has no backups of its own to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
@@ -245,16 +253,12 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   )
   if (editing !== undefined)
     return (
-      <ConfirmForm
+      <RuleForm
+        connectionId={connectionId}
+        edited={{ ...editing, action: ruleAction }}
+        isValid={isValid}
         onClose={control.close}
-        onConfirm={() => save.mutate(ruleAction)}
-        confirm="Save"
-        note="The next run deletes any excess backups."
-        busy={save.isPending}
-        waiting={!isValid}
-        error={save.error === null ? null : errorData(save.error)}
         fields={fields}
-        hasField
       />
     )
   return (
@@ -271,5 +275,56 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     >
       {fields}
     </ActionForm>
+  )
+}
+
+interface RuleFormProps {
+  readonly connectionId: string
+  readonly edited: EditedRule
+  readonly isValid: boolean
+  readonly onClose: () => void
+  readonly fields: ReactNode
+}
+
+function RuleForm({
+  connectionId,
+  edited: { rule, action, onSave },
+  isValid,
+  onClose,
+  fields,
+}: RuleFormProps) {
+  const client = useClient()
+  const save = useMutation({ mutationFn: () => onSave(action), onSuccess: onClose })
+  const input = { connectionId, ruleId: rule.id, nextAt: rule.nextAt, action }
+  const { data, error, isPending } = useQuery({
+    queryKey: ['backupRetention', input],
+    queryFn: ({ signal }) => client.backups.previewRetention(input, { signal }),
+    enabled: isValid,
+    retry: false,
+    gcTime: 0,
+  })
+  // A rule must stay editable while its cluster or destination is unreachable.
+  const deletions =
+    error === null
+      ? data
+      : ({
+          tone: 'warn',
+          text: 'The backups that the next run deletes cannot be listed.',
+          detail: errorData(error).message,
+        } as const)
+  return (
+    <ConfirmForm
+      onClose={onClose}
+      onConfirm={() => save.mutate()}
+      confirm="Save"
+      consequences={deletions === undefined ? [] : [deletions]}
+      busy={save.isPending}
+      waiting={!isValid || isPending}
+      error={save.error === null ? null : errorData(save.error)}
+      fields={fields}
+      hasField
+    >
+      {isValid && isPending && <LoadingRows label="Checking which backups would be deleted" rows={1} />}
+    </ConfirmForm>
   )
 }

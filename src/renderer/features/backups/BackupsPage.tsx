@@ -2,7 +2,7 @@
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import type { BackedData, BackupsReading } from '../../../shared/model/backupReading.ts'
+import { isAvailable, type BackedData, type BackupsReading } from '../../../shared/model/backupReading.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -236,12 +236,12 @@ function Summary({ reading, onChoose }: { readonly reading: BackupsReading; read
             {formatBytes(storedBytes)} in {name}
           </span>
         ))}
-      {broken.length > 0 && (
-        <span>
-          {broken.map(({ name, problem }) => `${name}: ${problem?.message ?? ''}`).join(' ')} Its backups are
-          listed as last seen.
+      {broken.map(({ name, problem }) => (
+        <span key={name}>
+          {name}: {problem?.message}{' '}
+          {isAvailable(problem) ? problem?.hint : 'Its backups are listed as last seen.'}
         </span>
-      )}
+      ))}
     </div>
   )
 }
