@@ -10,6 +10,7 @@ import { assessChanges } from '../operations/assessAction.ts'
 import { withStackFiles } from '../storage/migrationPreview.ts'
 import { movedSpec } from '../storage/moveService.ts'
 import {
+  findLostDatabases,
   moveOf,
   otherVolumeChanges,
   pinnedTo,
@@ -94,6 +95,7 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
           ),
         ]),
   ]
+  const lostDatabases = findLostDatabases(plan)
   const body: PreviewBody = {
     subject: copy.name,
     title: isInPlace ? `Restore ${copy.name} in place?` : `Restore ${copy.name} into ${volume}?`,
@@ -113,6 +115,7 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
     destructive: isInPlace,
     typedName: isInPlace ? copy.name : null,
     note: null,
+    ...(lostDatabases.length > 0 && { dataRisks: lostDatabases }),
   }
   if (isInPlace) return body
   const changes = await Promise.all(
@@ -126,7 +129,7 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
     state,
     lastLocation: () => null,
   })
-  const dataRisks = assessments.flatMap(({ risks }) => risks)
+  const dataRisks = [...lostDatabases, ...assessments.flatMap(({ risks }) => risks)]
   return {
     ...(await withStackFiles(body, asked, action.stackFile, changes, stale)),
     ...(dataRisks.length > 0 && { dataRisks }),

@@ -2,6 +2,7 @@
 // to which services can move, or replaces the current data, which is kept.
 import { AppError } from '../../shared/errors.ts'
 import { pause } from '../../shared/pause.ts'
+import { shellLine } from '../../shared/shellQuote.ts'
 import type { Accepted, ActionTools } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Asked } from '../actions/define.ts'
@@ -9,11 +10,13 @@ import { takeSteps, type Glimpse, type Outcome, type Step } from '../actions/ste
 import type { Engine } from '../engine/engine.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { pullImage } from '../images/pullImage.ts'
+import { atRisk } from '../operations/atRisk.ts'
 import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
-import { startingAgain, stopping } from '../storage/stopServices.ts'
+import { startingAgain, stopping, suspendRecovery, type StoppedService } from '../storage/stopServices.ts'
 import { createVolume, holdersOf, removeVolume } from '../storage/volumeVerbs.ts'
 import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './loadCopy.ts'
 import {
+  findLostDatabases,
   hasStarted,
   moveOf,
   otherVolumeChanges,
@@ -24,7 +27,6 @@ import {
 } from './restorePlan.ts'
 import {
   createStaging,
-  mixedShare,
   newStaging,
   releaseStaging,
   removeAbandonedStaging,
@@ -32,9 +34,9 @@ import {
   type Staging,
 } from './restoreStaging.ts'
 import { isScratch, tidyScratch } from './scratch.ts'
-import { runShareScript, SHARE_BEFORE_PREFIX, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
+import { runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
 import {
-  describeScriptFailure,
+  describeFileFailure,
   findImageWithShell,
   runVolumeScript,
   type ScriptJob,
@@ -46,6 +48,7 @@ import { verifyingServices, verifyVolume } from './verifyRestore.ts'
 const STOP_TIMEOUT_MS = 60_000
 /** Two renames in a local volume, but one for each top-level entry on a share. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
+const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Nothing is changed before the first step. Errors: `data.atRisk`, those of `restorePlan`. */
@@ -53,17 +56,20 @@ export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<
   const { tools } = asked
   const plan = await restorePlan(action, asked)
   const { volume, isInPlace, users } = plan
-  const restore = new Restore(plan, tools)
+  const risks = findLostDatabases(plan)
+  const isRule = tools.caller.ruleId !== undefined
+  if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw atRisk(risks, isRule)
   const stops = users.flatMap(({ id, name, mode }) =>
     mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
   )
+  const restore = new Restore(plan, stops, tools)
   const steps = [
     restore.loading(),
     ...(isInPlace
       ? [
           ...stops.map((service) => stopping(service, tools.secondTasks)),
           restore.replacing(),
-          ...(stops.length === 0 ? [] : [startingAgain(stops, tools.secondTasks)]),
+          ...(stops.length === 0 ? [] : [restore.startingServices()]),
           restore.cleaningUp(),
         ]
       : [restore.cleaningUp(), ...(await moves(plan, action, asked))]),
@@ -77,9 +83,10 @@ export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
-    warnings: [],
+    warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
     undo: null,
-    action,
+    // Repeating the operation must ask again.
+    action: { ...action, acceptDataLoss: undefined },
     leftovers: () => restore.leftovers(),
   }
 }
@@ -100,6 +107,7 @@ async function moves(plan: RestorePlan, { stackFile }: RestoreAction, asked: Ask
 /** The steps that change data, and the state that they share. */
 class Restore {
   readonly #plan: RestorePlan
+  readonly #stops: readonly StoppedService[]
   readonly #tools: ActionTools
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
@@ -108,10 +116,13 @@ class Restore {
   /** Set while the new volume exists without the complete backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
+  /** Set while the share may hold both earlier and restored files. No service may start on it then. */
+  #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
 
-  constructor(plan: RestorePlan, tools: ActionTools) {
+  constructor(plan: RestorePlan, stops: readonly StoppedService[], tools: ActionTools) {
     this.#plan = plan
+    this.#stops = stops
     this.#tools = tools
     const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
     const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
@@ -122,6 +133,7 @@ class Restore {
   describe(): string {
     const { volume, node, share } = this.#plan
     const before = share === null ? this.#before : `its folder ${this.#before ?? ''}`
+    if (this.#mayBeMixed) return this.#describeMixedShare()
     if (this.#phase === 'unchanged') return 'The current data was not changed'
     if (before === null) return `${volume} on ${node.hostname} holds the backup`
     return this.#phase === 'restored'
@@ -129,8 +141,20 @@ class Restore {
       : `The earlier data is in ${volume} on ${node.hostname} or in ${before}`
   }
 
+  #describeMixedShare(): string {
+    const { share, volume } = this.#plan
+    const stops = this.#stops
+    const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted: any other earlier files are in its folder ${this.#before ?? ''}, and any other files of the backup are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
+    const repair = 'Check the share. If it is incomplete, restore in place again or move the files by hand'
+    if (stops.length === 0) return `${files}. ${repair}`
+    const names = listed(stops.map(({ name }) => name))
+    const counts = stops.map(({ name, replicas }) => `${name}=${replicas}`)
+    return `${files}. ${names} ${stops.length === 1 ? 'stays' : 'stay'} stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
+  }
+
   leftovers(): string[] {
     const { volume, node } = this.#plan
+    if (this.#mayBeMixed) return [this.#describeMixedShare()]
     return this.#isPartial
       ? [
           `${volume} holds only part of the backup; to remove it, run on ${node.hostname}: docker volume rm ${volume}`,
@@ -151,6 +175,17 @@ class Restore {
       title: `Replace the data of ${this.#plan.volume}`,
       take: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
     }
+  }
+
+  startingServices(): Step {
+    const step = startingAgain(this.#stops, this.#tools.secondTasks)
+    return { ...step, take: (tools, signal) => this.#startUnlessMixed(step.take(tools, signal)) }
+  }
+
+  async *#startUnlessMixed(start: AsyncGenerator<Glimpse, Outcome>): AsyncGenerator<Glimpse, Outcome> {
+    if (!this.#mayBeMixed) return yield* start
+    for (const { id } of this.#stops) this.#tools.secondTasks.pins?.releaseLater(id)
+    return { state: 'skipped', detail: 'The services stay stopped, because the share may be incomplete' }
   }
 
   cleaningUp(): Step {
@@ -282,8 +317,10 @@ class Restore {
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
-    yield { detail: `Replacing the data of ${volume}` }
+    // Set before the progress report, which saves the leftovers in the crash journal.
+    this.#mayBeMixed = share !== null
     this.#phase = 'swapping'
+    yield { detail: `Replacing the data of ${volume}` }
     await this.#swap(host, staging)
     this.#phase = 'restored'
     return { state: 'done', detail: `The earlier data is in ${before}` }
@@ -292,12 +329,11 @@ class Restore {
   /** Ignores a stop by the user, which would leave the swap half done. */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
-    const run = staging.isShare ? runShareScript : runVolumeScript
-    const result = await run(this.#job(host, staging), 'swap', staging, signal)
-    if (staging.isShare && result.status === SHARE_IS_MIXED) throw mixedShare(staging)
-    // The script has moved the earlier content back.
-    if (staging.isShare && result.status === 1) this.#phase = 'unchanged'
-    this.#check(result)
+    this.#check(
+      await (staging.isShare
+        ? this.#swapShare(host, staging, signal)
+        : runVolumeScript(this.#job(host, staging), 'swap', staging, signal)),
+    )
     const content = {
       volume: staging.target,
       folder: '',
@@ -307,12 +343,41 @@ class Restore {
     await verifyVolume(await host.engine(signal), content, signal)
   }
 
+  async #swapShare(host: Host, staging: Staging, signal: AbortSignal): Promise<ScriptResult> {
+    const resumeRecovery = suspendRecovery(this.#stops, this.#tools.secondTasks)
+    let result: ScriptResult | undefined
+    try {
+      result = await runShareScript(this.#job(host, staging), 'swap', staging, signal)
+      // The script has moved the earlier content back.
+      if (result.status === 1) this.#phase = 'unchanged'
+      return result
+    } finally {
+      if (result?.status === 0 || result?.status === 1 || (await this.#isShareIntact(host, staging))) {
+        this.#mayBeMixed = false
+        resumeRecovery()
+      }
+    }
+  }
+
+  /** Whether the swap script has exited and left no swap half done. False if that cannot be determined. */
+  async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
+    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    try {
+      const holders = await holdersOf(await host.engine(signal), staging.staging, signal)
+      if (holders.some(({ running }) => running)) return false
+      return (await runShareScript(this.#job(host, staging), 'check', staging, signal)).status === 0
+    } catch {
+      return false
+    }
+  }
+
   async *#cleanUp(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
     const { node, volume } = this.#plan
     const staging = this.#staging
     if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
-    yield { detail: 'Removing temporary data' }
     try {
+      if (this.#mayBeMixed) return { state: 'skipped', detail: 'Kept, because the share may be incomplete' }
+      yield { detail: 'Removing temporary data' }
       const host = await this.#tools.nodeHost(node.id, signal)
       const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
       const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
@@ -339,8 +404,10 @@ class Restore {
     const { copy, volume, share, isInPlace } = this.#plan
     const error = new AppError(
       'host.commandFailed',
-      `The backup could not be put into ${volume}: ${describeScriptFailure(result)}.`,
-      isInPlace ? { hint: 'Restore into a new volume and move the services to it.' } : {},
+      `The backup could not be put into ${volume}: ${describeFileFailure(result)}.`,
+      isInPlace && !this.#mayBeMixed
+        ? { hint: 'Restore into a new volume and move the services to it.' }
+        : {},
     )
     throw explainLoadError(error, copy, share !== null)
   }

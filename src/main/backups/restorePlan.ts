@@ -4,6 +4,7 @@ import type { ActionOf } from '../../shared/actions/index.ts'
 import { meetsConstraints } from '../../shared/constraintMatch.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { DatabaseKind, DatabaseStorage } from '../../shared/model/databaseStorage.ts'
+import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Volume } from '../../shared/model/volume.ts'
@@ -318,6 +319,20 @@ function refuseDataLoss(
         hint: 'Restore into a new volume without moving services, then mount it in the restored service only.',
       },
     )
+}
+
+/** Databases that the restore restarts, and whose data is in no named volume or bind mount. */
+export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRisk[] {
+  return users.flatMap(({ name, database, running }) =>
+    database?.mount === null && running > 0
+      ? {
+          service: name,
+          volumes: [],
+          text: `${name} would restart with an empty database.`,
+          detail: `No named volume holds its data folder ${database.folder}, so the data is lost with the task. Back up the database first, or restore into a new volume without moving services.`,
+        }
+      : [],
+  )
 }
 
 const container = z.object({

@@ -9,7 +9,7 @@ import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { createVolume, holdersOf, removeVolume, volumeOn } from '../storage/volumeVerbs.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratch.ts'
 import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, describeScriptFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
+import { BEFORE_IS_UNUSED, describeFileFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
 
 /** Holds a `Staging` as JSON. */
 export const stagingLabel = 'swarmdeck.restore-staging'
@@ -64,7 +64,7 @@ export async function removeStaging(
   const failure = (result: ScriptResult): AppError =>
     result.status === SHARE_IS_MIXED
       ? mixedShare(staging)
-      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeScriptFailure(result)}.`)
+      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Mounting a volume that is gone would create an empty one.
   if (isShare && (await volumeOn(engine, target, signal)) !== null) {
     const result = await runShareScript(job, 'clean', staging, signal)
@@ -79,7 +79,7 @@ export async function removeStaging(
   return { isUntouched }
 }
 
-export const mixedShare = ({ staging, target, before }: Staging): AppError =>
+const mixedShare = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
     `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: the rest of the earlier content is in the share's folder ${before ?? ''}, and the rest of the backup is in ${shareStagingFolder(staging)}.`,

@@ -1,4 +1,4 @@
-// Containers that backups make for a short time. A label names their program, so that the next one removes what a killed one has left.
+// Temporary containers of backups and restores. A label names the process that created them, so they can be removed after a crash.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { z } from 'zod'
@@ -37,7 +37,7 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
   return isGone({ program: program.join(' '), at: createdAt }, own, lives)
 }
 
-/** Removes what programs that are gone have left on an engine, and lets go on what they had paused. */
+/** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
 export async function tidyScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'containers that backups have left'
   const query = { all: true, filters: { label: [scratchLabel] } }

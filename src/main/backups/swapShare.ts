@@ -20,6 +20,7 @@ const RESERVED_PATTERN = [
 ].join('|')
 
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
+const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${SHARE_IS_MIXED}`
 
 /** Arguments: the share's mount point, the staging folder and the folder for the earlier content. */
 export const shareScripts = {
@@ -45,7 +46,8 @@ export const shareScripts = {
     `move "$before" . || exit ${SHARE_IS_MIXED}`,
     'rmdir "$before"; rm "$stage/swapping"; exit 1',
   ].join('\n'),
-  clean: [START, `[ ! -e "$stage/swapping" ] || exit ${SHARE_IS_MIXED}`, 'rm -rf "./$stage"'].join('\n'),
+  check: [START, EXIT_IF_MIXED].join('\n'),
+  clean: [START, EXIT_IF_MIXED, 'rm -rf "./$stage"'].join('\n'),
 } as const
 
 /** The hidden folder in the share. It ends in the same random id as the staging volume. */

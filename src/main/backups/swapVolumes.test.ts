@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { SHARE_IS_MIXED, shareScripts } from './swapShare.ts'
-import { BEFORE_IS_UNUSED, describeScriptFailure, volumeScripts } from './swapVolumes.ts'
+import { BEFORE_IS_UNUSED, describeFileFailure, volumeScripts } from './swapVolumes.ts'
 
 /** A path that ends in a slash is a folder. */
 function folderWith(entries: Record<string, string>, ...args: string[]) {
@@ -113,7 +113,7 @@ describe.skipIf(process.platform === 'win32')('swapping the content of a share',
     const { run, files } = share()
     run(`mv() { case $1 in */volume/z) exit 137 ;; esac; command mv "$@"; }\n${shareScripts.swap}`)
     const interrupted = files()
-    expect(run(shareScripts.clean)).toBe(SHARE_IS_MIXED)
+    expect([run(shareScripts.check), run(shareScripts.clean)]).toEqual([SHARE_IS_MIXED, SHARE_IS_MIXED])
     expect(files()).toEqual(interrupted)
     expect(interrupted).toMatchObject({ [`${before}/a`]: 'earlier', [`${stage}/volume/z`]: 'backup' })
   })
@@ -127,5 +127,5 @@ it.each([
   ["mv: cannot move './payroll.pdf' to 'before/payroll.pdf': Read-only file system", 'Read-only file system'],
   ["mv: cannot overwrite './Payroll: Jane doe'", 'status 1'],
 ])('reports a failed script without file names: %s', (output, reason) =>
-  expect(describeScriptFailure({ status: 1, output })).toBe(reason),
+  expect(describeFileFailure({ status: 1, output })).toBe(reason),
 )

@@ -53,10 +53,32 @@ export interface ScriptResult {
   readonly output: string
 }
 
+const SYSTEM_REASONS = new RegExp(
+  [
+    'no space left on device',
+    '(?:dis[ck] )?quota exceeded',
+    'permission denied',
+    'operation not (?:permitted|supported)',
+    'read-only file system',
+    '(?:input/output|i/o) error',
+    'stale (?:nfs )?file handle',
+    '(?:device or )?resource busy',
+    'no such (?:file or directory|container|device)',
+    'file (?:exists|too large|name too long)',
+    '(?:is|not) a directory',
+    'directory not empty',
+    'invalid (?:argument|tar header)',
+    'unexpected eof',
+    'connection (?:refused|timed out)',
+    'no route to host',
+    'host is down',
+  ].join('|'),
+  'gi',
+)
+
 /** Keeps only the system's reasons, such as `Permission denied`, because the output also names the user's files. */
-export function describeScriptFailure({ status, output }: ScriptResult): string {
-  const reasons = new Set(output.match(/(?<=: )[A-Z][a-z]+(?:[ /-][a-z]+)+(?=; |$)/g))
-  return [...reasons].join('; ') || `status ${status}`
+export function describeFileFailure({ status, output }: ScriptResult): string {
+  return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
 }
 
 /** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */

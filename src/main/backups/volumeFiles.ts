@@ -1,4 +1,4 @@
-// The files of a volume as a tar archive, out of and into it, through a container that is never started: any image will do.
+// Reads and writes a volume's files as a tar archive. The container that mounts the volume never starts, so any image works.
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
@@ -15,9 +15,10 @@ import { volumeOn } from '../storage/volumeVerbs.ts'
 import { compressOnNode, type NodeCompressor } from './nodeCompression.ts'
 import { compressed, gunzipped, inLargePieces, inspected } from './packing.ts'
 import { hold, resume, scratchLabels, scratchName } from './scratch.ts'
+import { describeFileFailure } from './swapVolumes.ts'
 
 /**
- * The volume's own folder travels, too: archives of what lies in it lack its owner and mode, and PostgreSQL refuses such a folder.
+ * Archives include the volume's top folder to keep its owner and mode, which PostgreSQL checks.
  */
 const folder = 'volume'
 const removingMs = 20_000
@@ -27,10 +28,10 @@ const PAUSE_TIMEOUT_MS = 30_000
 
 interface ReadWish {
   readonly volume: string
-  /** Ids of containers that stand still meanwhile. */
+  /** IDs of the containers to pause during the read. */
   readonly paused: readonly string[]
   readonly logins: RegistryLogins
-  /** Told while the link is away and something still stands still. */
+  /** Reports progress while the connection is down and containers are still paused. */
   readonly say: (detail: string) => void
   /** Receives the IDs of the containers that may be paused, each time that list changes. */
   readonly onPaused: (ids: readonly string[]) => void
@@ -133,7 +134,7 @@ async function* requestArchive(
   }
 }
 
-/** Over a new link where the old one was cut: what is paused must go on. The rest, the next backup removes. */
+/** Reconnects if necessary, because paused containers must be unpaused. The next backup removes a leftover holder. */
 async function letGo(
   host: Host,
   holder: string,
@@ -160,7 +161,7 @@ const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
 const endBytes = 2 * TAR_BLOCK_BYTES
 
-/** @param volume null: into the container itself, which then goes */
+/** @param volume null to write into the temporary container itself */
 export async function writeFiles(
   engine: Engine,
   volume: string | null,
@@ -192,10 +193,23 @@ export async function putFiles(
     await engine.docker.getContainer(container).putArchive(body, { path, abortSignal: signal })
   } catch (error) {
     signal.throwIfAborted()
-    throw failure ?? toAppError(error, 'the files of a backup')
+    throw failure ?? withoutFileNames(toAppError(error, 'the files of a backup'))
   } finally {
     body.destroy()
   }
+}
+
+const engineResponse = z.object({ status: z.number() })
+
+/** The engine names the file that it could not unpack. The cause is dropped too, because it may be logged. */
+function withoutFileNames(error: AppError): AppError {
+  const status = engineResponse.safeParse(error.details).data?.status
+  if (status === undefined) return error
+  const reason = describeFileFailure({ status, output: error.message })
+  return new AppError(error.code, `The files of the backup could not be unpacked: ${reason}.`, {
+    hint: error.hint,
+    details: { status },
+  })
 }
 
 interface Holder extends Pick<ReadWish, 'paused' | 'logins'> {
@@ -226,7 +240,7 @@ export async function makeHolder(
 
 const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: whole })
 
-/** The smallest one there; where the engine has none, one of Docker Hub. */
+/** The node's smallest image, or BusyBox if it has none. */
 async function anyImage(engine: Engine, signal: AbortSignal): Promise<string> {
   const about = 'the images'
   const images = listOf(await askJson(engine, { path: '/images/json', about }, signal), about)

@@ -95,6 +95,13 @@ function next() {
   }
 }
 
+it('reports the leftovers of a restore after a crash', () => {
+  const source = { destination: 'nas', copy: 'uploads.json', name: 'uploads' }
+  const action = { kind: 'backup.restore', ...source, into: { kind: 'inPlace' }, stackFile: true } as const
+  unfinishedBook(store.database).note({ ...draining, action, undo: null }, 'ana', ['web stays stopped'])
+  expect(next().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
+})
+
 describe('an operation whose program was killed', () => {
   beforeEach(() => unfinishedBook(store.database, () => true).note(draining, 'ana'))
 

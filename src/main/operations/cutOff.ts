@@ -76,12 +76,16 @@ function standing({ hostname, availability, state }: SwarmNode): string {
 }
 
 /** As the list shows it. Pure. @param at ISO time of this start */
-export function asCutOff({ operation, who }: Unfinished, rest: Exclude<Rest, string>, at: string): Operation {
+export function asCutOff(
+  { operation, who, leftovers = [] }: Unfinished,
+  rest: Exclude<Rest, string>,
+  at: string,
+): Operation {
   const message =
     operation.state === 'running'
       ? `Swarmdeck ended in the middle of this, begun by ${who}.`
       : `This operation, started by ${who}, was canceled when Swarmdeck quit.`
-  const error = new AppError('cancelled', message, {
+  const error = new AppError('cancelled', [message, ...leftovers.map((each) => `${each}.`)].join(' '), {
     hint:
       rest.undo !== null || emptiesNode(operation) || operation.action.kind === 'swarm.backup'
         ? 'Go on with it, or put back what it did.'

@@ -1,9 +1,8 @@
 // The one place that keeps actions from separating a service from its data. A change that can do so needs `acceptDataLoss`,
-// and a plain restart is pinned to its node. Backups, restores, migrations and upgrades move data on purpose and are not
-// checked here.
+// and a plain restart is pinned to its node. Deploys, and restores that move services, submit their changes through `guardData`.
+// The volume that a restore, migration or upgrade replaces on purpose is not checked here, and neither is a stop for a backup.
 import type { Action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import type { ActionPreview } from '../../shared/model/operation.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { consequence } from '../actions/consequence.ts'
@@ -16,6 +15,7 @@ import { nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
 import { pinService, removePin, type PinJournal } from '../storage/nodePin.ts'
 import { returnToNode } from '../storage/stopServices.ts'
 import { assessAction, assessChanges, type AssessedAction } from './assessAction.ts'
+import { atRisk } from './atRisk.ts'
 import type { PinStore } from '../storage/pinStore.ts'
 
 interface DataGuardDeps {
@@ -137,18 +137,4 @@ async function undoPin(
   const wasRefused = cause instanceof AppError && ['input.invalid', 'engine.conflict'].includes(cause.code)
   if (pin !== null && wasRefused) await removePin(engine, pin, pins, signal).catch(() => {})
   pins.releaseLater(id)
-}
-
-function atRisk(dataRisks: readonly DataRisk[], isRule: boolean): AppError {
-  const more = dataRisks.length > 3 ? ` And ${dataRisks.length - 3} more.` : ''
-  const message = `Nothing was changed. ${dataRisks
-    .slice(0, 3)
-    .map(({ text }) => text)
-    .join(' ')}${more}`
-  return new AppError('data.atRisk', message, {
-    ...(isRule && {
-      hint: `A rule never risks data. ${dataRisks[0]?.detail ?? ''} Or run the action yourself.`,
-    }),
-    details: { dataRisks },
-  })
 }

@@ -163,7 +163,9 @@ export class Operations {
       const { id, title } = operation
       const { follow: steps } = accepted
       const note = (): void =>
-        void this.#write(() => this.#parts.unfinished.note(this.get(operation.id), caller.user))
+        void this.#write(() =>
+          this.#parts.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
+        )
       note()
       this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
       void work.track({ title, clusterName: name }, async () => {
@@ -320,7 +322,10 @@ export class Operations {
       for await (const sighting of run(surroundings, signal)) {
         if (sighting.state === 'converged') await this.#verify(connectionId, accepted, signal)
         this.#see(id, connectionId, sighting)
-        const now = sighting.steps.map((step) => step.state).join()
+        const now = [
+          ...sighting.steps.map((step) => step.state),
+          ...(lastingLeftovers(accepted) ?? []),
+        ].join()
         if (now !== at && sighting.state === 'running' && !signal.aborted) note()
         at = now
       }
@@ -437,4 +442,9 @@ export class Operations {
       return null
     }
   }
+}
+
+/** The next start reverts the leftovers of other actions, but not those of a restore. */
+function lastingLeftovers({ action, leftovers }: Accepted): readonly string[] | undefined {
+  return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

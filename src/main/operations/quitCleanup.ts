@@ -33,7 +33,7 @@ export class ScaledServices {
         journal.forget(id)
         const service = this.pending.get(id)
         this.pending.delete(id)
-        if (service?.to === 0) this.restarted.set(id, service)
+        if (service?.to === 0 && service.from > 0) this.restarted.set(id, service)
       },
     }
   }

@@ -10,28 +10,38 @@ export interface Unfinished {
   readonly operation: Operation
   /** The login that began it. */
   readonly who: string
+  /** Sentences about changes that the next start does not revert. */
+  readonly leftovers?: readonly string[]
 }
 
 /** Every function throws `store.failed` where SQLite does. */
 export interface UnfinishedBook {
   /** Writes down how it stands, without its log: that may hold what a program printed. */
-  note(operation: Operation, who: string): void
+  note(operation: Operation, who: string, leftovers?: readonly string[]): void
   forget(id: string): void
   /** What programs have left that are gone, oldest first. */
   left(): Unfinished[]
 }
 
 const row = z.object({ who: z.string(), program: z.string(), at: z.string(), document: z.string() })
+const storedOperation = operation.extend({ leftovers: z.array(z.string()).optional() })
 
 /** @param lives whether a process of that number runs */
 export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => boolean): UnfinishedBook {
   const own = thisProgram()
   return {
-    note: (noted, who) =>
+    note: (noted, who, leftovers) =>
       inStore('note an operation', () => {
         database
           .prepare('INSERT OR REPLACE INTO unfinished_operations VALUES (?, ?, ?, ?, ?, ?)')
-          .run(noted.id, noted.connectionId, who, own, noted.startedAt, JSON.stringify({ ...noted, log: [] }))
+          .run(
+            noted.id,
+            noted.connectionId,
+            who,
+            own,
+            noted.startedAt,
+            JSON.stringify({ ...noted, log: [], leftovers }),
+          )
       }),
     forget: (id) =>
       inStore('forget an operation', () => {
@@ -46,8 +56,10 @@ export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => 
           .filter((each) => isGone(each, own, lives))
           .flatMap(({ who, document }) => {
             // One that an older release wrote in another shape says nothing any more.
-            const read = operation.safeParse(JSON.parse(document))
-            return read.success ? [{ operation: read.data, who }] : []
+            const read = storedOperation.safeParse(JSON.parse(document))
+            if (!read.success) return []
+            const { leftovers, ...stored } = read.data
+            return [{ operation: stored, who, ...(leftovers && { leftovers }) }]
           }),
       ),
   }

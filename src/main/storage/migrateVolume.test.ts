@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../shared/actions/index.ts'
+import { migrateVolume as migrateAction } from '../../shared/actions/storage.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import type { ActionTools, StepSighting } from '../actions/accepted.ts'
 import { standInEngine, type Answer, type EngineStandIn, type Recorded } from '../engine/engineStandIn.ts'
@@ -163,6 +164,18 @@ async function taken(
     return error
   }
 }
+
+it('previews a migration that omits `copy`, but refuses to run it', async () => {
+  const { copy: _, ...request } = wish
+  const action = migrateAction.schema.parse(request)
+  await expect(previewMigration(action, asked())).resolves.toMatchObject({ subject: 'data' })
+  await expect(migrateVolume(action, asked())).rejects.toMatchObject({
+    code: 'data.atRisk',
+    hint: expect.stringMatching(/"copy": true.*"copy": false/),
+    details: { dataRisks: [{ service: 'app', volumes: ['data'] }] },
+  })
+  expect(stand.requests.filter(({ method }) => method !== 'GET')).toEqual([])
+})
 
 describe('a migration that stops services for its copy', () => {
   it('writes their replicas down before it stops them, until they run again', async () => {

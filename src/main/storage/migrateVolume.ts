@@ -1,6 +1,7 @@
 // Other options for what uses a volume: a new volume, what is in it copied where asked, the services moved one by one, the
 // old one removed where asked.
 import { AppError } from '../../shared/errors.ts'
+import type { DataRisk } from '../../shared/model/dataRisk.ts'
 import { pause } from '../../shared/pause.ts'
 import { lowerFirst } from '../../shared/words.ts'
 import type { Accepted, ActionTools, StepTools } from '../actions/accepted.ts'
@@ -19,12 +20,13 @@ import { holding, startingAgain, stopping, type StoppedService } from './stopSer
 import { wouldMix, type Place } from './takenName.ts'
 import { createVolume, holdersOf, removeVolume, type Holder } from './volumeVerbs.ts'
 
-/** Nothing is changed before the first step. Errors: those of `migrationPlan`. */
+/** Nothing is changed before the first step. Errors: `data.atRisk` if `copy` is omitted, those of `migrationPlan`. */
 export async function migrateVolume(action: MigrateAction, asked: Asked): Promise<Accepted> {
   const { tools } = asked
   const { volume, name, stackFile } = action
   const state = await tools.picture(asked.signal)
   const plan = await migrationPlan(asked.engine, state, action, tools, asked.signal)
+  if (action.copy === undefined) throw copyNotChosen(action, plan)
   const moved: string[] = []
   const warnings = new Set<string>()
   const pinned = [...plan.stops, ...plan.holds]
@@ -80,6 +82,21 @@ export async function migrateVolume(action: MigrateAction, asked: Asked): Promis
     undo: null,
     action,
   }
+}
+
+function copyNotChosen({ volume, name }: MigrateAction, { services }: MigrationPlan): AppError {
+  const hint = `Send "copy": true and an "image" to copy the data, or "copy": false to use ${name} without it.`
+  const dataRisks = services.map((service): DataRisk => ({
+    service: service.name,
+    volumes: [volume],
+    text: `${service.name} would mount ${name} instead of ${volume}.`,
+    detail: hint,
+  }))
+  return new AppError(
+    'data.atRisk',
+    `Nothing was changed. The request does not say whether to copy the data of ${volume} to ${name}.`,
+    { field: 'copy', hint, details: { dataRisks } },
+  )
 }
 
 const MAX_PARALLEL_TESTS = 8

@@ -37,7 +37,7 @@ it('backup rules and the stack file follow a migration to a CIFS share, and a ne
     device: '//files.invalid/team',
     o: 'username=ann,password=se,,cr$et-4711,vers=3.0',
   }
-  const migrate = { kind: 'volume.migrate', volume: 'm_data', name: 'm_team', options } as const
+  const migrate = { kind: 'volume.migrate', volume: 'm_data', name: 'm_team', options, copy: false } as const
   const preview = await demo.preview(migrate)
   expect(preview.stackFile?.after, JSON.stringify(preview.consequences)).toContain('${SHARE_PASSWORD_TEAM}')
   const migrated = await runToSuccess(demo, migrate)
@@ -63,6 +63,7 @@ it('the result warns if the stack file cannot be changed', async () => {
     volume: 'monitoring_prometheus',
     name: 'metrics',
     options: {},
+    copy: false,
   })
   expect(detail).toMatch(/next deploy.*monitoring_prometheus/)
 }, 120_000)

@@ -67,7 +67,7 @@ export async function migrationPlan(
     )
   const { name, driver, labels } = action
   const asked: VolumeWish = { name, driver, labels, options: realOptions(action, tools) }
-  if (action.copy && volumeKind(driver, asked.options) === 'tmpfs')
+  if (action.copy === true && volumeKind(driver, asked.options) === 'tmpfs')
     throw new AppError(
       'input.invalid',
       'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
@@ -80,8 +80,8 @@ export async function migrationPlan(
   const ids = [...new Set(scene.services.map(({ id }) => id))]
   if (ids.length === 0 && scene.held.length === 0)
     throw new AppError('engine.notFound', `No service mounts ${action.volume} and no reachable node has it.`)
-  if (action.copy) refuseUnreachableData(action, scene, state)
-  const copies = action.copy ? copiesOf(action, scene.held, asked) : []
+  if (action.copy === true) refuseUnreachableData(action, scene, state)
+  const copies = action.copy === true ? copiesOf(action, scene.held, asked) : []
   if (copies.length > 0 && (action.image ?? '') === '')
     throw new AppError('input.invalid', 'Copying needs an image with a shell.', { field: 'image' })
   const lost = new Set(scene.unreached.map(({ node }) => node.id))

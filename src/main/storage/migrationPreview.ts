@@ -137,7 +137,7 @@ export async function withStackFiles(
 
 function whatIsCopied(
   { scene: { held }, copies, inPlace, stops, wish }: MigrationPlan,
-  { copy, volume, name }: MigrateAction,
+  { copy = false, volume, name }: MigrateAction,
 ): Consequence[] {
   const nodesOf = (volumes: typeof held): string => listed(volumes.map(({ node }) => node.hostname))
   const left = held.filter((each) => !inPlace.includes(each))

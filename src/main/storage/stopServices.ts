@@ -64,6 +64,18 @@ export function stopping({ id, name, replicas, gainsLocalData }: StoppedService,
   }
 }
 
+/** Until the returned function is called, the recovery after a crash does not start these stopped services. */
+export function suspendRecovery(stops: readonly StoppedService[], noted: NotedTasks): () => void {
+  for (const { id, name } of stops) {
+    // Otherwise shutdown would take the removed entry for a service that was started again.
+    noted.note({ id, name, from: 0, to: 0 })
+    noted.forget(id)
+  }
+  return () => {
+    for (const { id, name, replicas } of stops) noted.note({ id, name, from: replicas, to: 0 })
+  }
+}
+
 /** Pins a service that is updated without being stopped. `startingAgain` removes the pin. */
 export function holding(
   { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,

@@ -97,8 +97,8 @@ export const migrateVolume = describeAction(
     volume: z.string().min(1),
     name: volumeName,
     ...made,
-    /** Copies what is in it, on each node that holds it. */
-    copy: z.boolean().default(false),
+    /** Copies the data on each node that holds it. Only a preview may omit this: `false` confirms that the data stays behind. */
+    copy: z.boolean().optional(),
     /** Only from these nodes, by id: where the new one is one share for all, the copies would mix. */
     copyFrom: z.array(node).max(500).optional(),
     /** What copies: an image with a shell and cp. Needed for `copy`. */
