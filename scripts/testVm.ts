@@ -1,5 +1,6 @@
 // `npm run test:vm`: what needs a kernel with NFS and IPVS, on a swarm within a virtual machine (e2e/lab/vm-lab.sh). Its
 // disk is made once; it boots in a minute or three and goes down at the end, however that comes.
+//   npm run test:vm -- restore     only files whose path contains this
 import { mkdirSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -36,6 +37,7 @@ await vm('up', 30 * minutes)
 await vm('exec', 5 * minutes, 'lab.sh', 'swarm')
 const { counts } = await vitest('vm', ['vm'], {
   env: { SWARMDECK_VM: folder, SWARMDECK_VM_ADDRESS: `${net}.2` },
+  files: process.argv.slice(2),
   show: true,
 })
 process.stdout.write(`${closingLine(counts)}\n`)
