@@ -67,7 +67,12 @@ describe.skipIf(!ready)('a rotation, on the lab', () => {
     const begun = await begin(secret)
     await lab.lab(harm, 'node1')
     try {
-      await program.until(begun, ({ detail }) => detail.startsWith('Waiting for the cluster'))
+      await program.until(begun, ({ state }) => state === 'running')
+      // Another manager may take over so quickly that the rotation never has to wait.
+      await program.until(
+        begun,
+        ({ state, detail }) => state === 'converged' || detail.startsWith('Waiting for the cluster'),
+      )
     } finally {
       await lab.lab(mend, 'node1')
     }
