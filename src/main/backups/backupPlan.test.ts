@@ -38,6 +38,8 @@ describe('a node that is down', () => {
   ])('fails the backup if a service %s', (_, more, tasks, volumes) => {
     const cluster = inventory([service('wiki', ['pages:/data'], more)], volumes, { down: 'node2', tasks })
     expect(kinds(planBackup(cluster, allData))).toContain('missing volumes of node2')
+    const selection = { ...only({ kind: 'database', service: 'db' }), reportedServices: ['wiki'] }
+    expect(kinds(planBackup(cluster, selection))).toContain('missing volumes of node2')
   })
 })
 

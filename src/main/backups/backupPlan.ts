@@ -86,8 +86,12 @@ export function planBackup(
   if (sources.length > 0) {
     const items = withoutDuplicates(sources.flatMap((source) => itemsOf(source, context)))
     const services = new Set(items.flatMap((item) => (item.kind === 'missing' ? [] : item.data.services)))
+    const reported = [...state.services.values()].filter(({ name }) => reportedServices.includes(name))
     return {
-      items: items.map((item) => markAbandoned(item, items, state, earlier)),
+      items: [
+        ...items.map((item) => markAbandoned(item, items, state, earlier)),
+        ...checkUnreadNodes(reported, false, context).failed,
+      ],
       excluded: [],
       unsupported: unsupported.filter(
         ({ service, excluded }) => reportedServices.includes(service) || (services.has(service) && !excluded),

@@ -18,7 +18,7 @@ export const backUpData = describeAction(
     sources: z.array(dataSource).max(2000),
     /** Without sources: only those of this stack, as it is when the backup runs. */
     stack: reference.optional(),
-    /** With sources: further selected services. Their unsupported mounts are reported, and none of their data is added. */
+    /** With sources: further selected services. Their unsupported mounts and unreachable nodes are reported, and none of their data is added. */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
     /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */

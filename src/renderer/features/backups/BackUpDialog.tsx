@@ -93,7 +93,9 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     const covered = new Set(reading?.data.flatMap((each) => (isWanted(wanted, each) ? each.services : [])))
     return wanted.names.filter((name) => !covered.has(name))
   }, [wanted, reading])
-  const isFound = wanted.kind === 'sources' || (reading !== null && (reading.ended || found.length > 0))
+  // The sources of selected services are fixed here, so they must include the slowest node's.
+  const isFound =
+    wanted.kind === 'sources' || reading?.ended === true || (wanted.kind === 'stack' && found.length > 0)
   const usual =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
   const destination = chosen ?? usual?.name ?? ''
@@ -149,10 +151,13 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         wanted.kind === 'stack' ? stack === wanted.name : wanted.names.includes(service),
       )
       .map(({ service, target }) => `${service} at ${target}`)
+    const unread = reading.nodes.flatMap(({ hostname, error: failure }) => (failure === null ? [] : hostname))
     return (
       <div className={classes.form}>
         <p className={classes.intro}>
-          {wantedWords(wanted)} has no named volume or database to back up.
+          No named volume or database was found for {wantedWords(wanted)}.
+          {unread.length > 0 &&
+            ` The volumes of ${unread.join(', ')} could not be read, so its data may be there.`}
           {unsupported.length > 0 &&
             ` These mounts are not supported, so their data is in no backup: ${unsupported.join(', ')}.`}
         </p>
