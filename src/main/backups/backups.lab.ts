@@ -148,11 +148,11 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     sql('CREATE TABLE IF NOT EXISTS held ()')
     // The dump has begun by the time it waits for this table.
     const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
-    const hold = 'BEGIN; LOCK TABLE held; SELECT pg_sleep(20)'
+    const hold = 'BEGIN; LOCK TABLE held; SELECT pg_sleep(40)'
     dockerOn(2, 'exec', '-d', db, 'psql', '-U', 'shop', '-d', 'shop', '-c', hold)
     const had = copies('shop_db').length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
-    await lab.until(running, ({ steps }) => /Reading shop_db: /.test(steps[0]?.detail ?? ''))
+    await eventually(() => expect(sql('SELECT count(*) FROM pg_locks WHERE NOT granted').trim()).toBe('1'))
     labScript('cut', 'node2')
     await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db broke off')))
     const left = copies('shop_db')
@@ -174,7 +174,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
         sources: [{ kind: 'database', service: 'shop_db' }],
       })
       expect(onNode1('find /mnt/small -type f').trim()).toBe('/mnt/small/.swarmdeck')
-      await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in \/mnt\/small/))
+      await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in its folder/))
     } finally {
       onNode1('umount /mnt/small')
     }

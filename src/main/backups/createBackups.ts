@@ -10,6 +10,7 @@ import type { Asked } from '../actions/define.ts'
 import { passes } from '../actions/follow.ts'
 import type { Glimpse } from '../actions/steps.ts'
 import { takeEach, type Place } from '../actions/takeEach.ts'
+import { execStream } from '../engine/execIn.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext } from './backUpVolume.ts'
 import type { KeptCopy, NewCopy } from './copies.ts'
@@ -142,14 +143,16 @@ async function* backUp(
 ): AsyncGenerator<Glimpse, KeptCopy> {
   for (let attempt = 1; ; attempt += 1) {
     let begun = false
+    // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
+    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart: () => (begun = true) }
     try {
       return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
         try {
           return await (item.kind === 'database'
-            ? backUpDatabase(item.data, context, reading, signal, attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS)
+            ? backUpDatabase(item.data, context, reading, signal, dump)
             : backUpVolume(item, context, reading, signal))
         } finally {
-          begun = reading.bytes > 0
+          begun ||= reading.bytes > 0
         }
       })
     } catch (error) {
@@ -169,7 +172,7 @@ async function backUpDatabase(
   { action, tools, steps, compressorOf }: BackupContext,
   reading: Reading,
   signal: AbortSignal,
-  timeoutMs: number,
+  { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
 ): Promise<KeptCopy> {
   const { name, kind, image } = data
   if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
@@ -196,9 +199,13 @@ async function backUpDatabase(
     volume: null,
   }
   const compressor = await compressorOf(host, signal)
+  const exec: typeof execStream = (...args) => {
+    onStart()
+    return (compressor === null ? execStream : compressedExec(compressor))(...args)
+  }
   const dump = dumpDatabase(
     await host.engine(signal),
-    { container: task.containerId, kind, name, ...(compressor && { exec: compressedExec(compressor) }) },
+    { container: task.containerId, kind, name, exec },
     signal,
   )
   return tools.copies.add(action.destination, copy, reading.count(dump), signal)

@@ -49,7 +49,8 @@ export function maskError(error: AppError, { name, place }: BackupDestination): 
   const escaped = values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
   const pattern = new RegExp(String.raw`[^\s@]+@\S*\w|(?<!\w)(?:${escaped.join('|')})(?!\w)`, 'gi')
   const mask = (text: string): string => text.replaceAll(pattern, `(${HIDDEN})`)
-  return new AppError(error.code, `Destination ${name}: ${mask(error.message)}`, { hint: mask(error.hint) })
+  const message = mask(error.message).replace(`(${HIDDEN}) on (${HIDDEN})`, 'its folder')
+  return new AppError(error.code, `Destination ${name}: ${message}`, { hint: mask(error.hint) })
 }
 
 /** Opens a place whose errors are masked. @param onError receives each error before it is masked */

@@ -112,7 +112,7 @@ function inWords(error: unknown, address: string, folder: string, path?: string)
   const text = typeof said === 'string' ? said : ''
   const where = `${folder} on ${address}`
   if (code === noFolder)
-    return new AppError('backup.destinationRefused', `There is no folder ${where}.`, {
+    return new AppError('backup.destinationRefused', `${where} does not exist.`, {
       cause: error,
       hint: 'Create the folder there, or mount its disk.',
     })
