@@ -6,7 +6,7 @@ import { consequence, listed } from '../actions/consequence.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
 import { dayOf } from '../cluster/recovery/recoveryScene.ts'
 import { readService } from '../live/rawService.ts'
-import { assessChanges } from '../operations/assessAction.ts'
+import { assessChanges } from '../services/assessChanges.ts'
 import { withStackFiles } from '../storage/migrationPreview.ts'
 import { movedSpec } from '../storage/moveService.ts'
 import {

@@ -10,7 +10,7 @@ import { takeSteps, type Glimpse, type Outcome, type Step } from '../actions/ste
 import type { Engine } from '../engine/engine.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { pullImage } from '../images/pullImage.ts'
-import { atRisk } from '../operations/atRisk.ts'
+import { atRisk } from '../services/atRisk.ts'
 import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
 import { startingAgain, stopping, suspendRecovery, type StoppedService } from '../storage/stopServices.ts'
 import { createVolume, holdersOf, removeVolume } from '../storage/volumeVerbs.ts'

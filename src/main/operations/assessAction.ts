@@ -5,37 +5,34 @@ import { recordIn } from '../../shared/appRecord.ts'
 import { meetsConstraints } from '../../shared/constraintMatch.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
-import type { Asked } from '../actions/define.ts'
 import { labelsOf } from '../apps/appSpec.ts'
 import { findService } from '../apps/beside.ts'
 import { specAfter, type AppAction } from '../apps/specAfter.ts'
 import { detaching } from '../databases/appAccess.ts'
 import { findDatabase } from '../databases/findDatabase.ts'
-import type { ClusterState } from '../live/clusterState.ts'
-import { patiently } from '../live/leaderless.ts'
-import { getNode, listNodes } from '../live/nodes.ts'
+import { getNode } from '../live/nodes.ts'
 import { imageOf, rawService, readService, type RawService, type RawSpec } from '../live/rawService.ts'
 import { rawServices } from '../live/rawServices.ts'
 import { listObjects } from '../live/swarmObjects.ts'
 import { readNode } from '../nodes/rawNode.ts'
 import { mergedLabels } from '../nodes/updateNode.ts'
 import { planRotation } from '../secrets/rotationPlan.ts'
-import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from '../services/assessData.ts'
+import {
+  assessChanges,
+  depsFor,
+  NO_ASSESSMENT,
+  readNodes,
+  type AssessedAction,
+  type AssessmentContext,
+} from '../services/assessChanges.ts'
+import { assessData } from '../services/assessData.ts'
 import { canonical, restartsTasks } from '../services/canonical.ts'
 import { readMountedTasks } from '../services/dataLocation.ts'
-import {
-  findMove,
-  maxTasksPerNode,
-  mountsOf,
-  replicaCount,
-  writableVolumes,
-  type SpecChange,
-} from '../services/dataRisk.ts'
+import { findMove, mountsOf, writableVolumes, type SpecChange } from '../services/dataRisk.ts'
 import { editedSpec } from '../services/edit.ts'
 import { namesFor } from '../services/specNames.ts'
 import { scaledTo } from '../storage/stopServices.ts'
 
-type Nodes = ReadonlyMap<string, SwarmNode>
 type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 'node.labels' | 'node.role'>
 type ServiceAction = ActionOf<
   'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
@@ -52,24 +49,13 @@ type RestartingAction = ActionOf<
   | 'database.remove'
 >
 
-interface Context extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
-  readonly state: ClusterState | null
-}
-
-export interface AssessedAction {
-  readonly assessments: readonly Assessment[]
-  readonly nodes: Nodes
-}
-
-const nothing: AssessedAction = { assessments: [], nodes: new Map() }
-
-export async function assessAction(action: Action, context: Context): Promise<AssessedAction> {
+export async function assessAction(action: Action, context: AssessmentContext): Promise<AssessedAction> {
   if (isServiceAction(action)) return assessChanges(await findServiceChanges(action, context), context)
   if (isAppAction(action)) return assessChanges(await findAppChanges(action, context), context)
   if (isNodeAction(action)) return assessNodeChange(action, context)
-  if (!isRestartingAction(action)) return nothing
+  if (!isRestartingAction(action)) return NO_ASSESSMENT
   const withData = await findServicesWithData(context)
-  if (withData.length === 0) return nothing
+  if (withData.length === 0) return NO_ASSESSMENT
   const restarted = new Set(await findRestarted(action, context))
   const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
   // An unmounted volume still counts: if the service moves, mounting it again would not bring its data back.
@@ -77,7 +63,10 @@ export async function assessAction(action: Action, context: Context): Promise<As
 }
 
 /** @returns names or ids */
-async function findRestarted(action: RestartingAction, context: Context): Promise<readonly string[]> {
+async function findRestarted(
+  action: RestartingAction,
+  context: AssessmentContext,
+): Promise<readonly string[]> {
   const { engine, signal } = context
   if (action.kind === 'cluster.rebalance') return action.services
   if (action.kind === 'volume.mount' || action.kind === 'volume.unmount') return [action.service]
@@ -103,23 +92,7 @@ const isNodeAction = (action: Action): action is NodeAction =>
     ? action.availability === 'drain'
     : /^node\.(?:drain|remove|labels|role)$/.test(action.kind)
 
-export async function assessChanges(all: readonly SpecChange[], context: Context): Promise<AssessedAction> {
-  const changes = all.filter(mayAffectData)
-  if (changes.length === 0) return nothing
-  const nodes = await readNodes(context)
-  const deps = depsFor(context, nodes)
-  const assessments = await assessData(changes, deps, context.signal)
-  // A pin would leave tasks pending if the nodes with the data cannot hold them all.
-  const unpinnable = assessments.filter(
-    ({ change: { isPinned, after }, location }) =>
-      isPinned === true && (replicaCount(after) ?? 0) > maxTasksPerNode(after) * location.nodes.length,
-  )
-  const unpinned = unpinnable.map(({ change }) => ({ ...change, isPinned: false }))
-  const rest = assessments.filter((each) => !unpinnable.includes(each))
-  return { assessments: [...rest, ...(await assessData(unpinned, deps, context.signal))], nodes }
-}
-
-async function findServiceChanges(action: ServiceAction, context: Context): Promise<SpecChange[]> {
+async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
   const known =
     state?.services.get(action.service) ??
@@ -140,7 +113,7 @@ async function findServiceChanges(action: ServiceAction, context: Context): Prom
   return [changedTo(service, after)]
 }
 
-async function findAppChanges(action: AppAction, context: Context): Promise<SpecChange[]> {
+async function findAppChanges(action: AppAction, context: AssessmentContext): Promise<SpecChange[]> {
   const service = await findService(context.engine, action.app, context.signal)
   if (service === null || writableVolumes(mountsOf(service.Spec)).length === 0) return []
   const labels = labelsOf(service.Spec)
@@ -162,10 +135,10 @@ const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecC
   restarts,
 })
 
-async function assessNodeChange(action: NodeAction, context: Context): Promise<AssessedAction> {
+async function assessNodeChange(action: NodeAction, context: AssessmentContext): Promise<AssessedAction> {
   const { engine, signal } = context
   const withData = await findServicesWithData(context)
-  if (withData.length === 0) return nothing
+  if (withData.length === 0) return NO_ASSESSMENT
   const before = await readNodes(context)
   const node = await getNode(engine, action.node, signal)
   const changed = await changeNode(action, node, context)
@@ -201,14 +174,14 @@ async function assessNodeChange(action: NodeAction, context: Context): Promise<A
 async function changeNode(
   action: NodeAction,
   node: SwarmNode,
-  { engine, signal }: Context,
+  { engine, signal }: AssessmentContext,
 ): Promise<SwarmNode> {
   if (action.kind === 'node.role') return { ...node, role: action.role }
   if (action.kind !== 'node.labels') return { ...node, availability: 'drain' }
   return { ...node, labels: { ...mergedLabels(await readNode(engine, node.id, signal), action) } }
 }
 
-async function findServicesWithData({ state, tools, signal }: Context): Promise<Service[]> {
+async function findServicesWithData({ state, tools, signal }: AssessmentContext): Promise<Service[]> {
   const { services } = state?.synced === true ? state : await tools.picture(signal)
   return [...services.values()].filter(
     ({ mode, data }) =>
@@ -221,24 +194,9 @@ async function findServicesWithData({ state, tools, signal }: Context): Promise<
 async function readUnchanged(
   services: readonly Service[],
   restarts: boolean,
-  { engine, signal }: Context,
+  { engine, signal }: AssessmentContext,
 ): Promise<SpecChange[]> {
   if (services.length === 0) return []
   const ids = services.map(({ id }) => id)
   return (await rawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
 }
-
-async function readNodes({ engine, signal }: Context): Promise<Nodes> {
-  const nodes = await patiently(() => listNodes(engine, signal), signal)
-  return new Map(nodes.map((node) => [node.id, node]))
-}
-
-const depsFor = ({ engine, tools, signal, lastLocation }: Context, nodes: Nodes): AssessmentDeps => ({
-  engine,
-  nodes,
-  lastLocation,
-  readVolumes: async (names, nodeIds) => {
-    const request = { volumes: new Set(names), ports: new Set<string>(), nodeIds }
-    return (await tools.stacks.nodes(tools.connection.id, '', request, signal)).volumes
-  },
-})
