@@ -2,9 +2,9 @@
 // desktop app imports it after its start, which the flags would slow down. Electron's own switch for such flags
 // reaches its pages only.
 import { setFlagsFromString } from 'node:v8'
+import { limitHeapGrowth } from './platform/garbageCollector.ts'
 
 // A large swarm is read as much text that is soon forgotten: where the room for new objects does not grow with it, the program keeps
 // a quarter less memory, at the same speed.
 setFlagsFromString('--semi-space-growth-factor=1')
-// Left alone, V8 lets garbage grow to three times what is in use before it collects, and keeps that room.
-setFlagsFromString('--heap-growing-percent=30')
+limitHeapGrowth()

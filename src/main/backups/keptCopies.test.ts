@@ -88,7 +88,7 @@ const nextDay = (): void => {
 }
 
 test('keeps a copy that zstd unpacks and that is read back as it was given', async () => {
-  const data = randomBytes(3_000_000)
+  const data = randomBytes(5_000_000)
   const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), signal)
 
   expect(copy.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)

@@ -6,6 +6,7 @@ import type { BackupManifest, DataKind } from '../../shared/model/backup.ts'
 import { isAvailable } from '../../shared/model/backupReading.ts'
 import { counted, listed } from '../actions/consequence.ts'
 import type { Log } from '../deps.ts'
+import { collectingBuffers } from '../platform/garbageCollector.ts'
 import type { BackupStore, KeptCopy } from './copies.ts'
 import type { DestinationBook, SeenCopy } from './destinationBook.ts'
 import { maskedPlace } from './destinationPrivacy.ts'
@@ -206,7 +207,7 @@ export function keptCopies({ book, destinations, log, now = () => new Date() }: 
         const written = encrypted
           ? crypted('encrypt', packed, passphraseOf(destination), asIs, signal)
           : packed
-        await place.write(path, stored.over(written), signal, earlier[0]?.storedBytes)
+        await place.write(path, collectingBuffers(stored.over(written)), signal, earlier[0]?.storedBytes)
         const bytes = 'zstd' in data ? data.bytes() : given.bytes
         const manifest: BackupManifest = {
           format: 1,

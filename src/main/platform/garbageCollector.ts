@@ -1,0 +1,53 @@
+// Tunes V8's garbage collector: for a small heap normally, and for throughput while large streams pass through the process.
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+/** By default, V8 lets garbage grow to three times the live heap before it collects, and keeps that memory. */
+const NORMAL_GROWTH_PERCENT = 30
+/** Buffers count toward the heap's limit, so a stream needs headroom for those between two minor collections. */
+const STREAMING_GROWTH_PERCENT = 300
+const COLLECTION_INTERVAL_BYTES = 4 * 2 ** 20
+
+let activeStreams = 0
+let collect: unknown
+
+export function limitHeapGrowth(): void {
+  const percent = activeStreams > 0 ? STREAMING_GROWTH_PERCENT : NORMAL_GROWTH_PERCENT
+  setFlagsFromString(`--heap-growing-percent=${percent}`)
+}
+
+/**
+ * Passes data through and frees its used buffers with minor collections. V8 would free them with dozens of full
+ * collections for each gigabyte, which take more CPU time than the rest of a backup.
+ */
+export async function* collectingBuffers(data: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let bytes = 0
+  let isLarge = false
+  try {
+    for await (const piece of data) {
+      yield piece
+      bytes += piece.length
+      if (bytes < COLLECTION_INTERVAL_BYTES) continue
+      bytes = 0
+      if (!isLarge) countStream(1)
+      isLarge = true
+      collectYoungObjects()
+    }
+  } finally {
+    if (isLarge) countStream(-1)
+  }
+}
+
+function countStream(change: 1 | -1): void {
+  activeStreams += change
+  limitHeapGrowth()
+}
+
+function collectYoungObjects(): void {
+  if (collect === undefined) {
+    // The flag adds `gc` only to contexts that are created afterward.
+    setFlagsFromString('--expose-gc')
+    collect = runInNewContext('globalThis.gc')
+  }
+  if (typeof collect === 'function') Reflect.apply(collect, undefined, [{ type: 'minor' }])
+}
