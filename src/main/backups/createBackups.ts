@@ -37,7 +37,7 @@ export async function createBackups(action: BackupAction, asked: Asked): Promise
   const { items } = plan
   let bytes = 0
   const unpauseCommands = new Map<string, string>()
-  const compressors = new Map<string, NodeCompressor | null>()
+  const formats = new Map<string, NodeCompressor['format'] | undefined>()
   const shared: Omit<BackupContext, 'steps'> = {
     action,
     tools,
@@ -48,8 +48,10 @@ export async function createBackups(action: BackupAction, asked: Asked): Promise
       else unpauseCommands.set(`${nodeId} ${volume}`, text)
     },
     compressorOf: async (host, signal) => {
-      if (!compressors.has(host.address)) compressors.set(host.address, await findCompressor(host, signal))
-      return compressors.get(host.address) ?? null
+      if (!formats.has(host.address)) formats.set(host.address, (await findCompressor(host, signal))?.format)
+      const format = formats.get(host.address)
+      // The shell is not cached, because a lost connection closes it for good.
+      return format === undefined ? null : { format, shell: await host.shell(signal) }
     },
   }
   const backups = items.map((item): Place => ({
@@ -141,10 +143,11 @@ async function* backUp(
   context: BackupContext,
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, KeptCopy> {
+  let begun = false
+  // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
+  const onStart = (): void => void (begun = true)
   for (let attempt = 1; ; attempt += 1) {
-    let begun = false
-    // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
-    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart: () => (begun = true) }
+    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
     try {
       return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
         try {
