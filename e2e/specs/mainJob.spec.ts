@@ -68,7 +68,8 @@ test(
 
     const url = `http://${lab.address('node1')}:8080/`
     await test.step('open its port', async () => {
-      await screen.main.getByRole('link', { name: /^http:.*:8080/ }).click()
+      // A slow manager is polled less often, so the new service can take a while to appear.
+      await screen.main.getByRole('link', { name: /^http:.*:8080/ }).click({ timeout: 90_000 })
       await expect.poll(() => desktop.openedExternally()).toEqual([url])
       expect(await (await fetch(url)).text()).toBe('web 2.0\n')
     })

@@ -148,12 +148,26 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     sql('CREATE TABLE IF NOT EXISTS held ()')
     // The dump has begun by the time it waits for this table.
     const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
-    const hold = 'BEGIN; LOCK TABLE held; SELECT pg_sleep(40)'
-    dockerOn(2, 'exec', '-d', db, 'psql', '-U', 'shop', '-d', 'shop', '-c', hold)
+    const psql = [db, 'psql', '-U', 'shop', '-d', 'shop', '-Atc']
+    const locks = (granted: boolean): string =>
+      dockerOn(
+        2,
+        'exec',
+        ...psql,
+        `SELECT count(*) FROM pg_locks WHERE relation = 'held'::regclass AND granted = ${granted}`,
+      ).trim()
+    dockerOn(2, 'exec', '-d', ...psql, 'BEGIN; LOCK TABLE held; SELECT pg_sleep(300)')
+    await eventually(() => expect(locks(true)).toBe('1'))
     const had = copies('shop_db').length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
-    await eventually(() => expect(sql('SELECT count(*) FROM pg_locks WHERE NOT granted').trim()).toBe('1'))
+    await eventually(async () => expect(locks(false), told(await lab.until(running, () => true))).toBe('1'))
     labScript('cut', 'node2')
+    dockerOn(
+      2,
+      'exec',
+      ...psql,
+      "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
+    )
     await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db broke off')))
     const left = copies('shop_db')
     labScript('heal', 'node2')
