@@ -1,6 +1,7 @@
 // The databases that can be added to an app: their images, versions and addresses. Pure.
 import { z } from 'zod'
 import { byName } from './byName.ts'
+import { databaseTags } from './imageTags.ts'
 
 export const databaseEngine = z.enum(['postgres', 'mariadb', 'redis', 'mongodb'])
 export type DatabaseEngine = z.infer<typeof databaseEngine>
@@ -22,7 +23,7 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
   postgres: {
     title: 'PostgreSQL',
     repository: 'postgres',
-    tags: ['18.6', '17.11', '16.15', '15.19'],
+    tags: databaseTags.postgres,
     majorParts: 1,
     port: 5432,
     scheme: 'postgresql',
@@ -31,7 +32,7 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
   mariadb: {
     title: 'MariaDB',
     repository: 'mariadb',
-    tags: ['12.3.2', '11.8.8', '11.4.12', '10.11.18'],
+    tags: databaseTags.mariadb,
     majorParts: 2,
     port: 3306,
     scheme: 'mysql',
@@ -40,7 +41,7 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
   redis: {
     title: 'Redis',
     repository: 'redis',
-    tags: ['8.10.1', '7.4.11'],
+    tags: databaseTags.redis,
     majorParts: 1,
     port: 6379,
     scheme: 'redis',
@@ -49,7 +50,7 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
   mongodb: {
     title: 'MongoDB',
     repository: 'mongo',
-    tags: ['8.0.29', '7.0.40'],
+    tags: databaseTags.mongo,
     majorParts: 2,
     port: 27_017,
     scheme: 'mongodb',

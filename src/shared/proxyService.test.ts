@@ -5,6 +5,7 @@ import {
   hasOtherOptions,
   isTooOldFor,
   proxyArgs,
+  proxyImage,
   proxyLabels,
   settingsIn,
 } from './proxyService.ts'
@@ -20,7 +21,7 @@ test('the commands say all that is set up', () => {
     '--mount type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock,readonly',
     '--mount type=volume,source=traefik-certificates,target=/certificates',
     '--constraint node.role==manager --constraint node.hostname==node1',
-    'traefik:v3.7.9 --global',
+    `${proxyImage} --global`,
     'caServer=https://acme-staging-v02.api.letsencrypt.org/directory',
   ])
     expect(service).toContain(part)

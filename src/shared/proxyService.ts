@@ -1,11 +1,11 @@
 // The service that runs Traefik in front of apps, made of its settings. Pure.
+import { pinnedImage, pinnedVersion } from './imageTags.ts'
 import { jsonLabel } from './jsonLabel.ts'
 import { proxySettings, type ProxySettings } from './model/proxy.ts'
 import { serviceDraft, type ServiceDraft } from './model/serviceSpec.ts'
 
-const version = '3.7.9'
-export const proxyVersion = `Traefik ${version}`
-export const proxyImage = `traefik:v${version}`
+export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
+export const proxyImage = pinnedImage('traefik')
 /** It speaks API 1.40 and newer. */
 export const oldestEngine = '19.03'
 export const proxyName = 'traefik'
