@@ -150,7 +150,7 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
       if (alerts.some(({ because, link }) => because === detail && link?.kind === 'stack')) break
 
     await deploy((await app.handlers.stacks.newestFiles({ connectionId, stack }, context)).source)
-    await newest({ outcome: 'done', detail: 'The newest commit was deployed by hand' })
+    await newest({ outcome: 'done', detail: 'The newest commit was deployed manually' })
     expect(await runs()).toHaveLength(4)
     expect(services()).not.toContain(`${stack}_worker`)
   }, 600_000)

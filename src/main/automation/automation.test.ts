@@ -12,8 +12,9 @@ import { alertBook, type AlertBook } from '../alerts/alertBook.ts'
 import { eventually } from '../live/lab/eventually.ts'
 import type { StackNews } from '../stacks/planNewest.ts'
 import { openStore, type Store } from '../store/store.ts'
-import { Automation, type Labelled, type Load } from './automation.ts'
+import { Automation } from './automation.ts'
 import { automationBook, type AutomationBook } from './automationBook.ts'
+import type { Labelled, Load } from './deps.ts'
 
 const caller = { via: 'browser', user: 'ada' } as const
 const found = { ruleName: 'Disk filling', severity: 'degraded', because: '', remedy: '', link: null } as const
@@ -113,8 +114,8 @@ function program(): Automation {
 }
 
 /** Adds a rule that is due so many milliseconds ago. */
-function due(rules: Automation, draft: AutomationDraft = nightly, ago = 0): string {
-  const { id, ...rule } = rules.add(draft, caller)
+function due(automation: Automation, draft: AutomationDraft = nightly, ago = 0): string {
+  const { id, ...rule } = automation.rules.add(draft, caller)
   book.save({ ...rule, id }, new Date(Date.now() - ago))
   return id
 }
@@ -122,10 +123,10 @@ const outcomes = (): string[] => book.runs('c1', 10).map(({ outcome }) => outcom
 
 describe('a rule on a schedule', () => {
   it('runs once when it is due, and keeps what came of it', async () => {
-    const rules = program()
-    const id = due(rules)
-    rules.look(new Date())
-    rules.look(new Date())
+    const automation = program()
+    const id = due(automation)
+    automation.check(new Date())
+    automation.check(new Date())
     expect(begun).toEqual([restart])
     expect(ruleIds).toEqual([id])
     expect(book.find(id)?.nextAt?.getUTCHours()).toBe(3)
@@ -139,47 +140,45 @@ describe('a rule on a schedule', () => {
   })
 
   it('is not begun again by the next program where one was killed in the middle', () => {
-    const rules = program()
-    due(rules)
-    rules.look(new Date())
-    program().look(new Date())
+    const automation = program()
+    due(automation)
+    automation.check(new Date())
+    program().check(new Date())
     expect(begun).toHaveLength(1)
-    expect(book.runs('c1', 10)).toMatchObject([
-      { outcome: 'failed', detail: 'Swarmdeck ended in the middle of it' },
-    ])
+    expect(book.runs('c1', 10)).toMatchObject([{ outcome: 'failed', code: 'interrupted' }])
   })
 
   it('that was missed is made up for once, or only noted', () => {
-    const rules = program()
-    due(rules, nightly, 3 * 24 * 3_600_000)
-    due(rules, { ...nightly, when: { ...atThree, catchUp: false } }, 3_600_000)
-    rules.look(new Date())
-    rules.look(new Date())
+    const automation = program()
+    due(automation, nightly, 3 * 24 * 3_600_000)
+    due(automation, { ...nightly, when: { ...atThree, catchUp: false } }, 3_600_000)
+    automation.check(new Date())
+    automation.check(new Date())
     expect(begun).toHaveLength(1)
     expect(outcomes().sort()).toEqual(['missed', 'running'])
   })
 
   it('says why its job does not start, until it does', () => {
-    const rules = program()
-    const id = due(rules)
-    rules.look(new Date())
+    const automation = program()
+    const id = due(automation)
+    automation.check(new Date())
     stalled = 'No node fits'
-    rules.look(new Date())
+    automation.check(new Date())
     expect(book.find(id)?.rule.problem?.text).toBe('The job is stalled. No node fits')
     stalled = null
-    rules.look(new Date())
+    automation.check(new Date())
     expect(book.find(id)?.rule.problem).toBeNull()
   })
 
   it('waits for a cluster that is out of reach', () => {
-    const rules = program()
-    const id = due(rules)
+    const automation = program()
+    const id = due(automation)
     isLive = false
-    rules.look(new Date())
+    automation.check(new Date())
     expect(outcomes()).toEqual([])
     expect(book.find(id)?.rule.problem?.text).toContain('Waiting for the cluster')
     isLive = true
-    rules.look(new Date())
+    automation.check(new Date())
     expect(book.find(id)?.rule.problem).toBeNull()
     expect(outcomes()).toEqual(['running'])
   })
@@ -188,13 +187,13 @@ describe('a rule on a schedule', () => {
     ['skip', ['skipped', 'running'], 1],
     ['wait', ['running', 'done'], 2],
   ] as const)('does not run beside itself: %s', async (overlap, then, times) => {
-    const rules = program()
-    const id = due(rules, { ...nightly, overlap })
-    rules.look(new Date())
+    const automation = program()
+    const id = due(automation, { ...nightly, overlap })
+    automation.check(new Date())
     const again = (): void => {
       const rule = book.find(id)?.rule
       if (rule !== undefined) book.save(rule, new Date())
-      rules.look(new Date())
+      automation.check(new Date())
     }
     again()
     if (overlap === 'wait') {
@@ -210,74 +209,74 @@ describe('a rule on a schedule', () => {
     ['an hour less', '2026-03-28T23:00Z'],
     ['an hour twice', '2026-10-24T23:00Z'],
   ])('runs once in the night that has %s', (_, from) => {
-    const rules = program()
+    const automation = program()
     const when = { ...atThree, cron: '30 2 * * *', timeZone: 'Europe/Berlin' }
     vi.useFakeTimers({ toFake: ['Date'], now: new Date(from) })
     onTestFinished(() => void vi.useRealTimers())
-    rules.add({ ...nightly, when }, caller)
+    automation.rules.add({ ...nightly, when }, caller)
     for (let step = 0; step < 48; step += 1) {
       vi.advanceTimersByTime(5 * 60_000)
-      rules.look(new Date())
+      automation.check(new Date())
     }
     expect(outcomes()).toEqual(['running'])
   })
 
   it('follows a clock that is put right, and does not run twice where it goes back by moments', () => {
-    const rules = program()
-    const id = due(rules)
+    const automation = program()
+    const id = due(automation)
     const now = new Date()
-    rules.look(now)
+    automation.check(now)
     const next = book.find(id)?.nextAt
     const rule = book.find(id)?.rule
-    rules.look(new Date(now.getTime() - 20_000))
+    automation.check(new Date(now.getTime() - 20_000))
     expect(book.find(id)?.nextAt).toEqual(next)
     if (rule !== undefined) book.save(rule, new Date(now.getTime() + 40 * 24 * 3_600_000))
-    rules.look(now)
+    automation.check(now)
     expect(book.find(id)?.nextAt).toEqual(next)
   })
 })
 
 it('a rule that waits for an alert runs when that begins, for the nodes that it is about', async () => {
-  const rules = program()
+  const automation = program()
   const freeSpace = action.parse({ kind: 'image.prune', nodes: ['*'] })
   const when = { kind: 'alert', rule: 'disk' } as const
   const full = (node: string, at = Date.now(), rule = 'disk'): void =>
     alerts.begin('c1', `${rule} ${node}`, { ...found, text: `${node} is full` }, at)
   full('n1')
-  const id = rules.add({ ...nightly, when, actions: [freeSpace], overlap: 'wait' }, caller).id
+  const id = automation.rules.add({ ...nightly, when, actions: [freeSpace], overlap: 'wait' }, caller).id
   full('n1', Date.now(), 'disk2')
-  rules.look(new Date())
+  automation.check(new Date())
   expect(begun).toEqual([])
   full('n2')
   full('n3')
-  rules.look(new Date())
+  automation.check(new Date())
   expect(book.latest(id)).toMatchObject({ why: 'n2 is full; 1 more alert', outcome: 'running' })
   expect(begun).toEqual([{ ...freeSpace, nodes: ['n2', 'n3'] }])
   // One that begins meanwhile has its turn.
   full('n4')
-  rules.look(new Date())
+  automation.check(new Date())
   end({})
   await eventually(() => expect(outcomes()).toEqual(['done']))
-  rules.look(new Date())
+  automation.check(new Date())
   expect(begun.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
   // Also where the program is killed before that, and where the clock was put back.
   full('n5', Date.now() - 3_600_000)
-  rules.look(new Date())
+  automation.check(new Date())
   const next = program()
-  next.look(new Date())
+  next.check(new Date())
   expect(begun.at(-1)).toEqual({ ...freeSpace, nodes: ['n5'] })
   end({})
   await eventually(() => expect(book.isRunning(id)).toBe(false))
-  for (const ago of [7_200_000, 7_198_000]) next.look(new Date(Date.now() - ago))
+  for (const ago of [7_200_000, 7_198_000]) next.check(new Date(Date.now() - ago))
   expect(begun).toHaveLength(3)
 })
 
 it('replicas follow the load, once for each measurement, as far as nodes have room', async () => {
-  const rules = program()
+  const automation = program()
   const scale: Action = { kind: 'service.scale', service: 'web', replicas: 2 }
   const when = { kind: 'load', figure: 'cpu', target: 50, min: 2, max: 10 } as const
-  const { id } = rules.add({ ...nightly, actions: [scale], when }, caller)
-  rules.look(new Date())
+  const { id } = automation.rules.add({ ...nightly, actions: [scale], when }, caller)
+  automation.check(new Date())
   let room = 9
   const why = ['node1 has 1 GiB of memory free, web reserves 2 GiB']
   const measured = (at: number, percent: number, replicas: number): Load => ({
@@ -287,17 +286,17 @@ it('replicas follow the load, once for each measurement, as far as nodes have ro
     roomFor: (more) => ({ placed: Math.min(more, room), why }),
   })
   load = measured(1, 100, 2)
-  rules.look(new Date())
-  rules.look(new Date())
+  automation.check(new Date())
+  automation.check(new Date())
   expect(begun).toEqual([{ ...scale, replicas: 4, from: 2 }])
   expect(book.latest(id)).toMatchObject({ why: 'CPU at 100 %' })
-  expect(() => rules.runNow(id)).toThrow('runs when the load asks for it')
+  expect(() => automation.runNow(id)).toThrow('runs only when the load changes')
   end({})
   await eventually(() => expect(book.isRunning(id)).toBe(false))
 
   room = 1
   load = measured(2, 100, 4)
-  rules.look(new Date())
+  automation.check(new Date())
   expect(begun.at(-1)).toEqual({ ...scale, replicas: 5, from: 4 })
   end({})
   await eventually(() => expect(book.isRunning(id)).toBe(false))
@@ -305,51 +304,51 @@ it('replicas follow the load, once for each measurement, as far as nodes have ro
   room = 0
   for (const [at, percent] of [50, 100, 100].entries()) {
     load = measured(3 + at, percent, 5)
-    rules.look(new Date())
+    automation.check(new Date())
   }
   expect(begun).toHaveLength(2)
   expect(outcomes()).toEqual(['skipped', 'done', 'done'])
   expect(book.find(id)?.rule.problem?.text).toBe(`No node has room for another task: ${why[0]}`)
   load = measured(6, 50, 5)
-  rules.look(new Date())
+  automation.check(new Date())
   expect(book.find(id)?.rule.problem).toBeNull()
   load = 'gone'
-  rules.look(new Date())
-  expect(book.find(id)?.rule.problem?.text).toBe('There is no service web with replicas')
+  automation.check(new Date())
+  expect(book.find(id)?.rule.problem?.code).toBe('serviceMissing')
 })
 
 it('labels of services make rules while that is on, and change and remove them', () => {
-  const rules = program()
+  const automation = program()
   const when = { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 5 } as const
   const names = (): string[] => book.rules('c1').map(({ rule }) => rule.name)
   const own = { kind: 'service.scale', service: 'own', replicas: 2 } as const
-  rules.add({ ...nightly, name: 'Mine', actions: [own], when }, caller)
+  automation.rules.add({ ...nightly, name: 'Mine', actions: [own], when }, caller)
   labelled = [
     { service: 'web', when },
     { service: 'own', when },
   ]
-  rules.look(new Date())
+  automation.check(new Date())
   expect(names()).toEqual(['Mine'])
-  rules.followLabels('c1', true)
+  automation.followLabels('c1', true)
   expect(names().sort()).toEqual(['Mine', 'Scale web between 2 and 5'])
-  expect([...rules.scaledByLoad('c1')].sort()).toEqual(['own', 'web'])
+  expect([...automation.scaledByLoad('c1')].sort()).toEqual(['own', 'web'])
   const made = book.rules('c1').find(({ rule }) => rule.fromLabels)?.rule.id ?? ''
-  expect(() => rules.change(made, { on: false })).toThrow('comes from labels')
-  expect(() => rules.remove(made)).toThrow('comes from labels')
+  expect(() => automation.rules.change(made, { on: false })).toThrow('comes from labels')
+  expect(() => automation.rules.remove(made)).toThrow('comes from labels')
   labelled = [{ service: 'web', when: { ...when, max: 9 } }]
-  rules.look(new Date(Date.now() + 60_000))
+  automation.check(new Date(Date.now() + 60_000))
   expect(names()).toContain('Scale web between 2 and 9')
-  rules.followLabels('c1', false)
+  automation.followLabels('c1', false)
   expect(names()).toEqual(['Mine'])
 })
 
 it('a rule that runs once goes when it has succeeded', async () => {
-  const rules = program()
-  const id = due(rules, { ...nightly, when: { ...atThree, once: true } })
-  rules.look(new Date())
+  const automation = program()
+  const id = due(automation, { ...nightly, when: { ...atThree, once: true } })
+  automation.check(new Date())
   end({ state: 'failed' })
   await eventually(() => expect(outcomes()).toEqual(['failed']))
-  rules.runNow(id)
+  automation.runNow(id)
   end({})
   await eventually(() => expect(book.find(id)).toBeNull())
 })
@@ -358,15 +357,15 @@ describe('a stack that follows its branch', () => {
   const deploy: Action = { kind: 'stack.deployNewest', stack: 'shop' }
   const commit = (name: string) => ({ commit: name.repeat(40), subject: 'Redirect www', by: 'mia', at: '' })
   const waits = (name: string): StackNews => ({ commits: [commit(name)], deployedAt: null })
-  function following(): { rules: Automation; id: string; look: () => Promise<void> } {
-    const rules = program()
-    const { id } = rules.add({ ...nightly, actions: [deploy], when: { kind: 'commit' } }, caller)
-    const look = async () => rules.followed()[0]?.look(new AbortController().signal, false)
-    return { rules, id, look }
+  function following(): { automation: Automation; id: string; look: () => Promise<void> } {
+    const automation = program()
+    const { id } = automation.rules.add({ ...nightly, actions: [deploy], when: { kind: 'commit' } }, caller)
+    const look = async () => automation.followed()[0]?.look(new AbortController().signal, false)
+    return { automation, id, look }
   }
 
   it('deploys each commit once, whatever comes of it', async () => {
-    const { rules, id, look } = following()
+    const { automation, id, look } = following()
     await look()
     expect(begun).toEqual([])
     news = waits('a')
@@ -375,35 +374,35 @@ describe('a stack that follows its branch', () => {
     expect(begun).toEqual([deploy])
     expect(book.latest(id)).toMatchObject({ why: 'commit aaaaaaa “Redirect www” by mia' })
     end(new AppError('stack.blocked', 'The newest files of shop would remove shop_worker.'))
-    await eventually(() => expect(rules.failures('c1')).toHaveLength(1))
+    await eventually(() => expect(automation.failures('c1')).toHaveLength(1))
     await look()
     expect(begun).toHaveLength(1)
     // Somebody looks at the plan, and deploys it.
     news = { commits: [], deployedAt: new Date(Date.now() + 1).toISOString() }
     await look()
-    expect(rules.failures('c1')).toEqual([])
+    expect(automation.failures('c1')).toEqual([])
   })
 
   it('leaves a commit to whoever is quicker, and looks again', async () => {
-    const { rules, look } = following()
+    const { automation, look } = following()
     news = waits('a')
     await look()
     end(new AppError('engine.conflict', 'shop_web changed since the plan was made.'))
     await eventually(() => expect(outcomes()).toEqual(['skipped']))
-    expect(rules.failures('c1')).toEqual([])
+    expect(automation.failures('c1')).toEqual([])
     await look()
     expect(begun).toHaveLength(2)
   })
 
   it('says that its repository is out of reach, and alerts after an hour', async () => {
-    const { rules, id, look } = following()
+    const { automation, id, look } = following()
     news = new AppError('git.failed', 'git.example could not be read.')
     await look()
     expect(book.find(id)?.rule.problem).toMatchObject({ text: 'git.example could not be read.' })
-    expect(rules.failures('c1')).toEqual([])
+    expect(automation.failures('c1')).toEqual([])
     const since = new Date(Date.now() - 3_600_000).toISOString()
-    book.note(id, { text: 'git.example could not be read.', since })
-    expect(rules.failures('c1')).toMatchObject([{ because: 'git.example could not be read.' }])
+    book.note(id, { code: 'repository', text: 'git.example could not be read.', since })
+    expect(automation.failures('c1')).toMatchObject([{ because: 'git.example could not be read.' }])
     news = waits('a')
     await look()
     expect(book.find(id)?.rule.problem).toBeNull()
@@ -411,37 +410,37 @@ describe('a stack that follows its branch', () => {
 })
 
 it('a failure is told until the next run succeeds', async () => {
-  const rules = program()
-  const id = due(rules)
-  rules.look(new Date())
+  const automation = program()
+  const id = due(automation)
+  automation.check(new Date())
   end(new AppError('engine.notFound', 'There is no service web.'))
   await eventually(() =>
-    expect(rules.failures('c1')).toMatchObject([{ because: 'There is no service web.' }]),
+    expect(automation.failures('c1')).toMatchObject([{ because: 'There is no service web.' }]),
   )
-  rules.runNow(id)
-  expect(() => rules.runNow(id)).toThrow('Restart web is still running.')
+  automation.runNow(id)
+  expect(() => automation.runNow(id)).toThrow('Restart web is still running.')
   end({})
   await eventually(() => expect(outcomes()).toEqual(['done', 'failed']))
-  expect(rules.failures('c1')).toEqual([])
+  expect(automation.failures('c1')).toEqual([])
 })
 
 it('what holds a secret, or makes sense only once, is no rule', () => {
-  const rules = program()
+  const automation = program()
   expect(() =>
-    rules.add({ ...nightly, actions: [{ kind: 'service.remove', service: 'web' }] }, caller),
-  ).toThrow('cannot run by itself')
+    automation.rules.add({ ...nightly, actions: [{ kind: 'service.remove', service: 'web' }] }, caller),
+  ).toThrow('cannot run automatically')
 })
 
 it('a version that was rolled back is passed over by the next run', async () => {
-  const rules = program()
+  const automation = program()
   const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0.0', newest: 'patch' })
-  const id = due(rules, { ...nightly, actions: [update] })
-  rules.look(new Date())
+  const id = due(automation, { ...nightly, actions: [update] })
+  automation.check(new Date())
   end({
     state: 'rolledBack',
     action: action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0.2' }),
   })
   await eventually(() => expect(outcomes()).toEqual(['failed']))
-  rules.runNow(id)
+  automation.runNow(id)
   expect(begun.at(-1)).toEqual({ ...update, except: ['web:1.0.2'] })
 })

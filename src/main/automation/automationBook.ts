@@ -14,9 +14,9 @@ export interface KeptRule {
   readonly rule: AutomationRule
   readonly nextAt: Date | null
 }
-export type Outcome = Pick<AutomationRun, 'outcome' | 'detail' | 'log' | 'again'>
+export type Outcome = Pick<AutomationRun, 'outcome' | 'code' | 'detail' | 'log' | 'again'>
 /** Why it runs. */
-export type Reason = Pick<AutomationRun, 'why' | 'commit'>
+export type Reason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 
 /** Every function throws `store.failed` where SQLite does. */
 export interface AutomationBook {
@@ -24,7 +24,7 @@ export interface AutomationBook {
   find(id: string): KeptRule | null
   save(rule: AutomationRule, nextAt: Date | null): void
   remove(id: string): void
-  /** Keeps why its repository cannot be asked; null: it can. */
+  /** Stores or clears a rule's problem. */
   note(id: string, problem: AutomationRule['problem']): void
   /** Notes a run and when the rule is due next or which alerts it has answered, all or nothing: what was begun is never begun again. */
   begin(rule: AutomationRule, reason: Reason, nextAt: Date | null, ended?: Outcome): number
@@ -55,6 +55,14 @@ const runRow = z.object({
   ended_at: z.string().nullable(),
   document: z.string(),
 })
+
+/** Runs stored by earlier releases have only `why`. These values are frozen, whatever newer runs say. */
+function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
+  if (commit !== undefined) return 'commit'
+  if (why === 'schedule') return 'schedule'
+  if (why === 'schedule, late') return 'catchUp'
+  return why === 'by hand' ? 'manual' : 'unknown'
+}
 
 export function automationBook(database: DatabaseSync, lives?: (pid: number) => boolean): AutomationBook {
   const own = thisProgram()
@@ -88,8 +96,10 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
             ended_at: endedAt,
             document,
           } = runRow.parse(each)
+          const fields = z.looseObject({}).parse(JSON.parse(document))
           const { data } = automationRun.safeParse({
-            ...z.looseObject({}).parse(JSON.parse(document)),
+            trigger: legacyTrigger(fields),
+            ...fields,
             id,
             ruleId,
             beganAt,

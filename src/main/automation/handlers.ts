@@ -57,7 +57,7 @@ export function automationHandlers(
     },
     add: async (draft, { caller }) => {
       refuseReadOnly(clusters.connection(draft.connectionId))
-      const rule = automation.add(draft, caller)
+      const rule = automation.rules.add(draft, caller)
       recordRuleChange(parts, caller, rule, 'rule.add', 'rule created')
       return rule
     },
@@ -65,7 +65,7 @@ export function automationHandlers(
       const rule = find(id)
       if (rule !== undefined && to.actions !== undefined)
         refuseReadOnly(clusters.connection(rule.connectionId))
-      automation.change(id, to)
+      automation.rules.change(id, to)
       const isSwitch = to.on !== undefined && Object.keys(to).length === 1
       recordRuleChange(
         parts,
@@ -77,7 +77,7 @@ export function automationHandlers(
     },
     remove: async ({ id }, { caller }) => {
       const rule = find(id)
-      automation.remove(id)
+      automation.rules.remove(id)
       recordRuleChange(parts, caller, rule, 'rule.remove', 'rule removed')
     },
     run: async ({ id }, { caller }) => {

@@ -1,7 +1,7 @@
 // Labels by which services ask to be scaled by their load, as other autoscalers for Swarm know them.
 import { byLoad } from '../../shared/model/automation.ts'
 import type { Service } from '../../shared/model/service.ts'
-import type { Labelled } from './automation.ts'
+import type { Labelled } from './deps.ts'
 
 const label = 'swarm.autoscaler'
 

@@ -1,34 +1,30 @@
 // Rules: what runs by itself, on a schedule or when an alert begins.
 import { isLive } from '../../shared/model/connection.ts'
 import { highestRole } from '../../shared/access.ts'
-import { roleOf, type Action } from '../../shared/actions/index.ts'
+import { roleOf } from '../../shared/actions/index.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/model/operation.ts'
-import { isJob, type Service } from '../../shared/model/service.ts'
 import type { ActionTools } from '../actions/accepted.ts'
-import { counted } from '../actions/consequence.ts'
-import { readTasks } from '../actions/readTasks.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
 import { ruleUser, type Failure } from '../alerts/failures.ts'
 import { oldMs, shareOf } from '../alerts/observe.ts'
 import { mostOf } from '../alerts/preview.ts'
-import type { ClusterState } from '../live/clusterState.ts'
 import type { Core } from '../live/core.ts'
-import { readLogs } from '../live/logs.ts'
-import type { EngineOf } from '../live/logs/follow.ts'
 import type { Metrics } from '../metrics/metrics.ts'
 import type { Operations } from '../operations/operations.ts'
 import { roomFor } from '../services/roomFor.ts'
 import type { Lease } from '../store/lease.ts'
-import { Automation, type AutomationParts } from './automation.ts'
+import { Automation } from './automation.ts'
 import { automationBook } from './automationBook.ts'
+import type { AutomationDeps } from './deps.ts'
+import { findService } from './findService.ts'
 import { actionsAfterMove, type DataMove } from './followMove.ts'
 import { automationHandlers, recordRuleChange } from './handlers.ts'
+import { jobRuns } from './jobRuns.ts'
 import { labelledIn } from './labelledIn.ts'
 import { previewLoad } from './previewLoad.ts'
 import { partsOfRule } from '../../shared/model/automation.ts'
-import { tidyJob } from './tidyJob.ts'
+import { runOperation } from './runOperation.ts'
 
 declare module '../actions/accepted.ts' {
   interface ActionTools {
@@ -42,62 +38,27 @@ interface Parts {
   readonly alerts: Pick<AlertBook, 'after' | 'newestId'>
   /** As measured last. */
   readonly metrics: Pick<Metrics, 'latest' | 'past'>
-  readonly commits: AutomationParts['commits']
+  readonly commits: AutomationDeps['commits']
 }
 
 const dayMs = 24 * 3_600_000
-const tidyMs = 60_000
-
-const serviceIn = ({ services }: Pick<ClusterState, 'services'>, reference: string): Service | undefined =>
-  services.get(reference) ?? [...services.values()].find(({ name }) => name === reference)
 
 export function openAutomation(
   { deps, store, clusters, nodeLinks, self, work }: Core,
   { operations, alerts, metrics, commits }: Parts,
 ) {
-  const jobOf = (connectionId: string, action: Action): Service | null => {
-    if (action.kind !== 'service.restart') return null
-    const picture = clusters.picture(connectionId)
-    const found = picture === null ? undefined : serviceIn(picture, action.service)
-    return found !== undefined && isJob(found) ? found : null
-  }
-  /** On the nodes of the run that has just ended. @returns lines for its log */
-  const tidy = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
-    const signal = AbortSignal.any([closing, AbortSignal.timeout(tidyMs)])
-    try {
-      const engine = await clusters.engine(connectionId, signal)
-      const names = { service: () => job, nodeName: () => undefined }
-      const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, names, signal)
-      const counts = await Promise.all(
-        [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
-          const host = await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal)
-          return tidyJob(await host.engine(signal), job.id, signal)
-        }),
-      )
-      const count = counts.reduce((sum, each) => sum + each, 0)
-      return count === 0 ? [] : [`Removed ${counted(count, 'container')} of earlier runs`]
-    } catch (error) {
-      return [
-        `Containers of earlier runs were not removed: ${error instanceof Error ? error.message : String(error)}`,
-      ]
-    }
-  }
+  const jobs = jobRuns({ clusters, nodeLinks })
   const book = automationBook(store.database)
   const automation = new Automation({
     book,
     run: async (connectionId, action, caller, signal) => {
-      const ended = await runToItsEnd(operations, connectionId, action, caller)
-      const job = jobOf(connectionId, action)
-      if (job === null || signal.aborted) return ended
-      const output = await outputOf(ended, (until) => clusters.engine(connectionId, until), signal)
-      const at = new Date().toISOString()
-      const tidied = (await tidy(connectionId, job, signal)).map((text) => ({ at, text }))
-      return { ...ended, log: [...ended.log, ...tidied, ...output] }
+      const operation = await runOperation(operations, connectionId, action, caller, signal)
+      return jobs.finish(connectionId, action, operation, signal)
     },
     loadOf: (connectionId, name, figure) => {
       const picture = clusters.completePicture(connectionId)
       const measured = metrics.latest(connectionId)
-      const service = picture === null ? undefined : serviceIn(picture, name)
+      const service = picture === null ? undefined : findService(picture, name)
       if (!isLive(picture)) return null
       if (service?.mode.kind !== 'replicated') return 'gone'
       if (measured === null) return null
@@ -119,11 +80,8 @@ export function openAutomation(
       const picture = clusters.picture(connectionId)
       return isLive(picture) ? [...picture.services.values()].flatMap((each) => labelledIn(each) ?? []) : null
     },
-    isUnderWay: (connectionId, action) => (jobOf(connectionId, action)?.running ?? 0) > 0,
-    stalled: (connectionId, action) => {
-      const job = jobOf(connectionId, action)
-      return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task starts') : null
-    },
+    isUnderWay: jobs.isRunning,
+    stalled: jobs.stallReason,
     isLive: (connectionId) => isLive(clusters.picture(connectionId)),
     alertsAfter: (connectionId, ruleId, mark) =>
       alerts.after(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({
@@ -159,7 +117,7 @@ export function openAutomation(
         { automation, clusters, audit: store.audit, find: (id) => book.find(id)?.rule },
         async ({ connectionId, service: reference, when, range }, { signal }) => {
           const state = await clusters.get(connectionId).feed.synced(signal)
-          const service = serviceIn(state, reference)
+          const service = findService(state, reference)
           if (service?.mode.kind !== 'replicated')
             throw new AppError('engine.notFound', `There is no service ${reference} that can be scaled.`)
           const subject = { kind: 'service', id: service.id } as const
@@ -207,49 +165,4 @@ export function openAutomation(
     countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
     close: () => automation.close(),
   }
-}
-
-/** The last lines that a job wrote in this run. */
-async function outputOf(
-  { target, startedAt }: Operation,
-  engineOf: EngineOf,
-  signal: AbortSignal,
-): Promise<Operation['log']> {
-  if (target.id === null) return []
-  const query = {
-    target: { kind: 'service', id: target.id },
-    follow: false,
-    tail: 20,
-    since: startedAt,
-  } as const
-  const lines: Operation['log'] = []
-  try {
-    for await (const item of readLogs(engineOf, query, signal))
-      if (item.kind === 'lines') lines.push(...item.lines.map(({ at, text }) => ({ at, text })))
-  } catch (error) {
-    const text = `Its output could not be read: ${error instanceof Error ? error.message : String(error)}`
-    lines.push({ at: new Date().toISOString(), text })
-  }
-  return lines.slice(-20)
-}
-
-/** Needs no signal: shutdown ends every operation. */
-async function runToItsEnd(
-  operations: Operations,
-  connectionId: string,
-  action: Action,
-  caller: Caller,
-): Promise<Operation> {
-  const begun = await operations.run(connectionId, action, caller)
-  if (begun.state !== 'running') return begun
-  for await (const { reset, operations: changed, removed } of operations.watch(
-    new AbortController().signal,
-  )) {
-    const now = changed.find(({ id }) => id === begun.id)
-    if (now !== undefined && now.state !== 'running') return now
-    // Cleared from the list at the very moment that it ended.
-    if (removed.includes(begun.id) || (reset && now === undefined))
-      return { ...begun, state: 'detached', detail: 'It was cleared before its end was seen' }
-  }
-  throw new AppError('internal', 'The stream of operations ended unexpectedly.')
 }

@@ -48,6 +48,30 @@ const when = z.discriminatedUnion('kind', [
 const alertMark = z.object({ id: z.number().int(), since: z.iso.datetime() })
 export type AlertMark = z.infer<typeof alertMark>
 
+export const ruleProblem = z.object({
+  /** `unknown`: stored by an earlier or a later release. */
+  code: z
+    .enum([
+      'clusterUnreachable',
+      'previousRun',
+      'jobStalled',
+      'serviceMissing',
+      'alertRuleMissing',
+      'noCapacity',
+      'staleData',
+      'repository',
+      'tokenRevoked',
+      'tokenExpired',
+      'internal',
+      'unknown',
+    ])
+    .catch('unknown'),
+  /** For people. Code must not compare it. */
+  text: z.string(),
+  since: z.iso.datetime(),
+})
+export type RuleProblem = z.infer<typeof ruleProblem>
+
 export const automationRule = z.object({
   id: z.string(),
   connectionId: z.string(),
@@ -59,12 +83,14 @@ export const automationRule = z.object({
   actions: z.array(action).min(1).max(200),
   /** What becomes of a run that is due while the last one goes on. */
   overlap: z.enum(['skip', 'wait']).default('skip'),
-  /** Who made it. */
+  /** The name of the owner: the person who created, last edited or last enabled the rule. */
   by: z.string(),
+  /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
+  tokenId: z.string().nullable().optional(),
   /** Labels of a service ask for it: it is changed there. */
   fromLabels: z.boolean().default(false),
-  /** What keeps it from its work, as a repository out of reach, and since when. */
-  problem: z.object({ text: z.string(), since: z.iso.datetime() }).nullable().default(null),
+  /** Why the rule cannot do its work, such as an unreachable repository. */
+  problem: ruleProblem.nullable().default(null),
   /** Of a rule that waits for an alert. */
   answered: alertMark.optional(),
 })
@@ -73,6 +99,7 @@ export type AutomationRule = z.infer<typeof automationRule>
 export const automationDraft = automationRule.omit({
   id: true,
   by: true,
+  tokenId: true,
   fromLabels: true,
   problem: true,
   answered: true,
@@ -87,7 +114,9 @@ export const automationRun = z.object({
   id: z.number().int(),
   ruleId: z.string(),
   ruleName: z.string(),
-  /** Why it ran, as in `schedule` or `by hand`. */
+  /** What started the run. `catchUp`: the schedule, late. `unknown`: stored by an earlier or a later release. */
+  trigger: z.enum(['schedule', 'catchUp', 'manual', 'alert', 'load', 'commit', 'unknown']).catch('unknown'),
+  /** The trigger for people, such as `by hand` or the text of the alert. */
   why: z.string(),
   /** The one that it was to deploy. */
   commit: z.string().optional(),
@@ -95,6 +124,13 @@ export const automationRun = z.object({
   endedAt: z.iso.datetime().nullable(),
   /** `skipped`: the last one still went on. `missed`: nothing watched when it was due. */
   outcome: z.enum(['running', 'done', 'failed', 'skipped', 'missed']),
+  /** Why the run failed or was skipped. Runs stored by earlier releases have no code. */
+  code: z
+    .enum(['actionFailed', 'timeout', 'interrupted', 'cancelled', 'conflict', 'overlap', 'noCapacity'])
+    .optional()
+    .catch(undefined),
+  /** Of the first command or job that failed. */
+  exitCode: z.number().int().optional(),
   /** How it ended, one clause. */
   detail: z.string(),
   /** The last lines of what it did. */

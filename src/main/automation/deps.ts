@@ -1,0 +1,56 @@
+// What the rules, their triggers and the runner need from the rest of Swarmdeck.
+import type { Action } from '../../shared/actions/index.ts'
+import type { Caller } from '../../shared/contract/index.ts'
+import type { AlertMark, AutomationRule, ByLoad } from '../../shared/model/automation.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import type { Log } from '../deps.ts'
+import type { Room } from '../services/roomFor.ts'
+import type { StackNews } from '../stacks/planNewest.ts'
+import type { AutomationBook } from './automationBook.ts'
+import type { Seen } from './replicasByLoad.ts'
+
+export interface AutomationDeps {
+  readonly book: AutomationBook
+  /** Runs an action and waits for its result. Aborting `signal` stops the operation. */
+  readonly run: (
+    connectionId: string,
+    action: Action,
+    caller: Caller,
+    signal: AbortSignal,
+  ) => Promise<Operation>
+  /** The latest measurement, null if there is none, or `gone` if the service does not exist. */
+  readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | 'gone' | null
+  /** Services with autoscaler labels, or null if the cluster is not connected. */
+  readonly labelled: (connectionId: string) => readonly Labelled[] | null
+  /** Whether the action would restart a job that is still running, no matter who started it. */
+  readonly isUnderWay: (connectionId: string, action: Action) => boolean
+  /** If the action runs a job and none of its tasks can start, the reason. */
+  readonly stalled: (connectionId: string, action: Action) => string | null
+  readonly isLive: (connectionId: string) => boolean
+  /** The alerts of one alert rule that were raised after `mark`, oldest first. */
+  readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertMark) => readonly RaisedAlert[]
+  readonly newestAlertId: () => number
+  /** The undeployed commits on a stack's branch, newest first, and the time of its last deploy from Git. */
+  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews>
+  /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
+  readonly track: (rule: AutomationRule, run: () => Promise<void>) => Promise<void>
+  readonly caller: Caller
+  readonly log: Log
+}
+
+export interface RaisedAlert extends Readonly<AlertMark> {
+  readonly text: string
+  /** Null if the alert is not about a node. */
+  readonly nodeId: string | null
+}
+
+export interface Load extends Seen {
+  /** How many of `more` additional tasks fit on the nodes, and why the rest do not. */
+  readonly roomFor: (more: number) => Pick<Room, 'placed' | 'why'>
+}
+
+/** A service whose labels request autoscaling. */
+export interface Labelled {
+  readonly service: string
+  readonly when: ByLoad
+}
