@@ -168,3 +168,17 @@ export type Service = z.infer<typeof service>
 
 export const isJob = (service: Pick<Service, 'mode'>): boolean =>
   service.mode.kind === 'replicated-job' || service.mode.kind === 'global-job'
+
+/** Marks a service that Swarmdeck has run as a job, because it no longer has 0 replicas afterward. */
+export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
+
+/** A regular service that is used as a job, in the style of swarm-cronjob: Docker never restarts it, and each restart is one run. */
+export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
+  restart === 'none' &&
+  !isJob({ mode }) &&
+  ((mode.kind === 'replicated' && mode.replicas === 0) ||
+    labels[RUN_ONCE_LABEL] === 'true' ||
+    labels['swarm.cronjob.schedule'] !== undefined)
+
+export const runsToCompletion = (service: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
+  isJob(service) || isRunOnce(service)

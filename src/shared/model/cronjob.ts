@@ -1,0 +1,21 @@
+// Rules that Swarmdeck offers for services with the labels of swarm-cronjob.
+import { z } from 'zod'
+import { automationDraft } from './automation.ts'
+
+export const cronjobProposal = z.object({
+  service: z.string(),
+  /** The value of `swarm.cronjob.schedule`. */
+  label: z.string(),
+  /** Null if the labels cannot become a rule; `problem` then explains why. */
+  rule: automationDraft.omit({ connectionId: true, on: true }).nullable(),
+  problem: z.string().nullable(),
+})
+export type CronjobProposal = z.infer<typeof cronjobProposal>
+
+export const cronjobProposals = z.object({
+  /** Services that already have a rule are left out. */
+  proposals: z.array(cronjobProposal),
+  /** Set while swarm-cronjob itself runs in the cluster, because a job with a rule then runs twice. */
+  warning: z.string().nullable(),
+})
+export type CronjobProposals = z.infer<typeof cronjobProposals>
