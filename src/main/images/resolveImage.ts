@@ -17,6 +17,8 @@ export interface ResolvedImage {
   readonly isLoginRefused?: boolean
   /** That the registry has no such image for who asks, in a clause: only a node that has it already can run it. */
   readonly missing?: string
+  /** Set if the lookup failed. Unattended work must stop then. `reason` is a clause. */
+  readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
 }
 
 const distribution = z.looseObject({
@@ -49,7 +51,7 @@ export async function resolveImage(
       signal.throwIfAborted()
       const because = `${registry} refuses the login that is known here for it`
       return open === null
-        ? { ...unresolved(image, `${because}: ${wordsOf(error)}`), isLoginRefused: true }
+        ? { ...unresolved(image, 'refused', `${because}: ${wordsOf(error)}`), isLoginRefused: true }
         : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up without one.` }
     }
     const isMissing =
@@ -59,9 +61,10 @@ export async function resolveImage(
         ? `${registry} has no image ${image}`
         : `${registry} has no image ${image}, or shows it only with a login. No login for ${registry} is known here`
       const warning = `Only nodes that have the image already can run it, and no digest is recorded: ${missing}.`
-      return { image, platforms: null, missing, warning }
+      const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
+      return { image, platforms: null, missing, warning, failure }
     }
-    return unresolved(image, wordsOf(error))
+    return unresolved(image, 'unreachable', wordsOf(error))
   }
 }
 
@@ -73,8 +76,13 @@ const noSuchImage =
   /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
 const wordsOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-const unresolved = (image: string, reason: string): ResolvedImage => ({
+export const unresolved = (
+  image: string,
+  kind: 'unreachable' | 'refused',
+  reason: string,
+): ResolvedImage => ({
   image,
+  failure: { kind, reason },
   platforms: null,
   warning: `${image} could not be looked up in its registry, so no digest is recorded: each node pulls it by itself, and nodes may run different versions. ${reason}`,
 })

@@ -1,9 +1,12 @@
-// Keeps a plain update from giving an app's database an image that cannot be trusted with its files. Pure.
+// Keeps an update from giving a database an image that cannot be trusted with its files. Pure.
 import { z } from 'zod'
 import { engines, majorInWords, majorOf, noVersion } from '../../shared/databaseEngines.ts'
 import { databaseIn } from '../../shared/databaseRecord.ts'
+import { databaseKindOf } from '../../shared/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'
 import { stable } from '../../shared/json.ts'
+import { withoutDigest } from '../../shared/words.ts'
+import { parseImage } from '../images/imageReference.ts'
 import { imageOf, type RawSpec } from '../live/rawService.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
@@ -43,8 +46,101 @@ export function refuseRollback(now: RawSpec, previous: RawSpec): void {
     })
 }
 
-/** How far an image rule may go. The second number of MariaDB and MongoDB is part of the major version. */
+interface Versioning {
+  /** How many leading numbers of a version make up the major version. */
+  readonly majorParts: 1 | 2
+  /** A tag that names a major version. */
+  readonly example: string
+  readonly isPostgres?: true
+  /** The leading number of the tag is an extension's version, as in `0.8.1-pg17`. */
+  readonly isExtension?: true
+}
+
+const POSTGRES: Versioning = { majorParts: 1, example: '17', isPostgres: true }
+const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
+/** MySQL 8.0 and 8.4, MariaDB 11.4 and 11.8, and MongoDB 8.0 and 8.2 each need an upgrade of the data. */
+const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
+const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
+const BY_KIND = {
+  postgres: POSTGRES,
+  mysql: MYSQL,
+  mariadb: MARIADB,
+  mongodb: { majorParts: 2, example: '8.0' },
+  redis: { majorParts: 1, example: '8' },
+} as const satisfies Record<string, Versioning>
+
+/** Images that backups do not know, or that differ from their kind. Matched against the image's path. */
+const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
+  [/\/timescaledb$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
+  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha|paradedb|citus)$/, POSTGRES_EXTENSION],
+  [/\/postgis$/, { ...POSTGRES, example: '17-3.5' }],
+  [/\/(?:pgautoupgrade|pgrouting|percona-distribution-postgresql)$/, POSTGRES],
+  [/\/mariadb(?:-galera)?$/, MARIADB],
+  [/\/percona-xtradb-cluster$/, MYSQL],
+  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|neo4j|keydb)$/, { majorParts: 1, example: 'MAJOR' }],
+  [
+    /\/(?:cassandra|scylla|cockroach|clickhouse(?:-server)?|arangodb)$/,
+    { majorParts: 2, example: 'MAJOR.MINOR' },
+  ],
+  [/\/mssql\/server$/, { majorParts: 1, example: '2022-latest' }],
+]
+
+function findVersioning(spec: RawSpec, image: string): Versioning | null {
+  const path = `/${parseImage(image).path}`
+  const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
+  return BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ?? (kind === null ? null : BY_KIND[kind])
+}
+
+/** Null if the tag can point to more than one major version, as `latest`, `lts` and `mariadb:11` do. */
+function readMajor(versioning: Versioning, image: string): string | null {
+  const tag = parseImage(image).tag ?? ''
+  const leading = /^v?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
+  const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
+  const numbers = (suffix ?? (versioning.isExtension ? undefined : leading))?.split('.') ?? []
+  const first = Number(numbers[0])
+  // A lower number is the version of something that is built on PostgreSQL. Up to 9.6, a major version had two numbers.
+  if (versioning.isPostgres && first < 9) return null
+  const parts = versioning.isPostgres && first === 9 ? 2 : versioning.majorParts
+  return numbers.length < parts ? null : numbers.slice(0, parts).join('.')
+}
+
+/**
+ * For unattended work: returns an error if the new image changes, or may change, the major version of a database.
+ * Its code is `input.invalid`, with `details.majorVersion`.
+ * @param image as it would be sent, with its digest
+ */
+export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
+  const current = imageOf(before)
+  const { digest } = parseImage(image)
+  if (image === current || (digest !== null && digest === parseImage(current).digest)) return null
+  const versioning = findVersioning(before, current) ?? findVersioning(before, image)
+  if (versioning === null) return null
+  const from = readMajor(versioning, current)
+  const to = readMajor(findVersioning(before, image) ?? versioning, image)
+  if (from !== null && from === to) return null
+  const details = { majorVersion: { from, to } }
+  if (from !== null && to !== null)
+    return new AppError(
+      'input.invalid',
+      `${before.Name} was not updated: ${withoutDigest(image)} would change the database from major version ${from} to ${to}.`,
+      {
+        hint: 'Back up the data and upgrade the database yourself, or use a tag of the major version it runs.',
+        details,
+      },
+    )
+  const floating = withoutDigest(from === null ? current : image)
+  const example = `${floating.replace(/:[^:/]+$/, '')}:${versioning.example}`
+  return new AppError(
+    'input.invalid',
+    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may not open the database's files.`,
+    {
+      hint: `Change the service to a tag that names the version it runs now, in the form ${example}.`,
+      details,
+    },
+  )
+}
+
+/** Limits how far an update to the newest version goes, so that a database stays within its major version. */
 export function stepFor(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
-  const engine = engineOf(spec)
-  return engine !== undefined && engines[engine].majorParts === 2 ? 'patch' : step
+  return findVersioning(spec, imageOf(spec))?.majorParts === 2 ? 'patch' : step
 }

@@ -150,6 +150,7 @@ async function presentWish(wish: ImageAction, { engine, tools, signal }: Asked):
   // A service that is not there should say so before a registry is asked.
   const { Spec: spec } = await readService(engine, wish.service, signal)
   if (wish.newest === undefined) return wish
+  if (wish.newest === 'build') return { ...wish, image: withoutDigest(imageOf(spec)), newest: undefined }
   const image = await tools.newestImage(
     withoutDigest(imageOf(spec)),
     stepFor(spec, wish.newest),

@@ -51,6 +51,12 @@ export const scaleService = describeAction(
   },
 )
 
+const NEWEST = {
+  build: 'the newest build of its tag',
+  patch: 'the newest patch version',
+  minor: 'the newest minor version',
+} as const
+
 export const changeImage = describeAction(
   z.object({
     kind: z.literal('service.image'),
@@ -61,12 +67,14 @@ export const changeImage = describeAction(
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
-     * In place of `image`, the newest version of the one that the service has by then: with other last numbers only (`patch`),
-     * or with the same first one (`minor`).
+     * Ignores `image` and starts from the tag that the service has when the action runs. `build` looks that tag up again,
+     * `patch` and `minor` also move to a newer version.
      */
-    newest: z.enum(['patch', 'minor']).optional(),
-    /** Images that `newest` passes over: a rule keeps those here that were rolled back. */
+    newest: z.enum(['build', 'patch', 'minor']).optional(),
+    /** Images that a rule does not roll out again. The rule adds those that failed or were rolled back. */
     except: z.array(imageReference).max(1000).optional(),
+    /** Set by a rule: the service's image when the rule was saved or last ran. Any other image is someone else's change. */
+    lastImage: z.string().optional(),
     acceptDataLoss,
   }),
   {
@@ -81,8 +89,10 @@ export const changeImage = describeAction(
     ],
     parts: ({ service }) => parts('service', service),
     verb: () => 'Change image of',
-    words: ({ service, image }) =>
-      onService(service, `Updating ${service} to ${shortImage(image)}`, `update to ${image}`),
+    words: ({ service, image, newest }) =>
+      newest === undefined
+        ? onService(service, `Updating ${service} to ${shortImage(image)}`, `update to ${image}`)
+        : onService(service, `Updating ${service} to ${NEWEST[newest]}`, `update to ${NEWEST[newest]}`),
     commands: ({ service, image, withRegistryAuth }) => {
       const login = withRegistryAuth ? ['--with-registry-auth'] : []
       return [shellLine(['docker', 'service', 'update', '--image', image, ...login, service])]
