@@ -96,6 +96,7 @@ export const hints = {
   'backup.destinationFull': 'Free space there, keep fewer copies, or choose another destination.',
   'backup.destinationRefused': 'Check the destination, its login and its permissions.',
 
+  'command.failed': 'Read the output of the command, correct the cause, then run it again.',
   'operation.failed': 'Correct the cause that it names, then try again.',
 
   'compose.invalid': 'Correct the marked places and try again.',

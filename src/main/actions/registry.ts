@@ -46,6 +46,7 @@ const definitions: { readonly [Kind in ActionKind]: ActionDefinition<ActionOf<Ki
   'service.rollback': services.rollBack,
   'service.remove': services.remove,
   'service.create': services.create,
+  'service.exec': services.exec,
   'task.replace': tasks.replace,
   'node.availability': nodes.availability,
   'node.labels': nodes.labels,

@@ -64,6 +64,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'standalone.noCompose': 502,
   'build.failed': 502,
   'operation.failed': 502,
+  'command.failed': 502,
   'git.failed': 502,
   'git.loginNeeded': 401,
   'git.missing': 502,

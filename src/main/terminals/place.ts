@@ -153,7 +153,7 @@ const execRecord = z.object({
   Pid: z.number().int().catch(0),
 })
 
-const inspectExec = async (engine: Engine, id: string, signal: AbortSignal) =>
+export const inspectExec = async (engine: Engine, id: string, signal: AbortSignal) =>
   execRecord.parse(
     await engineRequest(engine, { method: 'GET', path: `/exec/${id}/json`, about: 'the terminal' }, signal),
   )

@@ -2,6 +2,7 @@
 // container. The first one is a single line without a single quote or `!`, because it passes through the login's own shell.
 import type { TerminalSize } from '../../shared/model/terminal.ts'
 import { shellIntroduction } from '../../shared/shellIntroduction.ts'
+import { shellQuote } from '../../shared/shellQuote.ts'
 
 /** What a shell said of itself. */
 export interface ShellFacts {
@@ -70,3 +71,32 @@ export const sizeScript = ({ device }: ShellFacts, { cols, rows }: TerminalSize)
 /** As closing a terminal's window does; a shell that does not heed that is killed. */
 export const hangUpScript = (facts: ShellFacts): string =>
   `${find(facts)}; kill -HUP ${facts.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${find(facts)}; i=$((i+1)); done; kill -KILL ${facts.pid}) </dev/null >/dev/null 2>&1 &`
+
+/**
+ * Stops a command with everything that it started: SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`, or
+ * `none` if it found no process. A process belongs to the command if it has `mark` in its environment, or if its parent or its
+ * session leader belongs to it.
+ * @param onNode for a script that runs outside the container: the command's process there, which must be in that container
+ */
+export const stopCommandScript = (
+  mark: string,
+  onNode?: { readonly pid: number; readonly container: string },
+): string =>
+  [
+    // The shell's `read` skips NUL bytes, so this needs no grep.
+    'has() (while IFS= read -r l || [ -n "$l" ]; do case $l in *"$2"*) exit 0;; esac; l=; done <"$1"; exit 1)',
+    'own=" "',
+    onNode === undefined
+      ? `for d in /proc/[0-9]*; do has $d/environ ${mark} && own="$own\${d#/proc/} "; done`
+      : `d=/proc/${onNode.pid}; { has $d/environ ${mark} || has $d/cgroup ${shellQuote(onNode.container)}; } && own=" ${onNode.pid} "`,
+    '[ "$own" != " " ] || { echo none; exit; }',
+    // Three passes, because a child can be listed before its parent. Fields after the name: state, parent, group, session.
+    'scan() { for pass in 1 2 3; do alive=; for f in /proc/[0-9]*/stat; do',
+    '  t=; read -r t <$f || continue; p=${t%% *}; set -- ${t##*) }',
+    '  case $own in *" $p "*) ;; *" $2 "*|*" $4 "*) own="$own$p ";; *) continue;; esac',
+    '  [ "$1" = Z ] || alive="$alive $p"',
+    'done; done; [ -n "$alive" ]; }',
+    'scan && kill -TERM $alive',
+    'for i in 1 2 3 4 5 6 7 8; do scan || { echo stopped; exit; }; [ $i -le 5 ] || kill -KILL $alive; sleep 1; done',
+    'echo survived',
+  ].join('\n')

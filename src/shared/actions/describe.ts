@@ -54,6 +54,8 @@ export interface ActionDescription<Wish, Input = Wish> {
   readonly offers?: readonly Offer<Input>[]
   /** Whether it makes sense again and again, by itself. */
   readonly repeats?: boolean
+  /** A rule may store it with its secrets. Viewers get the rule `withoutSecrets`. */
+  readonly storesSecretsInRule?: boolean
   /** Whose tokens may do it; left out: operators' and admins'. */
   readonly role?: Role
   /** Whether it reaches what all clusters share: tokens for some clusters may not do it. */

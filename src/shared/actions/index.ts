@@ -9,6 +9,7 @@ import * as backups from './backups.ts'
 import * as cluster from './cluster.ts'
 import * as databases from './databases.ts'
 import type { ActionDescription, ActionWords, Offer } from './describe.ts'
+import { execInService } from './exec.ts'
 import * as images from './images.ts'
 import { createNetwork, removeNetwork } from './networks.ts'
 import * as nodes from './nodes.ts'
@@ -45,6 +46,7 @@ const all = [
   services.rollBackService,
   services.removeService,
   services.createService,
+  execInService,
   replaceTask,
   nodes.setAvailability,
   nodes.labelNode,
@@ -128,6 +130,9 @@ export const offers: readonly Offer<ActionInput>[] = [...byKind.values()].flatMa
 
 /** Whether a rule may do it, again and again. */
 export const mayRepeat = (wish: ActionInput): boolean => describing(wish).repeats === true
+
+export const storesSecretsInRule = (input: ActionInput): boolean =>
+  describing(input).storesSecretsInRule === true
 
 /** Whose tokens may do it. */
 export const roleOf = (wish: Pick<ActionInput, 'kind'>): Role => describing(wish).role ?? 'operator'

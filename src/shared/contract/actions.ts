@@ -1,11 +1,12 @@
 // Changing the cluster: look first, run, follow.
 import { z } from 'zod'
-import { maySee } from '../access.ts'
+import { maySee, type Access } from '../access.ts'
 import { action, needOf, partsOf } from '../actions/index.ts'
-import { actionPreview, operation } from '../model/operation.ts'
+import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
 import { auditEntry, type AuditEntry } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
+import { mayOpenTaskTerminal } from './terminals.ts'
 import { parts, serviceOfTask, type Parts } from '../stackParts.ts'
 
 function audited({ what, target }: AuditEntry): Parts {
@@ -16,6 +17,9 @@ function audited({ what, target }: AuditEntry): Parts {
   )
   return kind === undefined ? null : parts(kind, target)
 }
+
+const operationFor = (full: Operation, access: Access): Operation =>
+  mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)
 
 export const actionsContract = {
   /** What would happen, computed from the live state; changes nothing. */
@@ -40,6 +44,7 @@ export const actionsContract = {
   }),
   get: query(z.object({ operationId: z.string() }), operation, {
     needs: ({ operationId }, find) => find('operation', [operationId]),
+    show: operationFor,
     stacks: { about: ({ operationId }) => parts('operation', operationId) },
   }),
   /** All operations of this run of the program, then each as it changes. Merged by id. */
@@ -51,7 +56,9 @@ export const actionsContract = {
       clusters: 'none',
       show: (change, access) => ({
         ...change,
-        operations: change.operations.filter(({ connectionId }) => maySee(access, connectionId)),
+        operations: change.operations
+          .filter(({ connectionId }) => maySee(access, connectionId))
+          .map((each) => operationFor(each, access)),
       }),
       stacks: {
         show: (change, own) => ({

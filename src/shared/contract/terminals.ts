@@ -1,6 +1,6 @@
 // Terminals in tasks and on nodes. The program owns each one with its scrollback, so that it outlives pages.
 import { z } from 'zod'
-import { mayAct, maySee, type Role } from '../access.ts'
+import { mayAct, maySee, type Access, type Role } from '../access.ts'
 import {
   terminal,
   terminalSize,
@@ -19,7 +19,10 @@ const ofIt: Needs<typeof one> & { readonly stacks: ReturnType<typeof byIdOf> } =
   stacks: byIdOf('terminal'),
 }
 /** On a node, a shell can do all that its login can, as reading join tokens. */
-export const terminalRole = ({ kind }: TerminalTarget): Role => (kind === 'node' ? 'admin' : 'operator')
+export const terminalRole = ({ kind }: Pick<TerminalTarget, 'kind'>): Role =>
+  kind === 'node' ? 'admin' : 'operator'
+export const mayOpenTaskTerminal = ({ role }: Pick<Access, 'role'>): boolean =>
+  mayAct(role, terminalRole({ kind: 'task' }))
 export const terminalParts = ({ target, name }: Pick<Terminal, 'target' | 'name'>): Parts =>
   target.kind === 'task' ? serviceOfTask(name) : null
 const shell = z

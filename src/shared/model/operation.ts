@@ -82,11 +82,24 @@ export const operationState = z.enum([
 ])
 export type OperationState = z.infer<typeof operationState>
 
+/** What a command did in one task. The output can hold secrets, so only callers who may open a terminal get it. */
+export const commandResult = z.object({
+  task: z.string(),
+  node: z.string(),
+  /** Null while the command runs, if it was stopped, or if its end is unknown. */
+  exitCode: z.number().int().nullable(),
+  /** The end of stdout and stderr, in the order received. */
+  output: z.string(),
+  truncated: z.boolean(),
+})
+export type CommandResult = z.infer<typeof commandResult>
+
 /** One part of an operation that takes several. */
 export const operationStep = z.object({
   title: z.string(),
   state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
   detail: z.string(),
+  result: commandResult.optional(),
 })
 export type OperationStep = z.infer<typeof operationStep>
 
@@ -124,3 +137,11 @@ export const operation = z.object({
   undo: action.nullable(),
 })
 export type Operation = z.infer<typeof operation>
+
+export const withoutCommandOutput = (full: Operation): Operation =>
+  full.action.kind === 'service.exec'
+    ? { ...full, steps: full.steps.map(({ title, state, detail }) => ({ title, state, detail })) }
+    : full
+
+export const commandResults = ({ steps }: Pick<Operation, 'steps'>): CommandResult[] =>
+  steps.flatMap(({ result }) => result ?? [])

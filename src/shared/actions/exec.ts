@@ -1,0 +1,84 @@
+// Runs a command in the running containers of a service.
+import { z } from 'zod'
+import { shellLine } from '../shellQuote.ts'
+import { parts } from '../stackParts.ts'
+import { describeAction, on, reference } from './describe.ts'
+
+export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600
+export const MAX_EXEC_TIMEOUT_SECONDS = 86_400
+/** Replaces the command line wherever it must not be shown. */
+export const HIDDEN_COMMAND = '…'
+
+const MAX_COMMAND_LENGTH = 16_384
+const NO_COMMAND = 'Enter a command.'
+const TIMEOUT_RANGE = `Enter 1 to ${MAX_EXEC_TIMEOUT_SECONDS} seconds.`
+
+const command = z
+  .union([z.string(), z.array(z.string())], 'Enter a shell line or a list of arguments.')
+  .refine((value) => ([value].flat()[0] ?? '').trim() !== '', NO_COMMAND)
+  .refine((value) => !String(value).includes('\0'), 'A command cannot contain a NUL character.')
+  .refine(
+    (value) => String(value).length <= MAX_COMMAND_LENGTH,
+    `Enter at most ${MAX_COMMAND_LENGTH} characters.`,
+  )
+
+const schema = z.object({
+  kind: z.literal('service.exec'),
+  service: reference,
+  /** A string runs with `sh -c`. A list is a program with its arguments and needs no shell. */
+  command,
+  user: z
+    .string()
+    .max(100)
+    .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$/, 'Enter a name or number, such as root or 1000.')
+    .optional(),
+  workdir: z
+    .string()
+    .max(4096)
+    .regex(/^\/[^\0\n]*$/, 'Enter an absolute path, such as /app.')
+    .optional(),
+  /** `all` runs it in every running task, one after the other. */
+  tasks: z.enum(['one', 'all']).default('one'),
+  /** Applies to each task. */
+  timeoutSeconds: z
+    .number(TIMEOUT_RANGE)
+    .int(TIMEOUT_RANGE)
+    .min(1, TIMEOUT_RANGE)
+    .max(MAX_EXEC_TIMEOUT_SECONDS, TIMEOUT_RANGE)
+    .default(DEFAULT_EXEC_TIMEOUT_SECONDS),
+})
+export type ExecAction = z.infer<typeof schema>
+
+export const dockerExecLine = (action: ExecAction, container: string): string =>
+  shellLine([
+    'docker',
+    'exec',
+    ...(action.user === undefined ? [] : ['--user', action.user]),
+    ...(action.workdir === undefined ? [] : ['--workdir', action.workdir]),
+    container,
+    ...(typeof action.command === 'string' ? ['sh', '-c', action.command] : action.command),
+  ])
+
+/** The role and the stack limits are those of a terminal in a task. */
+export const execInService = describeAction(schema, {
+  repeats: true,
+  storesSecretsInRule: true,
+  offers: [
+    {
+      on: 'service',
+      label: 'Run a command in',
+      also: 'exec execute cron script',
+      wish: ({ name }) => ({ kind: 'service.exec', service: name, command: '' }),
+    },
+  ],
+  parts: ({ service }) => parts('service', service),
+  verb: () => 'Run a command in',
+  words: ({ service, tasks, user }) =>
+    on('service')(
+      service,
+      `Running a command in ${service}`,
+      `run a command in ${tasks === 'all' ? 'every task' : 'one task'}${user === undefined ? '' : ` as ${user}`}`,
+    ),
+  commands: (action) => [dockerExecLine(action, 'CONTAINER')],
+  withoutSecrets: (action) => ({ ...action, command: HIDDEN_COMMAND }),
+})
