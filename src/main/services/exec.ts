@@ -210,7 +210,8 @@ async function* runInTargets(
     }
     const tail = new OutputTail(maxBytes)
     const update = (state: OperationStep['state'], detail: string, exitCode: number | null = null): void => {
-      const result = { task: target.task, node: target.node, exitCode, ...tail.read() }
+      const { task, node } = target
+      const result = { serviceName: action.service, task, node, exitCode, ...tail.read() }
       steps = steps.with(index, { title, state, detail, result })
     }
     let status = 'Running'
@@ -281,15 +282,16 @@ async function startExec(
     })
   const targets = action.tasks === 'all' ? running : [await firstReachable(running, tools, signal)]
   const mayBeRunning = new Set<Target>()
+  const named = { ...action, service: name }
   return {
     target: { kind: 'service', id, name },
     follow: {
       kind: 'steps',
-      run: (_, until) => runInTargets(action, targets, { tools, mayBeRunning }, until),
+      run: (_, until) => runInTargets(named, targets, { tools, mayBeRunning }, until),
     },
     warnings: [],
     undo: null,
-    action: { ...action, service: name },
+    action: named,
     commands: dockerCommands({ ...action, command: HIDDEN_COMMAND }, targets),
     leftovers: () =>
       [...mayBeRunning].map(

@@ -84,6 +84,7 @@ export type OperationState = z.infer<typeof operationState>
 
 /** What a command did in one task. The output can hold secrets, so only callers who may open a terminal get it. */
 export const commandResult = z.object({
+  serviceName: z.string(),
   task: z.string(),
   node: z.string(),
   /** Null while the command runs, if it was stopped, or if its end is unknown. */
@@ -145,3 +146,15 @@ export const withoutCommandOutput = (full: Operation): Operation =>
 
 export const commandResults = ({ steps }: Pick<Operation, 'steps'>): CommandResult[] =>
   steps.flatMap(({ result }) => result ?? [])
+
+const MAX_STORED_OUTPUT_LENGTH = 16_384
+
+/** Shortens the output for the run history, which keeps 100 runs of each rule. */
+export function storedResults(results: readonly CommandResult[]): CommandResult[] {
+  const maxLength = Math.ceil(MAX_STORED_OUTPUT_LENGTH / results.length)
+  return results.map((result) =>
+    result.output.length <= maxLength
+      ? result
+      : { ...result, output: result.output.slice(-maxLength), truncated: true },
+  )
+}
