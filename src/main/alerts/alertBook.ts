@@ -15,7 +15,7 @@ const settings = z.object({
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 
 /** What is told of one, before it has a place in the book. */
-export type Found = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link'>
+export type Found = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
 const told = alert.pick({
   ruleName: true,
   severity: true,
@@ -23,9 +23,12 @@ const told = alert.pick({
   because: true,
   remedy: true,
   link: true,
+  concerns: true,
 })
 
 export interface Lasting {
+  /** The same for every alert about the same problem. */
+  readonly key: string
   readonly alert: Alert
   /** When each channel was told of it last, by its id. */
   readonly told: Readonly<Record<string, string>>
@@ -122,9 +125,7 @@ export function alertBook(database: DatabaseSync): AlertBook {
         JSON.stringify({ ...to(present()), offered: startingRules.map(({ id }) => id) }),
       ),
     lasting: (connectionId) =>
-      new Map(
-        read('connection_id = ? AND ended_at IS NULL', connectionId).map(({ key, ...rest }) => [key, rest]),
-      ),
+      new Map(read('connection_id = ? AND ended_at IS NULL', connectionId).map((each) => [each.key, each])),
     ended: (connectionId, now) =>
       read(
         "connection_id = ? AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'",

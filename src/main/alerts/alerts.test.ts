@@ -255,6 +255,26 @@ async function chat() {
   return { accepted, refuse, host, target: `http://${host}/hooks/sesame` }
 }
 
+it('does not report a node as resolved while it is down again', async () => {
+  const { accepted, target } = await chat()
+  const { id } = await add({ kind: 'webhook', name: '#ops', target })
+  const check = (down: string[], ...minutes: number[]) => {
+    show(...down)
+    for (const after of minutes) alerts.look(began + after * minute)
+  }
+  const delivered = () => [...book.lasting('a').values()].every(({ told: by }) => id in by)
+  check(['w1', 'w2'], 0, 1, 1.5)
+  await soon(delivered).toBe(true)
+  // The end of w1's first outage is held back, because w2 is still down.
+  check(['w2'], 2, 3)
+  check(['w1', 'w2'], 3.1, 4.1, 4.5)
+  await soon(delivered).toBe(true)
+  check(['w1', 'w2'], 6)
+  check([], 10, 11)
+  await soon(() => accepted.map(({ state }) => state)).toEqual(['firing', 'firing', 'resolved'])
+  expect(accepted[2]).toMatchObject({ total: 3 })
+})
+
 it('tells a webhook, whose address lies sealed, of one outage with one message, and of its end with one', async () => {
   const { accepted, refuse, host, target } = await chat()
   const page = 'https://deck.example/'

@@ -146,8 +146,9 @@ export class Alerts {
         const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !ended.includes(each))
         const name = real.get(connectionId) ?? ''
-        if (firing.length > 0) yield { connectionId, ...noticeOf('firing', firing, name) }
+        // In this order, so that "resolved" is never the last notice about a problem that came back.
         if (ended.length > 0) yield { connectionId, ...noticeOf('resolved', ended, name) }
+        if (firing.length > 0) yield { connectionId, ...noticeOf('firing', firing, name) }
       }
       last = until
     }

@@ -2,7 +2,8 @@
 import { newCommitOf } from '../../shared/appRecord.ts'
 import type { AlertRule } from '../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../shared/model/app.ts'
-import type { AuditEntry } from '../../shared/model/audit.ts'
+import { partsOfEntry, type AuditEntry } from '../../shared/model/audit.ts'
+import type { Parts } from '../../shared/stackParts.ts'
 
 export interface Failure {
   /** The same for each failure of the same thing. */
@@ -15,6 +16,10 @@ export interface Failure {
   readonly stack?: string
   /** The page of backups helps. */
   readonly isBackup?: boolean
+  /** The automation rule that failed. */
+  readonly rule?: { readonly id: string; readonly name: string }
+  /** Tokens that are limited to stacks see the alert only if these objects are theirs. */
+  readonly concerns?: Parts
 }
 
 /** So long a failure is told, should nobody try again; milliseconds. */
@@ -39,7 +44,8 @@ export function failuresOf(
     const text = `The new commit of ${app.name} is not deployed`
     return [{ about: `deploy ${app.name}`, what: 'deploy', target: app.name, text, because: known.problem }]
   })
-  const failed = entries.map(({ what, target, text, outcome, detail }): Failure => {
+  const failed = entries.map((entry): Failure => {
+    const { what, target, text, outcome, detail } = entry
     const isDeploy = deploys.has(what)
     const isBackup = what.startsWith('backup.')
     return {
@@ -51,6 +57,7 @@ export function failuresOf(
         : `${target}: could not ${text}`,
       because: detail === '' ? null : detail,
       isBackup,
+      concerns: partsOfEntry(entry),
     }
   })
   return [...new Map([...waiting, ...failed].map((each) => [each.about, each])).values()]

@@ -117,11 +117,12 @@ const failed = (rule: AlertRule, { what }: When<'failed'>, { failures }: Seen): 
         severity: 'degraded',
         text: failure.text,
         because: failure.because,
+        concerns: failure.concerns,
         ...helpFor(failure),
       },
     }))
 
-function helpFor({ stack, isBackup }: Failure): Pick<Found, 'remedy' | 'link'> {
+function helpFor({ stack, isBackup, rule }: Failure): Pick<Found, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
       remedy: 'See its plan, and deploy it by hand.',
@@ -131,6 +132,11 @@ function helpFor({ stack, isBackup }: Failure): Pick<Found, 'remedy' | 'link'> {
     return {
       remedy: 'Backups shows what is missing, and where it is kept.',
       link: { kind: 'backups', id: 'backups', name: 'Backups' },
+    }
+  if (rule !== undefined)
+    return {
+      remedy: 'The rule’s runs show the details.',
+      link: { kind: 'rule', id: rule.id, name: rule.name },
     }
   return { remedy: 'Activity has the whole entry.', link: null }
 }

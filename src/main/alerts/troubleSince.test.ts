@@ -53,7 +53,7 @@ const glance = (worst: HealthReason | null, part: { link?: LinkState } = {}) => 
 })
 
 test('the book of alerts knows what was there before, and is asked once', () => {
-  const lasting = vi.fn(() => new Map([['rule web crashLooping', alert(before)]]))
+  const lasting = vi.fn(() => new Map([['rule web crashLooping', { ...alert(before), key: '' }]]))
   const since = troubleSince({ lasting }, () => new Date(now))
   expect(since(glance(about('crashLooping', 'web')))).toBe(before)
   expect(since(glance(about('serviceDown', 'web')))).toBe(before)

@@ -74,6 +74,8 @@ export const address = {
     `${of(connectionId, 'activity')}?${new URLSearchParams({ filter: name, at: String(at) }).toString()}`,
   alerts: (connectionId: string) => of(connectionId, 'alerts'),
   automation: (connectionId: string) => of(connectionId, 'automation'),
+  rule: (connectionId: string, id: string) =>
+    `${of(connectionId, 'automation')}?rule=${encodeURIComponent(id)}`,
   cluster: (connectionId: string) => of(connectionId, 'cluster'),
   recovery: (connectionId: string) => of(connectionId, 'cluster', 'recovery'),
 } as const

@@ -3,20 +3,11 @@ import { z } from 'zod'
 import { maySee, type Access } from '../access.ts'
 import { action, needOf, partsOf } from '../actions/index.ts'
 import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
-import { auditEntry, type AuditEntry } from '../model/audit.ts'
+import { auditEntry, partsOfEntry } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { parts, serviceOfTask, type Parts } from '../stackParts.ts'
-
-function audited({ what, target }: AuditEntry): Parts {
-  if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
-    return serviceOfTask(target)
-  const kind = (['stack', 'secret', 'config', 'network', 'volume'] as const).find((each) =>
-    what.startsWith(`${each}.`),
-  )
-  return kind === undefined ? null : parts(kind, target)
-}
+import { parts } from '../stackParts.ts'
 
 const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)
@@ -80,7 +71,7 @@ export const actionsContract = {
       show: (entries, access) => entries.filter(({ connectionId }) => maySee(access, connectionId)),
       stacks: {
         show: (entries, own, { limit }) =>
-          entries.filter((each) => own.has(each.connectionId, audited(each))).slice(0, limit),
+          entries.filter((each) => own.has(each.connectionId, partsOfEntry(each))).slice(0, limit),
       },
     },
   ),

@@ -1,6 +1,6 @@
 // Alerts: what is watched for, who is told, and what was found.
 import { z } from 'zod'
-import { parts, type Parts } from '../stackParts.ts'
+import { parts, type Part, type Parts } from '../stackParts.ts'
 import { healthReason } from './cluster.ts'
 
 export const alertRule = z.object({
@@ -98,10 +98,19 @@ export const channelChange = z.discriminatedUnion('kind', [
 export type ChannelChange = z.infer<typeof channelChange>
 
 export const alert = healthReason.pick({ severity: true, text: true, because: true, remedy: true }).extend({
-  /** What to open; of a stack, the plan of its newest commit; of backups, their page. */
+  /** What to open; of a stack, the plan of its newest commit; of backups, their page; of an automation rule, its runs. */
   link: z
-    .object({ kind: z.enum(['node', 'service', 'stack', 'backups']), id: z.string(), name: z.string() })
+    .object({
+      kind: z.enum(['node', 'service', 'stack', 'backups', 'rule']),
+      id: z.string(),
+      name: z.string(),
+    })
     .nullable(),
+  /** The objects that a failure concerns. Stored with the alert, because its rule may be edited or removed later. */
+  concerns: z
+    .array(z.object({ kind: z.custom<Part['kind']>((kind) => typeof kind === 'string'), id: z.string() }))
+    .readonly()
+    .nullish(),
   id: z.number().int(),
   connectionId: z.string(),
   ruleName: z.string(),
@@ -113,9 +122,9 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
 })
 export type Alert = z.infer<typeof alert>
 
-/** The service or stack that it is about. */
-export const alerted = ({ link }: Pick<Alert, 'link'>): Parts =>
-  link?.kind === 'service' || link?.kind === 'stack' ? parts(link.kind, link.name) : null
+/** Decides whether a token that is limited to stacks sees the alert. */
+export const alerted = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): Parts =>
+  concerns ?? (link?.kind === 'service' || link?.kind === 'stack' ? parts(link.kind, link.name) : null)
 
 /** Muted until it is over. */
 export const untilOver = '9999-12-31T00:00:00.000Z'

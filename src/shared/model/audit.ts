@@ -1,5 +1,6 @@
 // Who did what from here, with the command line and the outcome. Kept in the database; holds no secret.
 import { z } from 'zod'
+import { parts, serviceOfTask, type Parts } from '../stackParts.ts'
 
 export const auditEntry = z.object({
   id: z.number().int(),
@@ -31,3 +32,13 @@ export const auditEntry = z.object({
   detail: z.string(),
 })
 export type AuditEntry = z.infer<typeof auditEntry>
+
+/** Decides whether a token that is limited to stacks sees the entry. */
+export function partsOfEntry({ what, target }: AuditEntry): Parts {
+  if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
+    return serviceOfTask(target)
+  const kind = (['stack', 'secret', 'config', 'network', 'volume'] as const).find((each) =>
+    what.startsWith(`${each}.`),
+  )
+  return kind === undefined ? null : parts(kind, target)
+}

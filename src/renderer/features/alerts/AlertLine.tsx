@@ -18,8 +18,14 @@ const mutedWords = ({ mutedUntil }: Alert): string =>
     ? 'Muted until resolved'
     : `Muted until ${formatClock(mutedUntil)}`
 
+const LINK_LABELS: Partial<Record<NonNullable<Alert['link']>['kind'], string>> = {
+  stack: 'See the plan',
+  rule: 'See the runs',
+}
+
 function addressOf(connectionId: string, { kind, id, name }: NonNullable<Alert['link']>): string {
   if (kind === 'backups') return address.backups(connectionId)
+  if (kind === 'rule') return address.rule(connectionId, id)
   if (kind === 'node') return address.node(connectionId, id)
   return kind === 'stack' ? address.newestPlan(connectionId, name, true) : address.service(connectionId, name)
 }
@@ -46,7 +52,7 @@ export function AlertLine({ alert, onOpen }: { readonly alert: Alert; readonly o
               to={addressOf(connectionId, link)}
               onClick={onOpen}
             >
-              {link.kind === 'stack' ? 'See the plan' : `Open ${link.name}`}
+              {LINK_LABELS[link.kind] ?? `Open ${link.name}`}
             </Button>
           )}
           {isMuted ? (
