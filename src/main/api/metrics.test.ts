@@ -156,6 +156,15 @@ it('shows a cluster that does not answer as down, and nothing else of it', () =>
   )
 })
 
+it('reports the age of backups while their cluster is down', () => {
+  const backups = [{ dataId: 'database:db', kind: 'postgres', name: 'db', createdAt: asOf }] as const
+  const automation = { rules: [], alerts: [], backups, nowMs: Date.parse(asOf) + 90_000 }
+  const down = { health: null, statistics: null, members: null, figures: null, network: null }
+  expect(textOf([{ name: 'lost', ...down, automation }]).split('\n')).toContain(
+    'swarmdeck_backup_age_seconds{connection="lost",data="db",data_id="database:db",kind="postgres"} 90',
+  )
+})
+
 it('escapes what a name may hold', () => {
   const text = textOf([
     { name: 'a"b\\c\nd', health: null, statistics: null, members: null, figures: null, network: null },

@@ -6,6 +6,12 @@ import { availability, nodeState, type SwarmNode } from '../../shared/model/node
 import type { MountedShare } from '../../shared/model/share.ts'
 import { inPortions, type Work } from '../inPortions.ts'
 import { chosenOf } from '../metrics/recordInBackground.ts'
+import {
+  AUTOMATION_GAUGES,
+  readAutomation,
+  type AutomationSnapshot,
+  type Sample,
+} from './automationMetrics.ts'
 import { membersOf, namedFigures, type Members, type NamedFigures } from './restMetrics.ts'
 
 /** What is known of one connection at this scrape; null where it could not be reached in time. */
@@ -18,6 +24,7 @@ export interface Scraped {
   /** Of the network between nodes; null before the first one. */
   readonly network: NetworkTest | null
   readonly shares?: readonly MountedShare[]
+  readonly automation?: AutomationSnapshot | undefined
 }
 
 /** A scrape must answer before Prometheus gives up (10 s by default). */
@@ -32,6 +39,8 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
   const within = AbortSignal.any([signal, AbortSignal.timeout(longestWaitMs)])
   const counted = await Promise.all(
     list.map(async ({ id, name, stacks }) => {
+      // The connection may have been removed meanwhile, which must not fail the scrape of the others.
+      const automation = await readAutomation(client, id, stacks === undefined, signal).catch(() => undefined)
       try {
         const [health, statistics, members, { latest: network }, shares] = await Promise.all([
           client.cluster.health({ connectionId: id }, { signal: within }),
@@ -42,10 +51,10 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
             : { latest: null },
           stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: within }) : [],
         ])
-        return { id, name, health, statistics, members, network, shares }
+        return { id, name, health, statistics, members, network, shares, automation }
       } catch {
         // The figure 0 says it; the reason is on the pages and in the log.
-        return { id, name, health: null, statistics: null, members: null, network: null }
+        return { id, name, health: null, statistics: null, members: null, network: null, automation }
       }
     }),
   )
@@ -68,8 +77,7 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
 /** Samples that are written in one go. */
 const portion = 500
 
-type Labels = Readonly<Record<string, string>>
-type Sample = readonly [Labels, number]
+type Labels = Sample[0]
 
 /** The figures as text: each metric once, with HELP and TYPE before its samples. */
 export function* metricsText(all: readonly Scraped[]): Work<string> {
@@ -352,6 +360,13 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
       'service_restarts',
       'Unplanned restarts since the service was created or updated.',
       services((service) => service.restarts),
+    ),
+    ...AUTOMATION_GAUGES.map(({ name, help, samples }) =>
+      gauge(
+        name,
+        help,
+        of(({ automation }) => (automation === undefined ? [] : samples(automation))),
+      ),
     ),
   ]
   let text = ''

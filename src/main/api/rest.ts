@@ -7,6 +7,7 @@ import { asAppError } from '../../shared/rpc/dispatch.ts'
 import type { Log } from '../deps.ts'
 import { sendData, sendError, sendText } from './restAnswer.ts'
 import { actionRoutes } from './restActions.ts'
+import { alertRoutes } from './restAlerts.ts'
 import { appRoutes } from './restApps.ts'
 import { automationRoutes } from './restAutomation.ts'
 import { backupRoutes } from './restBackups.ts'
@@ -27,6 +28,7 @@ import { volumeRoutes } from './restVolumes.ts'
 
 export const routes: readonly Route[] = [
   ...actionRoutes,
+  ...alertRoutes,
   ...automationRoutes,
   ...backupRoutes,
   ...connectionRoutes,

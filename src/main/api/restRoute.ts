@@ -59,6 +59,12 @@ export async function chosenConnection({ query, client, signal }: RestRequest): 
   return first.id
 }
 
+/** The current value of a stream that starts with one. */
+export async function firstOf<T>(stream: AsyncIterable<T>): Promise<T> {
+  for await (const value of stream) return value
+  throw new AppError('cancelled', 'The request was canceled.')
+}
+
 const longestBody = 1024 * 1024
 
 /** Reads a body as a JSON object. Throws `input.invalid` for anything else, or for more than `longest` bytes. */

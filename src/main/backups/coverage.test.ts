@@ -2,7 +2,8 @@ import { expect, test } from 'vitest'
 import { clusterHealth } from '../live/health.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
 import { asking, byId, serviceOf } from '../services/sceneFixture.ts'
-import { coverage } from './coverage.ts'
+import { copyAt } from './copyFixture.ts'
+import { coverage, newestBackups } from './coverage.ts'
 import { databaseStorage } from './databaseImages.ts'
 
 const keeping = (...volumes: string[]) =>
@@ -49,4 +50,16 @@ test('a service is as old as the oldest newest backup of its data, and one note 
     ongoing.filter(({ kind }) => kind === 'notBackedUp').map(({ text }) => text)
   expect(said(clusterHealth(state))).toEqual([expect.stringMatching(/archiving.*wiki/)])
   expect(said(clusterHealth({ ...state, backups: null }))).toEqual([])
+})
+
+test('the newest backup of some data is the newest usable one of this swarm', () => {
+  const copies = [
+    copyAt('2026-12-24T03:00:00Z', { swarmId: 'swarm2' }),
+    copyAt('2026-12-23T03:00:00Z', { fileProblem: 'missing' }),
+    copyAt('2026-12-21T03:00:00Z'),
+    copyAt('2026-12-22T03:00:00Z', { destination: 's3' }),
+  ]
+  expect(newestBackups(copies, { swarmId: 'swarm1', name: 'prod' })).toEqual([
+    { dataId: 'volume:uploads@node4', kind: 'volume', name: 'uploads', createdAt: '2026-12-22T03:00:00Z' },
+  ])
 })

@@ -1,13 +1,14 @@
 // Which services have a backup of the data that they keep on a node's own disk, told to the live picture: its findings and the forecast
 // of a node's failure say so.
 import { isUsable, type BackupManifest } from '../../shared/model/backup.ts'
+import type { NewestBackup } from '../../shared/model/backupReading.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { ServiceBackups } from '../live/clusterState.ts'
 import type { Clusters } from '../live/clusters.ts'
 import type { BackupStore } from './copies.ts'
 import { backupLabel } from './databaseImages.ts'
 import type { DestinationBook } from './destinationBook.ts'
-import { belongsTo } from './identity.ts'
+import { belongsTo, dataIdOfCopy, type Swarm } from './identity.ts'
 
 type Copy = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
 
@@ -31,6 +32,19 @@ export function coverage(services: Iterable<Service>, copies: readonly Copy[]): 
     )
   }
   return found
+}
+
+/** One entry per volume or database. Backups that are damaged or failed their test do not count. */
+export function newestBackups(copies: ReturnType<BackupStore['known']>, swarm: Swarm): NewestBackup[] {
+  const newest = new Map<string, NewestBackup>()
+  for (const copy of copies) {
+    if (!belongsTo(copy, swarm) || !isUsable(copy)) continue
+    const { kind, name, createdAt } = copy
+    const dataId = dataIdOfCopy(copy)
+    if (createdAt > (newest.get(dataId)?.createdAt ?? ''))
+      newest.set(dataId, { dataId, kind, name, createdAt })
+  }
+  return [...newest.values()]
 }
 
 interface Parts {

@@ -8,6 +8,7 @@ import type { Clusters } from '../live/clusters.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 import { backedData, type BackupRule } from './backedData.ts'
 import type { BackupStore } from './copies.ts'
+import { newestBackups } from './coverage.ts'
 import type { DestinationBook } from './destinationBook.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
@@ -104,6 +105,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       }
       yield reading(connectionId, caller, found, true)
     },
+    newest: async ({ connectionId }) => newestBackups(copies.known(), clusters.connection(connectionId)),
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describe.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
-import { backupsReading, destinationState } from '../model/backupReading.ts'
+import { backupsReading, destinationState, newestBackup } from '../model/backupReading.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
@@ -17,6 +17,8 @@ export const backupsContract = {
    * the whole again with each answer, and ends.
    */
   read: stream('latest', onConnection, backupsReading),
+  /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
+  newest: query(onConnection, z.array(newestBackup)),
   /** The backups that a rule's next run deletes if the rule has this action. `nextAt` is null if it has no schedule. */
   previewRetention: query(
     onConnection.extend({

@@ -30,6 +30,11 @@ export const copySummary = backupManifest
   })
 export type CopySummary = z.infer<typeof copySummary>
 
+export const newestBackup = backupManifest
+  .pick({ kind: true, name: true, createdAt: true })
+  .extend({ dataId: z.string() })
+export type NewestBackup = z.infer<typeof newestBackup>
+
 export const backedData = clusterData.extend({
   /** Identifies the data within its swarm. */
   dataId: z.string(),
