@@ -36,6 +36,9 @@ export const dismissedLabel = (labels: Labels, branch: string, commit: string): 
 export const isAutomatic = ({ branches, pullRequests }: PreviewSettings): boolean =>
   branches.length > 0 || pullRequests
 
+export const sharedVariables = ({ shared, sharedData, withheld }: PreviewSettings): string[] =>
+  [...new Set([...shared, ...sharedData])].filter((name) => !withheld.includes(name))
+
 export const fitsAny = (patterns: readonly string[], branch: string): boolean =>
   patterns.some((pattern) => fits(pattern, branch))
 
@@ -136,10 +139,7 @@ const guessedData = (env: Readonly<Record<string, string>>): string[] =>
       : [],
   )
 
-/**
- * The variables of an app that lead to one of its databases, or by their name or value to another store. Previews do not get them
- * unasked.
- */
+/** Variables that point to one of the app's databases, or look like it by name or value. Sharing them gets a warning. */
 export function dataVariables(
   app: string,
   env: Readonly<Record<string, string>>,

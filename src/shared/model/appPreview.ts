@@ -42,9 +42,10 @@ export const previewSettings = z.object({
   env: z
     .record(z.string().regex(/^[^=\s\0]+$/, 'A name holds no spaces and no =.'), z.string().max(10_000))
     .default({}),
-  /** Variables of the app that previews do not get. */
+  /** The app's variables that previews get. Sharing is opt-in, because any variable can hold production credentials. */
+  shared: names.default([]),
+  /** Released fields: `sharedData` adds to `shared`, and `withheld` takes away from it. */
   withheld: names.default([]),
-  /** Variables of the app that lead to a database, and that previews get all the same. */
   sharedData: names.default([]),
   /** Previews get these secrets and networks, and no others. */
   secrets: names.default([]),

@@ -1,7 +1,7 @@
 // What a preview gets of its app, and what the two have in common. Pure.
 import { z } from 'zod'
 import { loginKey, networkOfProxy, routerOf } from '../../../shared/appAddress.ts'
-import { dataVariables, markLabel, type PreviewNames } from '../../../shared/appPreviews.ts'
+import { dataVariables, markLabel, sharedVariables, type PreviewNames } from '../../../shared/appPreviews.ts'
 import { recordIn } from '../../../shared/appRecord.ts'
 import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../shared/model/appPreview.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -71,16 +71,13 @@ export function inherited(
   settings: PreviewSettings,
   { name, domain, branch, isFork }: PreviewNames & Pick<PreviewMark, 'branch' | 'isFork'>,
 ): Environment {
-  const isShared = ([variable]: [string, string]): boolean =>
-    !isFork &&
-    !settings.withheld.includes(variable) &&
-    (!app.data.includes(variable) || settings.sharedData.includes(variable))
+  const shared = new Set(isFork ? [] : sharedVariables(settings))
   const own: Readonly<Record<string, string>> = { name, domain, branch }
   const filled = (value: string): string =>
     value.replaceAll(/\{(name|domain|branch)\}/g, (_, word: string) => own[word] ?? '')
   return {
     env: Object.fromEntries([
-      ...Object.entries(app.env).filter(isShared),
+      ...Object.entries(app.env).filter(([variable]) => shared.has(variable)),
       ...Object.entries(settings.env).map(([variable, value]): [string, string] => [variable, filled(value)]),
     ]),
     data: [],
@@ -163,12 +160,17 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
         ]
       : shared),
     ...say('ok', 'Has its own value for', shares.ownVariables.length === 0 ? [] : [all(shares.ownVariables)]),
-    ...say('idle', 'Does not get', [
-      ...named('variable', lacks.variables),
-      ...named('secret', lacks.secrets),
-      ...named('network', lacks.networks),
-      ...named('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
-    ]),
+    ...say(
+      'idle',
+      'Does not get',
+      [
+        ...named('variable', lacks.variables),
+        ...named('secret', lacks.secrets),
+        ...named('network', lacks.networks),
+        ...named('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
+      ],
+      'Previews get only what you choose in their settings.',
+    ),
     ...(preview.before === ''
       ? []
       : [

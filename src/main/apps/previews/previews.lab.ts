@@ -90,6 +90,7 @@ describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
         kind: 'app.previews',
         app: 'shop',
         branches: ['feature/*'],
+        shared: ['THEME'],
         env: { OWN: 'hush-{name}' },
       })
       writeOn('feature/search', 'search')

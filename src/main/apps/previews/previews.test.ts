@@ -34,21 +34,28 @@ const told = async (action: ActionInput): Promise<string[]> =>
 describe('a preview', () => {
   const ofBranch = { kind: 'app.preview', app: 'shop_web', branch: 'feature/search' } as const
   beforeAll(async () => {
-    const env = { THEME: 'dark', DATABASE_URL: 'postgres://db/shop', URL: 'https://shop.example' }
+    const env = {
+      THEME: 'dark',
+      DATABASE_URL: 'postgres://db/shop',
+      URL: 'https://shop.example',
+      DBPASS: 'x',
+      TZ: 'UTC',
+    }
     await run({ kind: 'app.settings', app: 'shop_web', env, secrets: [], networks: [], before: 'migrate' })
   })
 
-  it('gets no database, and runs no command, until the settings say so', async () => {
+  it('gets no variable, and runs no command, until the settings say so', async () => {
     const before = await told(ofBranch)
     expect(before).toEqual(
       expect.arrayContaining([
-        'ok Shares the variables THEME and URL.',
-        'idle Does not get the variable DATABASE_URL; the command “migrate”.',
+        'ok Shares no variable, secret or network with shop_web.',
+        'idle Does not get the variables THEME, DATABASE_URL, URL, DBPASS and TZ; the command “migrate”.',
       ]),
     )
     expect(before.join()).not.toContain('runs before')
     const settings = {
       env: { URL: 'https://{domain}' },
+      shared: ['THEME', 'TZ'],
       withheld: ['THEME'],
       sharedData: ['DATABASE_URL'],
       before: 'migrate',
@@ -58,7 +65,8 @@ describe('a preview', () => {
       expect.arrayContaining([
         'warn Shares the variable DATABASE_URL.',
         'ok Has its own value for URL.',
-        'idle Does not get the variable THEME.',
+        'ok Shares the variable TZ.',
+        'idle Does not get the variables THEME and DBPASS.',
         'warn “migrate” runs before each version.',
       ]),
     )
@@ -121,6 +129,8 @@ describe('the webhook', () => {
         ofGitLab,
       ],
       ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, body],
+      // Gitea signs the JSON inside a form, not the form.
+      ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, form],
     ] as const) {
       expect(await send(headers, text)).toBe(202)
       expect(await last()).toMatchObject({

@@ -32,7 +32,8 @@ export function signatureOf(
   secret: string,
 ): 'right' | 'wrong' | 'missing' {
   const header = (name: string): string => headerIn(headers, name)
-  const hex = createHmac('sha256', secret).update(body).digest('hex')
+  const hexOf = (signed: Buffer | string): string => createHmac('sha256', secret).update(signed).digest('hex')
+  const hex = hexOf(body)
   const standard = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
     .update(`${header('webhook-id')}.${header('webhook-timestamp')}.`)
     .update(body)
@@ -40,6 +41,8 @@ export function signatureOf(
   const pairs: ReadonlyArray<readonly [given: string, expected: string]> = [
     [header('x-hub-signature-256').replace(/^sha256=/, ''), hex],
     [header('x-gitea-signature'), hex],
+    // Gitea signs the JSON inside a form, not the form.
+    [header('x-gitea-signature'), hexOf(payloadIn(body))],
     [header('x-gitlab-token'), secret],
     ...header('webhook-signature')
       .split(' ')
@@ -58,9 +61,12 @@ const about = z.union([
   z.object({ repository: z.object({ full_name: name }) }).transform(({ repository }) => repository.full_name),
 ])
 
-/** As in `shop/web`; null where it names none. The body is JSON, or a form that holds it. */
-export function repositoryIn(body: Buffer): string | null {
+/** The body is JSON, or a form that contains it. */
+function payloadIn(body: Buffer): string {
   const text = body.toString('utf8')
-  const json = text.startsWith('payload=') ? (new URLSearchParams(text).get('payload') ?? '') : text
-  return about.safeParse(jsonOf(json)).data ?? null
+  return text.startsWith('payload=') ? (new URLSearchParams(text).get('payload') ?? '') : text
 }
+
+/** As in `shop/web`; null if the delivery names no repository. */
+export const repositoryIn = (body: Buffer): string | null =>
+  about.safeParse(jsonOf(payloadIn(body))).data ?? null

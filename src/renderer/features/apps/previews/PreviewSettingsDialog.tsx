@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { networkOfProxy } from '../../../../shared/appAddress.ts'
-import { dataVariables, previewSettingsIn } from '../../../../shared/appPreviews.ts'
+import { dataVariables, previewSettingsIn, sharedVariables } from '../../../../shared/appPreviews.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -38,10 +38,11 @@ export const openPreviewSettings = (props: PreviewSettingsProps): void =>
   )
 
 function formOf({ labels }: Service) {
-  const { env, most, ...rest } = previewSettingsIn(labels)
+  const settings = previewSettingsIn(labels)
+  const { env, most, withheld: _withheld, sharedData: _sharedData, ...rest } = settings
   const pairs: readonly KeyValue[] = Object.entries(env).map(([key, value]) => ({ key, value }))
   const typed: { readonly most: number | string } = { most }
-  return { ...rest, ...typed, pairs }
+  return { ...rest, ...typed, pairs, shared: sharedVariables(settings) }
 }
 
 function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control: DialogControl }) {
@@ -58,9 +59,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   )
   const variables = Object.keys(env)
   const data = dataVariables(app.name, env, services)
-  const given = variables.filter(
-    (name) => !form.withheld.includes(name) && (!data.includes(name) || form.sharedData.includes(name)),
-  )
+  const given = variables.filter((name) => form.shared.includes(name))
 
   const read = useMemo(() => {
     const { pairs, ...rest } = form
@@ -116,19 +115,14 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       <h3 className={classes.head}>What previews get</h3>
       <MultiSelect
         label={`Variables of ${app.name}`}
-        description="Those that lead to a database are left out unless you add them."
+        description="Previews get only the variables that you choose. Leave out production credentials."
         placeholder={given.length === 0 ? 'none' : ''}
         data={variables.map((name) => ({
           value: name,
           label: data.includes(name) ? `${name} (database)` : name,
         }))}
         value={given}
-        onChange={(chosen) =>
-          change({
-            withheld: variables.filter((name) => !data.includes(name) && !chosen.includes(name)),
-            sharedData: data.filter((name) => chosen.includes(name)),
-          })
-        }
+        onChange={(shared) => change({ shared })}
         nothingFoundMessage={`${app.name} has no such variable`}
         searchable
       />
