@@ -1,7 +1,7 @@
 // Pull requests from a server of one's own, whose kind is not known before. Gitea is asked for real in previews.lab.ts.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { repositoryAt } from '../../stacks/files/gitAddress.ts'
 import { openPullRequests } from './pullRequests.ts'
 
@@ -61,6 +61,46 @@ it('says that a login is needed, instead of finding none', async () => {
     message: expect.stringContaining('the server answers with 404'),
     hint: expect.stringContaining('saved login'),
   })
+})
+
+it('sends no request for any repository until the rate limit resets, unless a token is added', async () => {
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-01-01T10:00:00Z') })
+  onTestFinished(() => void vi.useRealTimers())
+  const headers = { 'x-ratelimit-remaining': '0', 'x-ratelimit-reset': String(Date.now() / 1000 + 1800) }
+  const fetch = vi
+    .fn(async () => Response.json([]))
+    .mockResolvedValueOnce(Response.json({}, { status: 403, headers }))
+  const list = (repository: string, login: string | null = null) =>
+    openPullRequests(
+      `http://127.0.0.1:2/shop/${repository}`,
+      { env: {}, fetch, gitLogin: () => login },
+      new AbortController().signal,
+    )
+  await expect(list('web')).rejects.toThrow(/rate limit.*10:30/)
+  vi.setSystemTime(new Date('2026-01-01T10:29:00Z'))
+  await expect(list('api')).rejects.toThrow(/rate limit/)
+  expect(fetch).toHaveBeenCalledTimes(1)
+  expect(await list('web', 'ada:token')).toEqual([])
+  vi.setSystemTime(new Date('2026-01-01T10:30:00Z'))
+  expect(await list('web')).toEqual([])
+})
+
+it('reads a public GitLab project without its deploy token, and names the right token for a private one', async () => {
+  const list = (isPublic: boolean) => {
+    const fetch: typeof globalThis.fetch = async (address, init) => {
+      if (!(typeof address === 'string' && address.includes('/api/v4/')))
+        return Response.json({}, { status: 404 })
+      if (new Headers(init?.headers).has('authorization')) return Response.json({}, { status: 401 })
+      return Response.json([], { status: isPublic ? 200 : 404 })
+    }
+    return openPullRequests(
+      'http://127.0.0.1:1/shop/web',
+      { env: {}, fetch, gitLogin: () => 'deploy:token' },
+      new AbortController().signal,
+    )
+  }
+  expect(await list(true)).toEqual([])
+  await expect(list(false)).rejects.toMatchObject({ hint: expect.stringContaining('read_api') })
 })
 
 it('finds the server of a repository by any of its addresses', () => {

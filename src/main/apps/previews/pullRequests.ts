@@ -107,6 +107,10 @@ function apisOf(url: string, { gitLogin }: GitDeps): Api[] {
 }
 
 const patienceMs = 20_000
+const MIN_RATE_LIMIT_WAIT_MS = 60_000
+const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
+/** By server and token, because a limit covers all repositories. GitHub may ban clients that ignore it. */
+const rateLimitedUntil = new Map<string, number>()
 
 /** Errors: `git.failed`. */
 async function ask<T>(
@@ -122,30 +126,61 @@ async function ask<T>(
   const statuses: number[] = []
   for (const api of apis) {
     const [address, schema] = question(api)
-    const { status, text } = await get(address, api, git, signal).catch(() => {
-      signal.throwIfAborted()
-      throw failed(
-        `${new URL(address).origin} does not answer`,
-        'Check the network between here and the server.',
-      )
-    })
+    const { origin } = new URL(address)
+    const request = async (authorization: string | null) => {
+      const key = `${origin} ${authorization}`
+      const refuseIfLimited = (): void => {
+        const until = rateLimitedUntil.get(key) ?? 0
+        if (until <= Date.now()) return void rateLimitedUntil.delete(key)
+        const time = new Date(until).toISOString().slice(11, 16)
+        throw failed(
+          `the rate limit of ${origin} is used up until ${time} UTC`,
+          authorization === null
+            ? 'Save a login for this server: a token has a higher limit.'
+            : 'Swarmdeck tries again then.',
+        )
+      }
+      refuseIfLimited()
+      const response = await get(address, authorization, git, signal).catch(() => {
+        signal.throwIfAborted()
+        throw failed(`${origin} does not answer`, 'Check the network between here and the server.')
+      })
+      rateLimitedUntil.set(key, rateLimitEnd(response))
+      refuseIfLimited()
+      return response
+    }
+    const first = await request(api.authorization)
+    // A GitLab deploy token can clone, but the API refuses it, even for a public project.
+    const { status, text } = first.status === 401 && api.authorization !== null ? await request(null) : first
     const found = status === 200 ? schema.safeParse(jsonOf(text)) : null
     if (found?.success === true) return found.data
-    statuses.push(status)
+    statuses.push(first.status)
   }
   const status = statuses.find((each) => each !== 404) ?? 404
   throw failed(
     status === 200 ? 'the server is no GitHub, GitLab or Gitea' : `the server answers with ${status}`,
-    'A private repository needs a saved login whose token may read pull requests.',
+    'A private repository needs a saved login whose token may read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
   )
 }
 
-async function get(address: string, { authorization }: Api, git: GitDeps, signal: AbortSignal) {
+/** When the next request is allowed; 0 if the response is not about a rate limit. */
+function rateLimitEnd({ status, headers, text }: Awaited<ReturnType<typeof get>>): number {
+  if (status !== 403 && status !== 429) return 0
+  const now = Date.now()
+  const retryAfterMs = Number(headers.get('retry-after')) * 1000
+  const resetMs =
+    headers.get('x-ratelimit-remaining') === '0' ? Number(headers.get('x-ratelimit-reset')) * 1000 : 0
+  if (status === 403 && !retryAfterMs && !resetMs && !/rate limit/i.test(text)) return 0
+  const waitMs = retryAfterMs || resetMs - now || 0
+  return now + Math.min(Math.max(waitMs, MIN_RATE_LIMIT_WAIT_MS), MAX_RATE_LIMIT_WAIT_MS)
+}
+
+async function get(address: string, authorization: string | null, git: GitDeps, signal: AbortSignal) {
   const response = await (git.fetch ?? fetch)(address, {
     headers: { accept: 'application/json', ...(authorization ? { authorization } : {}) },
     signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
   })
-  return { status: response.status, text: await response.text() }
+  return { status: response.status, headers: response.headers, text: await response.text() }
 }
 
 /** Newest first; a folder of this machine has none. Errors: `git.failed`. */
