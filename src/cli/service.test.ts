@@ -26,6 +26,9 @@ it('runs the program where it was installed, with an account that may use Docker
     # Its folder exists once systemctl returns.
     Type=exec
     User=swarmdeck
+    SupplementaryGroups=docker
+    # For HTTPS_PROXY and other variables. The file is optional.
+    EnvironmentFile=-/etc/default/swarmdeck
     StateDirectory=swarmdeck
     StateDirectoryMode=0700
     ExecStart=/usr/bin/node /usr/lib/node_modules/swarmdeck/out/main/cli.js serve --port 7780 --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
@@ -43,6 +46,10 @@ it('runs the program where it was installed, with an account that may use Docker
     systemctl restart swarmdeck.service
     runuser -u swarmdeck -- sh -c 'umask 077; cd ~swarmdeck && mkdir -p .ssh && { [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -C "swarmdeck@$(uname -n)" -f .ssh/id_ed25519; } || true'"
   `)
+})
+
+it('does not name the docker group on a machine without it', () => {
+  expect(script({ hasGroup: () => false })).not.toMatch(/groups[ =]docker/i)
 })
 
 it.skipIf(isWindows)(

@@ -45,6 +45,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
   const program = resolve(dirname(script), '..')
   // Systemd would read other characters its own way.
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && machine.isPublic(path))
+  const hasDockerGroup = machine.hasGroup('docker')
   const [runsNode, runsScript] = isCopied
     ? [join(ownFolder, 'node'), join(ownFolder, 'out/main/cli.js')]
     : [node, script]
@@ -61,7 +62,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
             '--shell',
             '/bin/sh',
             // Whoever is in it uses the Docker engine of this machine.
-            ...(machine.hasGroup('docker') ? ['--groups', 'docker'] : []),
+            ...(hasDockerGroup ? ['--groups', 'docker'] : []),
             user,
           ],
         ] as const)),
@@ -75,7 +76,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
           ['chmod', '-R', 'go+rX', ownFolder],
         ] as const)
       : []),
-    { file: unitFile, text: unit({ port, user, command: [runsNode, runsScript] }) },
+    { file: unitFile, text: unit({ port, user, hasDockerGroup, command: [runsNode, runsScript] }) },
     ['systemctl', 'daemon-reload'],
     ['systemctl', 'enable', 'swarmdeck.service'],
     ['systemctl', 'restart', 'swarmdeck.service'],
@@ -104,10 +105,12 @@ export const uninstallSteps = (): Step[] => [
 interface Unit {
   readonly port: number
   readonly user: string
+  /** systemd refuses to start a service with a group that does not exist. */
+  readonly hasDockerGroup: boolean
   readonly command: readonly string[]
 }
 
-const unit = ({ port, user, command }: Unit): string => `[Unit]
+const unit = ({ port, user, hasDockerGroup, command }: Unit): string => `[Unit]
 Description=Swarmdeck
 Wants=network-online.target
 After=network-online.target docker.service
@@ -115,7 +118,9 @@ After=network-online.target docker.service
 [Service]
 # Its folder exists once systemctl returns.
 Type=exec
-User=${user}
+User=${user}${hasDockerGroup ? '\nSupplementaryGroups=docker' : ''}
+# For HTTPS_PROXY and other variables. The file is optional.
+EnvironmentFile=-/etc/default/swarmdeck
 StateDirectory=swarmdeck
 StateDirectoryMode=0700
 ExecStart=${command.join(' ')} serve --port ${port} --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
