@@ -155,6 +155,7 @@ describe('what is sent', () => {
       'engine.failed',
     ],
     ['--live-restore daemon configuration is incompatible with swarm mode', 'engine.invalid'],
+    ['--firewall-backend=nftables is incompatible with swarm mode', 'engine.invalid'],
     ['rpc error: code = DeadlineExceeded desc = context deadline exceeded', 'docker.unreachable'],
     ['disk on fire', 'engine.failed'],
   ])('a join refused with “%s” is %s, and no token is said', async (message, code) => {

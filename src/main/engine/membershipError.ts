@@ -36,6 +36,16 @@ function memberRefusal(error: unknown, about: string): AppError {
       },
     )
   }
+  if (/firewall-backend=nftables/i.test(words)) {
+    return new AppError(
+      'engine.invalid',
+      'This engine uses the nftables firewall backend, which a swarm does not allow.',
+      {
+        hint: 'Remove firewall-backend from /etc/docker/daemon.json and restart Docker on that machine.',
+        cause: error,
+      },
+    )
+  }
   return swarmError(error, about)
 }
 

@@ -39,6 +39,7 @@ export const finding = z.object({
     'dockerAccess',
     'swarm',
     'liveRestore',
+    'firewallBackend',
     'identity',
     'hostname',
     'clock',

@@ -1,7 +1,7 @@
 // Findings about Docker itself: there, running, new enough, usable by this login, and fit for a swarm.
 import type { Finding, MachineFacts } from '../../../../shared/model/setup.ts'
 import { engineIsApart } from '../machine/engineAnswer.ts'
-import { asRoot, blocking, fine, patientOf, type Seen } from './finding.ts'
+import { asRoot, blocking, byHand, fine, patientOf, warning, type Seen } from './finding.ts'
 import { dockersOwnPackages, installDocker } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'
 import { dockerService } from './service.ts'
@@ -20,7 +20,29 @@ export function dockerFindings(seen: Seen): Finding[] {
   const version = versionFinding(seen)
   const known = docker.version === null ? [] : [version]
   if (!docker.running) return [there, ...known]
-  return [there, ...known, accessFinding(seen), liveRestoreFinding(seen)]
+  return [there, ...known, accessFinding(seen), liveRestoreFinding(seen), ...firewallBackendFindings(seen)]
+}
+
+/** Not blocking: Docker allows nftables in a swarm if `iptables` is off or `swarm-nftables` is on, and its API reports neither. */
+function firewallBackendFindings(seen: Seen): Finding[] {
+  const { engine } = seen
+  if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)
+    return []
+  return [
+    warning(
+      'firewallBackend',
+      'Docker uses the nftables firewall backend',
+      'By default, Docker refuses to create or join a swarm with this backend.',
+      [
+        byHand(patientOf(seen), {
+          id: 'firewallBackend.iptables',
+          label: 'Switch Docker to iptables',
+          commands: ['grep -r firewall-backend /etc/docker/daemon.json /etc/systemd/system/docker.service.d'],
+          note: 'Remove the firewall-backend setting, then restart Docker. Its containers restart too.',
+        }),
+      ],
+    ),
+  ]
 }
 
 function dockerFinding(seen: Seen): Finding {

@@ -26,6 +26,7 @@ export interface EngineWords {
   readonly version?: string
   readonly id?: string
   readonly liveRestore?: boolean
+  readonly firewallBackend?: string
   readonly security?: readonly string[]
   readonly components?: readonly string[]
   readonly swarm?: Partial<{
@@ -44,6 +45,7 @@ export const answering = (words: EngineWords = {}): EngineAnswer => ({
     Driver: 'overlay2',
     OperatingSystem: 'Linux',
     LiveRestoreEnabled: words.liveRestore ?? false,
+    FirewallBackend: { Driver: words.firewallBackend ?? 'iptables' },
     SecurityOptions: [...(words.security ?? [])],
     Swarm: {
       NodeID: '',

@@ -17,6 +17,7 @@ const engineInfo = z.object({
   Driver: text,
   OperatingSystem: text,
   LiveRestoreEnabled: z.boolean().nullable().catch(null),
+  FirewallBackend: z.object({ Driver: text }).nullish().catch(null),
   SecurityOptions: z.array(z.string()).nullable().catch(null),
   Swarm: z
     .object({

@@ -101,6 +101,14 @@ describe('the findings of a machine', () => {
     })
   })
 
+  it('warn about the nftables backend, which a swarm refuses', () => {
+    const seen = seenOn('debianSid', answering({ firewallBackend: 'nftables+firewalld' }))
+    expect(of(seen, 'firewallBackend')).toMatchObject({
+      severity: 'warning',
+      remedies: [{ runnable: false }],
+    })
+  })
+
   it('show what the engine says where it runs and does not answer', () => {
     expect(of(seenOn('debianSid', failing('timeout')), 'docker')).toMatchObject({
       severity: 'blocking',
