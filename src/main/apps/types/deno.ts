@@ -1,5 +1,6 @@
 // Deno apps: with a server of their own, or a build that results in static pages.
 import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
 import { jsoncOf } from '../../jsonOf.ts'
 import {
   lines,
@@ -16,6 +17,17 @@ import { served } from './staticSite.ts'
 
 /** Its images have no tags for a major or minor release. */
 const latest = '2.8.0'
+
+/** Completes a short version, which has no image. */
+function fullVersion(version: string): string {
+  if (!/^\d+(?:\.\d+)?$/.test(version)) return version
+  if (latest.startsWith(`${version}.`)) return latest
+  if (version.includes('.')) return `${version}.0`
+  throw new AppError('input.invalid', `Deno has no image for version ${version}.`, {
+    field: 'version',
+    hint: `Enter all three numbers, as in ${latest}.`,
+  })
+}
 
 const task = z.union([
   z.string(),
@@ -62,7 +74,9 @@ export const deno: Detect = async (folder, wishes) => {
   const importMap = own.importMap?.replace(/^\.\//, '') ?? ''
   const named = [text, packageText, await read(importMap), entry?.text].join('\n')
   const title = frameworks.find(([test]) => test.test(named))?.[1] ?? 'Deno'
-  const version = wishes.version ?? (await pinnedIn(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest
+  const version = fullVersion(
+    wishes.version ?? (await pinnedIn(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
+  )
   const build = wishes.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
   // Members of a workspace are needed to install anything. Deno 1 installs only what a program imports.
   const needsAll = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)

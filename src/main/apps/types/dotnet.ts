@@ -60,16 +60,24 @@ export const dotnet: Detect = async (folder, wishes) => {
     propertyIn(settings, 'PublishAot') === 'true' ? ' -p:PublishAot=false' : '',
   ].join('')
   const build = wishes.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
+  const sdk = await sdkOf(folder, version)
+  // The image's own version is read outside of /src, where global.json does not apply.
+  const relaxPin =
+    sdk.replaces === undefined
+      ? []
+      : [`RUN sed -i "s/${sdk.replaces}/$(cd / && dotnet --version)/" global.json`]
   const built = [
-    `FROM mcr.microsoft.com/dotnet/sdk:${await sdkOf(folder, version)} AS build`,
+    `FROM mcr.microsoft.com/dotnet/sdk:${sdk.tag} AS build`,
     'WORKDIR /src',
     // Node.js needs a library that the image lacks.
     ...(/\bnpm |\.esproj\b/.test(project.text)
       ? [install(['libatomic1']), ...(await nodeBeside(folder))]
       : []),
     ...copied([...shared, ...needed.map(({ path }) => path), ...locks]),
+    ...relaxPin,
     run(`dotnet restore ${quoted(project.path)}`),
     'COPY . .',
+    ...relaxPin,
     run(build),
   ]
   const because = apps.length === 1 ? project.path : `${project.path}, one of ${apps.length} apps`
@@ -182,11 +190,15 @@ const globalJson = z.object({
   sdk: z.object({ version: z.string(), rollForward: z.string().default('patch') }),
 })
 
-/** The tag of the SDK: that of the runtime, unless global.json allows only another. */
-async function sdkOf({ read }: AppFolder, runtime: string): Promise<string> {
+/** The runtime's tag, unless global.json requires another SDK. `replaces` is the version in global.json that the build overrides. */
+async function sdkOf({ read }: AppFolder, runtime: string): Promise<{ tag: string; replaces?: string }> {
   const sdk = globalJson.safeParse(jsoncOf((await read('global.json')) ?? '')).data?.sdk
-  const [exact, release] = /^(\d+\.\d+)\.\d{3}(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []
-  if (sdk === undefined || exact === undefined || release === undefined) return runtime
-  if (/patch|disable/i.test(sdk.rollForward)) return exact
-  return Number(release) > Number(runtime) ? release : runtime
+  const [exact, release, patch] = /^(\d+\.\d+)\.\d(\d\d)(?:-[\w.]+)?$/.exec(sdk?.version ?? '') ?? []
+  if (sdk === undefined || exact === undefined || release === undefined) return { tag: runtime }
+  if (!/patch|disable/i.test(sdk.rollForward))
+    return { tag: Number(release) > Number(runtime) ? release : runtime }
+  // Only the first SDK of a feature band is sure to have an image: its later patches get none once a newer band exists.
+  return patch === '00' || /disable/i.test(sdk.rollForward)
+    ? { tag: exact }
+    : { tag: release, replaces: exact }
 }

@@ -178,12 +178,21 @@ COPY . .
     'a project with a space in its name, and a pinned SDK',
     {
       'My Shop/My Shop.csproj': project('.Web', '<TargetFrameworks>net6.0;net7.0</TargetFrameworks>'),
-      'global.json': '{ // as in CI\n"sdk": { "version": "8.0.204" } }',
+      'global.json': '{ // as in CI\n"sdk": { "version": "8.0.200" } }',
     },
     {
       build: 'dotnet publish "My Shop/My Shop.csproj" -c Release -o /out -f net7.0',
       dockerfile: like(
-        /sdk:8\.0\.204 .*COPY \["My Shop\/My Shop\.csproj","My Shop\/"\].*aspnet:7\.0.*ASPNETCORE_URLS/s,
+        /sdk:8\.0\.200 .*COPY \["My Shop\/My Shop\.csproj","My Shop\/"\].*aspnet:7\.0.*ASPNETCORE_URLS/s,
+      ),
+    },
+  ],
+  [
+    'a pinned SDK that may have no image',
+    { 'Web.csproj': project('.Web'), 'global.json': json({ sdk: { version: '10.0.110' } }) },
+    {
+      dockerfile: like(
+        /sdk:10\.0 .*s\/10\.0\.110\/.*dotnet restore.*COPY \. \.\n.*s\/10\.0\.110\/.*publish/s,
       ),
     },
   ],
@@ -200,6 +209,11 @@ COPY . .
 ]
 
 const deno: readonly Case[] = [
+  [
+    'Deno with a short version',
+    { 'main.ts': 'Deno.serve(() => new Response())', '.dvmrc': '2.4' },
+    { version: '2.4.0', dockerfile: like(/^FROM denoland\/deno:2\.4\.0$/m) },
+  ],
   [
     'Deno with a package.json',
     {
