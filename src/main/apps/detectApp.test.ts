@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { pinnedImage } from '../../shared/imageTags.ts'
 import type { AppWishes } from '../../shared/model/app.ts'
 import { detectApp } from './detectApp.ts'
 import { within } from './types/detect.ts'
@@ -219,7 +220,7 @@ RUN cd packages/base && pnpm run build
 RUN cd packages/ui && pnpm run build
 WORKDIR /app/apps/site
 RUN pnpm run build
-FROM nginx:1.28-alpine
+FROM ${pinnedImage('nginx')}
 COPY --from=build /app/apps/site/dist /usr/share/nginx/html
 `)
   })

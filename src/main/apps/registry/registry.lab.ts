@@ -13,7 +13,7 @@ import {
 } from '../../engine/hosts/labMachines.ts'
 import { dockerOn, labApp, told, type LabApp } from '../../operations/labApp.ts'
 import { labRepository } from '../../operations/labRepository.ts'
-import { passwordFile, relayImage, storeConfig, storeFolder, storeImage } from './registryFiles.ts'
+import { passwordFile, relayImage, storeFolder, storeImage } from './registryFiles.ts'
 
 /** $1 the program, $2 its name in the image, $3 the image, $4 its command. */
 const makeImage = `set -e
@@ -27,7 +27,7 @@ tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
 /** In place of Docker Hub. */
 function giveImages(node: number): void {
   const make = (...words: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImage, 'sh', ...words)
-  make('docker-registry', 'registry', storeImage, JSON.stringify(['registry', 'serve', storeConfig]))
+  make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
 
@@ -76,7 +76,9 @@ describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_
   it('starts by one action, answers only on each node itself, and only with the login', async () => {
     await deploy('copied')
     const wish = { kind: 'app.registry', node: 'node2' } as const
-    expect(JSON.stringify(await lab.preview(wish))).toContain('1 app moves there with the next deploy')
+    const preview = JSON.stringify(await lab.preview(wish))
+    expect(preview).toContain('1 app moves there with the next deploy')
+    expect(preview).toMatch(new RegExp(`IPv6.*${registryPort}`))
     const done = await lab.ended(wish, 400_000)
     expect(done.state, told(done)).toBe('converged')
     expect(done.undo).toMatchObject({ kind: 'stack.remove', stack: registryStack })

@@ -1,14 +1,16 @@
 // The stack of a swarm's own registry: a store with its volume on one node, and a relay on every node.
 import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
+import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { registryPort } from '../../../shared/swarmRegistry.ts'
 
-export const storeImage = 'registry:2.8.3'
-export const relayImage = 'nginx:1.30.4-alpine'
+export const storeImage = pinnedImage('registry')
+export const relayImage = pinnedImage('nginx')
 export const registryUser = 'swarm'
 /** In the containers of both services. */
 export const passwordFile = '/run/secrets/password'
+/** The default path of registry 2. Newer stores use it too, so that one cleanup script works for both. */
 export const storeConfig = '/etc/docker/registry/config.yml'
 export const storeFolder = '/var/lib/registry'
 
@@ -17,6 +19,10 @@ const compose = (node: string): string => `services:
     image: ${storeImage}
     # The registry is paused while unused layers are deleted, which process 1 cannot be.
     init: true
+    entrypoint: ['registry', 'serve', '${storeConfig}']
+    environment:
+      # Otherwise the registry keeps trying to send traces to localhost.
+      OTEL_TRACES_EXPORTER: none
     configs:
       - source: store
         target: ${storeConfig}
@@ -84,6 +90,7 @@ http:
 `
 
 const relay = `# Swarm publishes a port on all addresses of a node. Requests to 127.0.0.1 arrive from the container's gateway: others are refused.
+# IPv6 requests also arrive from the gateway, through Docker's proxy, so only the login protects against those.
 set -e
 gateway=$(ip route | awk '$1 == "default" { print $3; exit }')
 cat >/tmp/nginx.conf <<END

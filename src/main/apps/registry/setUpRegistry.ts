@@ -55,8 +55,13 @@ export const setUpRegistry = defineAction<'app.registry'>({
         ),
         consequence(
           'ok',
-          `It answers only at ${swarmRegistry} on each node, and needs a login.`,
+          `Each node uses it at ${swarmRegistry}, with a login.`,
           'The password is generated and kept as a secret.',
+        ),
+        consequence(
+          'warn',
+          `Other machines can reach its login over IPv6, in plain HTTP. Block port ${registryPort}/tcp in your firewall.`,
+          'Requests from other machines over IPv4 are refused.',
         ),
         consequence('idle', 'Each deploy deletes the versions that its app no longer keeps.'),
       ],

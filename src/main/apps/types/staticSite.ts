@@ -1,4 +1,5 @@
 // Static pages, and the web server for those that a build makes.
+import { pinnedImage } from '../../../shared/imageTags.ts'
 import { lines, type Detect } from './detect.ts'
 
 /**
@@ -28,7 +29,7 @@ export function served(from: string, port: number, kind: 'app' | 'pages'): strin
     '}',
   ]
   return [
-    'FROM nginx:1.28-alpine',
+    `FROM ${pinnedImage('nginx')}`,
     `COPY ${from} /usr/share/nginx/html`,
     [
       "RUN printf '%s\\n' \\",

@@ -189,8 +189,8 @@ function OldOptionsItem() {
   return (
     <Item
       status="warn"
-      name="Requests can fail during deploys"
-      detail="Traefik has the options of another Swarmdeck version"
+      name="Traefik’s options are out of date"
+      detail="Long uploads or requests during deploys can fail"
       action={
         <ActionButton size="xs" action={{ kind: 'app.proxy', ...settings }}>
           Update options…

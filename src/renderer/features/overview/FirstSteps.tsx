@@ -4,6 +4,7 @@ import { IconExternalLink } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { portAddress } from '../../../shared/portAddress.ts'
 import { address } from '../../api/addresses.ts'
@@ -19,14 +20,13 @@ const trial: ActionInput = {
   kind: 'service.create',
   draft: {
     name: 'hello',
-    image: 'nginx:1.29-alpine',
+    image: pinnedImage('nginx'),
     mode: { kind: 'replicated', replicas: 2 },
     ports: [{ published: 8080, target: 80 }],
   },
 }
 
-const isTrial = ({ name, image }: Service): boolean =>
-  name === 'hello' && image.startsWith('nginx:1.29-alpine')
+const isTrial = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
 /** Until there is a service that somebody means to keep. */
 export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
