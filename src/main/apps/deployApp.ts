@@ -251,7 +251,8 @@ function claim(
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
-    return chosen === null ? claimed : withSkipped(claimed, chosen.skipped)
+    // An automatic deploy clears the skipped commit, so that a forced push back to it is deployed.
+    return withSkipped(claimed, chosen?.skipped)
   }
   return changeService(engine, service, { apply }, signal)
 }
