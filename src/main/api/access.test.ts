@@ -170,7 +170,7 @@ describe('an operator', () => {
   test('neither makes nor runs a rule that does what is for admins', async () => {
     const { client } = await person('operator')
     const rule = { connectionId: demo, name: 'New CA', on: false, overlap: 'skip' } as const
-    const when = { kind: 'alert', rule: 'x' } as const
+    const when = { kind: 'alert', rule: 'disk' } as const
     const forAdmins = { ...rule, when, actions: [{ kind: 'swarm.rotateCa' as const }] }
     await expect(client.automation.add(forAdmins)).rejects.toMatchObject({ code: 'access.denied' })
     const { id } = await admin.automation.add(forAdmins)
@@ -191,7 +191,7 @@ describe('an operator', () => {
   test('is named in the audit log for what it does to rules', async () => {
     const { client, name } = await person('operator')
     const actions = [{ kind: 'service.restart', service: 'shop_web' } as const]
-    const when = { kind: 'alert', rule: 'x' } as const
+    const when = { kind: 'alert', rule: 'disk' } as const
     const { id } = await client.automation.add({ connectionId: demo, name: 'Again', on: true, when, actions })
     await client.automation.change({ id, to: { on: false } })
     await client.automation.remove({ id })

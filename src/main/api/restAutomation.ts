@@ -1,34 +1,56 @@
-// REST: rules that run actions by themselves.
+// REST: automation rules and their runs.
 import { z } from 'zod'
-import { action } from '../../shared/actions/index.ts'
-import type { AutomationRule } from '../../shared/model/automation.ts'
-import { AppError } from '../../shared/errors.ts'
-import { checked, chosenConnection, created, data, type RestRequest, type Route } from './restRoute.ts'
+import { action, type Action } from '../../shared/actions/index.ts'
+import { AppError, type ErrorCode } from '../../shared/errors.ts'
+import { byLoad, type AutomationRule, type AutomationRun } from '../../shared/model/automation.ts'
+import { atField, patienceOf } from './restEnded.ts'
+import {
+  checked,
+  chosenConnection,
+  created,
+  data,
+  firstOf,
+  type RestRequest,
+  type Route,
+} from './restRoute.ts'
 
 const path = '/api/automation'
-const here = Intl.DateTimeFormat().resolvedOptions().timeZone
+const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
-const draft = z.object({
-  name: z.string(),
-  /** As in `weekdays at 8`, or cron. */
-  schedule: z.string().optional(),
-  timeZone: z.string().default(here),
-  catchUp: z.boolean().optional(),
-  /** Id of an alert's rule, in place of a schedule. */
-  alert: z.string().optional(),
-  /** New commits, in place of a schedule. */
-  commits: z.literal(true).optional(),
-  actions: z.array(action).min(1),
+const trigger = z
+  .object({
+    /** Such as `weekdays at 8`, or a cron expression. */
+    schedule: z.string(),
+    timeZone: z.string(),
+    catchUp: z.boolean(),
+    /** The id or name of an alert rule. */
+    alert: z.string(),
+    commits: z.literal(true),
+    /** `service` stands for the rule's one action. */
+    load: z
+      .object({
+        service: z.string().min(1),
+        figure: byLoad.shape.figure,
+        target: byLoad.shape.target,
+        min: byLoad.shape.min,
+        max: byLoad.shape.max,
+      })
+      .partial(),
+  })
+  .partial()
+type Trigger = z.infer<typeof trigger>
+
+const fields = trigger.extend({
+  name: z.string().optional(),
+  on: z.boolean().optional(),
+  actions: z.array(action).min(1).optional(),
   overlap: z.enum(['skip', 'wait']).optional(),
 })
-const change = draft
-  .pick({ name: true, actions: true, overlap: true })
-  .extend({ on: z.boolean() })
-  .partial()
-  .refine((fields) => Object.keys(fields).length > 0, {
-    path: ['on'],
-    message: 'Give at least one of on, name, actions and overlap.',
-  })
+const draft = fields.extend({ name: z.string() })
+const change = fields.refine((given) => Object.keys(given).length > 0, {
+  path: ['on'],
+  message: 'Give at least one field to change.',
+})
 
 export const automationRoutes: readonly Route[] = [
   {
@@ -36,27 +58,69 @@ export const automationRoutes: readonly Route[] = [
     path,
     run: async (request) => {
       const connectionId = await chosenConnection(request)
-      const { signal } = request
-      for await (const { rules } of request.client.automation.watch({ connectionId }, { signal }))
-        return data(rules)
-      throw new AppError('cancelled', 'It was cancelled.')
+      const { client, signal } = request
+      return data((await firstOf(client.automation.watch({ connectionId }, { signal }))).rules)
     },
   },
   {
     method: 'POST',
     path,
     run: async (request) => {
-      const { schedule, timeZone, catchUp, alert, commits, ...rest } = checked(draft, request.body)
+      const body = checked(draft, request.body)
+      const { name, on = true, overlap = 'skip' } = body
       const connectionId = await chosenConnection(request)
-      const when = await whenOf(request, { schedule, timeZone, catchUp, alert, commits })
-      return created(await request.client.automation.add({ ...rest, connectionId, on: true, when }))
+      const when = await readTrigger(request, body)
+      if (when === undefined) throw invalid('schedule', 'Give one of schedule, alert, commits and load.')
+      const actions = readActions(body, when)
+      if (actions === undefined)
+        throw when.kind === 'load'
+          ? invalid('load.service', 'Give the service to scale.')
+          : invalid('actions', 'Give at least one action.')
+      const rule = { connectionId, name, on, when, actions, overlap }
+      return created(await request.client.automation.add(rule).catch(rethrowAtRestField))
+    },
+  },
+  {
+    method: 'GET',
+    path: `${path}/runs`,
+    run: async (request) => {
+      const connectionId = await chosenConnection(request)
+      return data((await request.client.automation.runs({ connectionId }, { signal: request.signal })).runs)
+    },
+  },
+  {
+    method: 'GET',
+    path: `${path}/:rule`,
+    run: async (request) => data(await getRule(request)),
+  },
+  {
+    method: 'GET',
+    path: `${path}/:rule/runs`,
+    run: async (request) => {
+      const { id: ruleId, connectionId } = await getRule(request)
+      const { client, signal } = request
+      return data((await client.automation.runs({ connectionId, ruleId }, { signal })).runs)
     },
   },
   {
     method: 'PATCH',
     path: `${path}/:rule`,
-    run: async ({ client, param, body }) =>
-      data(await client.automation.change({ id: param('rule'), to: checked(change, body) })),
+    run: async (request) => {
+      const body = checked(change, request.body)
+      const { name, on, overlap } = body
+      const hasTrigger = Object.keys(trigger.shape).some((key) => key in body)
+      const when = hasTrigger ? await changeTrigger(request, body) : undefined
+      const actions = readActions(body, when)
+      const to = {
+        ...(name !== undefined && { name }),
+        ...(on !== undefined && { on }),
+        ...(overlap !== undefined && { overlap }),
+        ...(when !== undefined && { when }),
+        ...(actions !== undefined && { actions }),
+      }
+      await request.client.automation.change({ id: request.param('rule'), to }).catch(rethrowAtRestField)
+      return data(await getRule(request))
+    },
   },
   {
     method: 'DELETE',
@@ -66,24 +130,88 @@ export const automationRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: `${path}/:rule/run`,
-    run: async ({ client, param }) => data(await client.automation.run({ id: param('rule') })),
+    run: async (request) => {
+      const { client, param, signal } = request
+      const { seconds: waitSeconds } = patienceOf(request)
+      const run = await client.automation.run({ id: param('rule'), waitSeconds }, { signal })
+      if (run.outcome === 'done' || (run.outcome === 'running' && waitSeconds === 0)) return data(run)
+      throw new RunError(run, waitSeconds)
+    },
   },
 ]
 
-async function whenOf(
-  { client, signal }: Pick<RestRequest, 'client' | 'signal'>,
-  {
-    schedule,
-    timeZone,
-    catchUp = true,
-    alert,
-    commits,
-  }: Omit<z.infer<typeof draft>, 'name' | 'actions' | 'overlap'>,
-): Promise<AutomationRule['when']> {
-  if (alert !== undefined) return { kind: 'alert', rule: alert }
-  if (commits === true) return { kind: 'commit' }
-  if (schedule === undefined)
-    throw new AppError('input.invalid', 'Say when: schedule, alert or commits.', { field: 'schedule' })
-  const { next: _, ...read } = await client.automation.readSchedule({ schedule, timeZone }, { signal })
-  return { kind: 'schedule', ...read, catchUp }
+/** A run that did not succeed. The response includes the run as `data`. */
+class RunError extends AppError {
+  readonly data: AutomationRun
+
+  constructor(run: AutomationRun, waitSeconds: number) {
+    const { id, ruleId, ruleName, outcome, detail } = run
+    const result =
+      outcome === 'running'
+        ? `is still running after ${waitSeconds} s.`
+        : `${outcome === 'failed' ? 'failed' : 'was skipped'}: ${detail}`
+    super(errorCodeOf(run), `The rule “${ruleName}” ${result}`, {
+      hint: `GET ${path}/${ruleId}/runs lists its runs with their logs.`,
+      details: { run: id },
+    })
+    this.data = run
+  }
+}
+
+function errorCodeOf({ outcome, code }: AutomationRun): ErrorCode {
+  if (outcome === 'running') return 'timeout'
+  if (code === 'interrupted') return 'cancelled'
+  return outcome === 'failed' ? 'operation.failed' : 'engine.conflict'
+}
+
+const invalid = (field: string, message: string): AppError =>
+  new AppError('input.invalid', message, { field })
+
+const getRule = ({ client, param, signal }: RestRequest) =>
+  client.automation.get({ id: param('rule') }, { signal })
+
+function rethrowAtRestField(error: unknown): never {
+  throw error instanceof AppError && error.field === 'when.rule' ? atField(error, 'alert') : error
+}
+
+/** Undefined if the body names no trigger. Settings that the body leaves out come from `current`. */
+async function readTrigger(
+  { client, signal }: RestRequest,
+  body: Trigger,
+  current?: AutomationRule['when'],
+): Promise<AutomationRule['when'] | undefined> {
+  const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
+  if (second !== undefined) throw invalid(second, `Give either ${first} or ${second}, not both.`)
+  if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
+  if (body.commits !== undefined) return { kind: 'commit' }
+  if (body.load !== undefined) {
+    const { service: _, ...limits } = body.load
+    const base = current?.kind === 'load' ? current : { kind: 'load', figure: 'cpu' }
+    return checked(z.object({ load: byLoad }), { load: { ...base, ...limits } }).load
+  }
+  const before = current?.kind === 'schedule' ? current : undefined
+  const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body
+  if (body.schedule === undefined) return before && { ...before, timeZone, catchUp }
+  const { next: _, ...schedule } = await client.automation.readSchedule(
+    { schedule: body.schedule, timeZone },
+    { signal },
+  )
+  return { kind: 'schedule', ...schedule, catchUp, ...(before?.once === true && { once: true }) }
+}
+
+async function changeTrigger(request: RestRequest, body: Trigger): Promise<AutomationRule['when']> {
+  const when = await readTrigger(request, body, (await getRule(request)).when)
+  const setting = (['timeZone', 'catchUp'] as const).find((key) => key in body)
+  if (when === undefined || (when.kind !== 'schedule' && setting !== undefined))
+    throw invalid(setting ?? 'schedule', `Only a rule with a schedule has ${setting}.`)
+  return when
+}
+
+function readActions(
+  { load, actions }: z.infer<typeof fields>,
+  when: AutomationRule['when'] | undefined,
+): Action[] | undefined {
+  if (load?.service === undefined || when?.kind !== 'load') return actions
+  if (actions !== undefined) throw invalid('actions', 'Give either load.service or actions, not both.')
+  return [{ kind: 'service.scale', service: load.service, replicas: when.min }]
 }

@@ -2,8 +2,8 @@
 import { allNodes } from '../../shared/actions/images.ts'
 import type { AlertMark, AutomationRule } from '../../shared/model/automation.ts'
 import { counted } from '../actions/consequence.ts'
-import type { AutomationDeps } from './deps.ts'
-import type { Problem, Runner } from './runner.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import type { Runner } from './runner.ts'
 
 /** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to later ones. */
 export function ignoringPastAlerts({ newestAlertId }: AutomationDeps, rule: AutomationRule): AutomationRule {
@@ -18,6 +18,11 @@ export function checkAlerts(
   rule: AutomationRule,
   alertRuleId: string,
 ): Problem | null {
+  if (!deps.alertRules().some(({ id }) => id === alertRuleId))
+    return {
+      code: 'alertRuleMissing',
+      text: `The alert “${alertRuleId}” does not exist. Edit the rule and choose another.`,
+    }
   if (rule.answered === undefined) {
     deps.book.save(ignoringPastAlerts(deps, rule), null)
     return null
@@ -25,8 +30,6 @@ export function checkAlerts(
   const alerts = deps.alertsAfter(rule.connectionId, alertRuleId, rule.answered)
   const [first, ...others] = alerts
   if (first === undefined) return null
-  const blocker = runner.blocker(rule)
-  if (blocker !== null) return blocker
   const answered = alerts.reduce<AlertMark>(
     (mark, { id, since }) => ({ id: Math.max(mark.id, id), since: since > mark.since ? since : mark.since }),
     rule.answered,
@@ -38,6 +41,9 @@ export function checkAlerts(
       : action,
   )
   const why = others.length === 0 ? first.text : `${first.text}; ${counted(others.length, 'more alert')}`
-  runner.start({ ...rule, actions, answered }, { trigger: 'alert', why }, null)
+  const reason = { trigger: 'alert', why } as const
+  const blocker = runner.blocker(rule)
+  if (blocker !== null) return runner.waitOrGiveUp({ ...rule, answered }, blocker, reason, null)
+  runner.start({ ...rule, actions, answered }, reason, null)
   return null
 }

@@ -68,7 +68,7 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
       await app.handlers.automation.change({ id, to: { on: false } }, context)
     const id = (await report())?.id ?? ''
     for (let run = 0; run < 5; run += 1) {
-      await eventually(() => app.handlers.automation.run({ id }, context), 60_000)
+      await eventually(async () => void (await app.handlers.automation.run({ id }, context)), 60_000)
       await eventually(async () => expect((await report())?.last?.outcome).toBe('done'), 60_000)
     }
     expect((await report())?.last?.log.slice(-2)).toEqual([

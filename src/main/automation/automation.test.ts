@@ -14,7 +14,7 @@ import type { StackNews } from '../stacks/planNewest.ts'
 import { openStore, type Store } from '../store/store.ts'
 import { Automation } from './automation.ts'
 import { automationBook, type AutomationBook } from './automationBook.ts'
-import type { Labelled, Load } from './deps.ts'
+import type { Labelled, Load, Problem } from './deps.ts'
 
 const caller = { via: 'browser', user: 'ada' } as const
 const found = { ruleName: 'Disk filling', severity: 'degraded', because: '', remedy: '', link: null } as const
@@ -42,7 +42,7 @@ let begun: Action[]
 let ruleIds: Array<string | undefined>
 let isLive: boolean
 let stalled: string | null
-let load: Load | 'gone' | null
+let load: Load | Problem | null
 let labelled: Labelled[]
 let news: StackNews | Error
 let alerts: AlertBook
@@ -103,6 +103,9 @@ function program(): Automation {
     isLive: () => isLive,
     alertsAfter: (...asked) =>
       alerts.after(...asked).map((each) => ({ ...each, nodeId: each.text.split(' ')[0] ?? null })),
+    alertRules: () => alerts.settings().rules,
+    tokens: () => [],
+    audit: () => {},
     newestAlertId: () => alerts.newestId(),
     commits: async () => {
       if (news instanceof Error) throw news
@@ -312,7 +315,7 @@ it('replicas follow the load, once for each measurement, as far as nodes have ro
   load = measured(6, 50, 5)
   automation.check(new Date())
   expect(book.find(id)?.rule.problem).toBeNull()
-  load = 'gone'
+  load = { code: 'serviceMissing', text: 'There is no replicated service web' }
   automation.check(new Date())
   expect(book.find(id)?.rule.problem?.code).toBe('serviceMissing')
 })
@@ -333,7 +336,7 @@ it('labels of services make rules while that is on, and change and remove them',
   expect(names().sort()).toEqual(['Mine', 'Scale web between 2 and 5'])
   expect([...automation.scaledByLoad('c1')].sort()).toEqual(['own', 'web'])
   const made = book.rules('c1').find(({ rule }) => rule.fromLabels)?.rule.id ?? ''
-  expect(() => automation.rules.change(made, { on: false })).toThrow('comes from labels')
+  expect(() => automation.rules.change(made, { on: false }, caller)).toThrow('comes from labels')
   expect(() => automation.rules.remove(made)).toThrow('comes from labels')
   labelled = [{ service: 'web', when: { ...when, max: 9 } }]
   automation.check(new Date(Date.now() + 60_000))

@@ -14,7 +14,10 @@ export interface KeptRule {
   readonly rule: AutomationRule
   readonly nextAt: Date | null
 }
-export type Outcome = Pick<AutomationRun, 'outcome' | 'code' | 'detail' | 'log' | 'again'>
+export type Outcome = Pick<
+  AutomationRun,
+  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'results' | 'again'
+>
 /** Why it runs. */
 export type Reason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 
@@ -31,6 +34,10 @@ export interface AutomationBook {
   end(runId: number, outcome: Outcome): void
   /** Newest first. */
   runs(connectionId: string, most: number, ruleId?: string): AutomationRun[]
+  /** The latest runs of these rules, newest first. */
+  runsOf(ruleIds: readonly string[], limit: number): AutomationRun[]
+  /** The latest run that succeeded or failed. */
+  lastResult(ruleId: string): AutomationRun | null
   /** The latest that was not skipped. */
   latest(ruleId: string): AutomationRun | null
   /** The latest that was to deploy this commit. */
@@ -187,6 +194,17 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
         ruleId ?? null,
         most,
       ).map(({ run }) => run),
+    runsOf: (ruleIds, limit) =>
+      runs(
+        'rule_id IN (SELECT value FROM json_each(?)) ORDER BY automation_runs.id DESC LIMIT ?',
+        JSON.stringify(ruleIds),
+        limit,
+      ).map(({ run }) => run),
+    lastResult: (ruleId) =>
+      runs(
+        "rule_id = ? AND automation_runs.document ->> 'outcome' IN ('done', 'failed') ORDER BY automation_runs.id DESC LIMIT 1",
+        ruleId,
+      )[0]?.run ?? null,
     latest: (ruleId) =>
       runs(
         "rule_id = ? AND automation_runs.document ->> 'outcome' <> 'skipped' ORDER BY automation_runs.id DESC LIMIT 1",

@@ -1,9 +1,11 @@
 // What the rules, their triggers and the runner need from the rest of Swarmdeck.
 import type { Action } from '../../shared/actions/index.ts'
 import type { Caller } from '../../shared/contract/index.ts'
-import type { AlertMark, AutomationRule, ByLoad } from '../../shared/model/automation.ts'
+import type { AlertMark, AutomationRule, ByLoad, RuleProblem } from '../../shared/model/automation.ts'
+import type { AlertRule } from '../../shared/model/alert.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { Log } from '../deps.ts'
+import type { TokenState } from '../people/people.ts'
 import type { Room } from '../services/roomFor.ts'
 import type { StackNews } from '../stacks/planNewest.ts'
 import type { AutomationBook } from './automationBook.ts'
@@ -18,8 +20,8 @@ export interface AutomationDeps {
     caller: Caller,
     signal: AbortSignal,
   ) => Promise<Operation>
-  /** The latest measurement, null if there is none, or `gone` if the service does not exist. */
-  readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | 'gone' | null
+  /** The latest measurement, or why there is none. Null if the service is scaled to 0. */
+  readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | Problem | null
   /** Services with autoscaler labels, or null if the cluster is not connected. */
   readonly labelled: (connectionId: string) => readonly Labelled[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
@@ -29,14 +31,21 @@ export interface AutomationDeps {
   readonly isLive: (connectionId: string) => boolean
   /** The alerts of one alert rule that were raised after `mark`, oldest first. */
   readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertMark) => readonly RaisedAlert[]
+  readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>
   readonly newestAlertId: () => number
   /** The undeployed commits on a stack's branch, newest first, and the time of its last deploy from Git. */
   readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews>
   /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
-  readonly track: (rule: AutomationRule, run: () => Promise<void>) => Promise<void>
+  readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
+  readonly tokens: () => readonly TokenState[]
+  /** Writes a change of a rule to the audit log. */
+  readonly audit: (caller: Caller, rule: AutomationRule, text: string) => void
   readonly caller: Caller
   readonly log: Log
 }
+
+/** A problem before it is stored with the time that it started. */
+export type Problem = Omit<RuleProblem, 'since'>
 
 export interface RaisedAlert extends Readonly<AlertMark> {
   readonly text: string

@@ -2,28 +2,30 @@
 import { isLive } from '../../shared/model/connection.ts'
 import { highestRole } from '../../shared/access.ts'
 import { roleOf } from '../../shared/actions/index.ts'
-import type { Caller } from '../../shared/contract/index.ts'
+import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
 import { ruleUser, type Failure } from '../alerts/failures.ts'
-import { oldMs, shareOf } from '../alerts/observe.ts'
 import { mostOf } from '../alerts/preview.ts'
 import type { Core } from '../live/core.ts'
 import type { Metrics } from '../metrics/metrics.ts'
 import type { Operations } from '../operations/operations.ts'
-import { roomFor } from '../services/roomFor.ts'
+import { tokenStates } from '../people/people.ts'
 import type { Lease } from '../store/lease.ts'
-import { Automation } from './automation.ts'
+import { Automation, type RuleFailure } from './automation.ts'
 import { automationBook } from './automationBook.ts'
+import { proposeCronjobRules } from './cronjobLabels.ts'
 import type { AutomationDeps } from './deps.ts'
 import { findService } from './findService.ts'
 import { actionsAfterMove, type DataMove } from './followMove.ts'
 import { automationHandlers, recordRuleChange } from './handlers.ts'
 import { jobRuns } from './jobRuns.ts'
 import { labelledIn } from './labelledIn.ts'
+import { measureLoad } from './measureLoad.ts'
 import { previewLoad } from './previewLoad.ts'
 import { partsOfRule } from '../../shared/model/automation.ts'
+import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOwners.ts'
 import { runOperation } from './runOperation.ts'
 
 declare module '../actions/accepted.ts' {
@@ -35,13 +37,15 @@ declare module '../actions/accepted.ts' {
 
 interface Parts {
   readonly operations: Operations
-  readonly alerts: Pick<AlertBook, 'after' | 'newestId'>
+  readonly alerts: Pick<AlertBook, 'after' | 'newestId' | 'settings'>
   /** As measured last. */
   readonly metrics: Pick<Metrics, 'latest' | 'past'>
   readonly commits: AutomationDeps['commits']
 }
 
 const dayMs = 24 * 3_600_000
+/** For reading a job's output and cleaning up. Logs never end if the job's node is cut off. */
+const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function openAutomation(
   { deps, store, clusters, nodeLinks, self, work }: Core,
@@ -49,33 +53,18 @@ export function openAutomation(
 ) {
   const jobs = jobRuns({ clusters, nodeLinks })
   const book = automationBook(store.database)
-  const automation = new Automation({
+  const automationDeps: AutomationDeps = {
     book,
     run: async (connectionId, action, caller, signal) => {
       const operation = await runOperation(operations, connectionId, action, caller, signal)
-      return jobs.finish(connectionId, action, operation, signal)
+      return jobs.finish(
+        connectionId,
+        action,
+        operation,
+        AbortSignal.any([signal, AbortSignal.timeout(JOB_FINISH_TIMEOUT_MS)]),
+      )
     },
-    loadOf: (connectionId, name, figure) => {
-      const picture = clusters.completePicture(connectionId)
-      const measured = metrics.latest(connectionId)
-      const service = picture === null ? undefined : findService(picture, name)
-      if (!isLive(picture)) return null
-      if (service?.mode.kind !== 'replicated') return 'gone'
-      if (measured === null) return null
-      // While tasks start or stop, their load says little.
-      if (service.health !== 'running' || Date.now() - Date.parse(measured.at) > oldMs) return null
-      const own = measured.tasksOf({ kind: 'service', id: service.id })
-      const shares = own.flatMap((task) => shareOf(service, task, picture.nodes, figure) ?? [])
-      if (shares.length === 0) return null
-      const percent = shares.reduce((sum, each) => sum + each, 0) / shares.length
-      const { nodes, services, tasks } = picture
-      return {
-        at: Date.parse(measured.at),
-        percent,
-        replicas: service.mode.replicas,
-        roomFor: (more) => roomFor(service, more, nodes, services, tasks.values()),
-      }
-    },
+    loadOf: (...args) => measureLoad({ clusters, metrics }, ...args),
     labelled: (connectionId) => {
       const picture = clusters.picture(connectionId)
       return isLive(picture) ? [...picture.services.values()].flatMap((each) => labelledIn(each) ?? []) : null
@@ -90,6 +79,7 @@ export function openAutomation(
         text,
         nodeId: link?.kind === 'node' ? link.id : null,
       })),
+    alertRules: () => alerts.settings().rules,
     newestAlertId: () => alerts.newestId(),
     commits,
     track: ({ name, connectionId }, run) =>
@@ -97,9 +87,14 @@ export function openAutomation(
         { title: `Running the rule “${name}”`, clusterName: clusters.connection(connectionId).name },
         run,
       ),
+    tokens: () => tokenStates(store.database),
+    audit: (caller, rule, text) =>
+      recordRuleChange({ clusters, audit: store.audit }, caller, rule, 'rule.change', text),
     caller: { ...self, user: ruleUser },
     log: deps.log,
-  })
+  }
+  assignLegacyOwners(automationDeps)
+  const automation = new Automation(automationDeps)
   return {
     tools: (connection: ActionTools['connection'], caller: Caller): Pick<ActionTools, 'followMove'> => ({
       followMove: (move) =>
@@ -107,15 +102,22 @@ export function openAutomation(
           const actions = actionsAfterMove(rule.actions, move)
           if (actions === rule.actions) return []
           book.save({ ...rule, actions: [...actions] }, nextAt)
-          const text = `rule follows ${move.from} to ${move.to}`
-          recordRuleChange({ clusters, audit: store.audit }, caller, rule, 'rule.change', text)
+          automationDeps.audit(caller, rule, `rule follows ${move.from} to ${move.to}`)
           return [rule.name]
         }),
     }),
     handlers: {
-      automation: automationHandlers(
-        { automation, clusters, audit: store.audit, find: (id) => book.find(id)?.rule },
-        async ({ connectionId, service: reference, when, range }, { signal }) => {
+      automation: {
+        ...automationHandlers({ automation, book, clusters, audit: store.audit }),
+        cronjobProposals: async ({ connectionId, timeZone }, { signal }) =>
+          proposeCronjobRules(
+            await clusters.engine(connectionId, signal),
+            await clusters.get(connectionId).feed.synced(signal),
+            book.rules(connectionId).map(({ rule }) => rule),
+            timeZone,
+            signal,
+          ),
+        previewLoad: async ({ connectionId, service: reference, when, range }, { signal }) => {
           const state = await clusters.get(connectionId).feed.synced(signal)
           const service = findService(state, reference)
           if (service?.mode.kind !== 'replicated')
@@ -127,7 +129,11 @@ export function openAutomation(
           const since = Date.now() - (range === 'day' ? 1 : 7) * dayMs
           return previewLoad(when, past, most, since)
         },
-      ),
+      } satisfies Handlers['automation'],
+    },
+    tokenRules: {
+      byToken: () => rulesByToken(book),
+      disableOrphaned: (caller: Caller) => disableOrphanedRules(automationDeps, caller),
     },
     scaledByLoad: (connectionId: string) => automation.scaledByLoad(connectionId),
     background: (lease: Lease) => automation.start(() => lease.held),
@@ -141,28 +147,30 @@ export function openAutomation(
         }
       )
     },
-    failures: (connectionId: string): Failure[] =>
-      automation.failures(connectionId).map(({ rule, because, hasRun }): Failure => {
-        const about = `rule ${rule.id}`
-        const [action] = rule.actions
-        if (action?.kind !== 'stack.deployNewest')
-          return {
-            about,
-            what: 'automation',
-            target: rule.name,
-            text: `The rule “${rule.name}” failed`,
-            because,
-            isBackup: rule.actions.some(({ kind }) => kind.startsWith('backup.')),
-          }
-        const { stack } = action
-        const common = { about, what: 'deploy', target: stack, because } as const
-        return hasRun
-          ? { ...common, text: `The newest commit of ${stack} is not deployed`, stack }
-          : { ...common, text: `New commits of ${stack} cannot be looked up` }
-      }),
+    failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
     countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
     close: () => automation.close(),
+  }
+}
+
+function describeFailure({ rule, because, hasRun }: RuleFailure): Failure {
+  const { id, name, on, actions, problem } = rule
+  const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: partsOfRule(rule) }
+  const [action] = actions
+  if (action?.kind === 'stack.deployNewest') {
+    const { stack } = action
+    const deploy = { ...common, what: 'deploy', target: stack } as const
+    if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
+    if (problem?.code === 'repository')
+      return { ...deploy, text: `New commits of ${stack} cannot be looked up` }
+  }
+  return {
+    ...common,
+    what: 'automation',
+    target: name,
+    text: `The rule “${name}” ${hasRun ? 'failed' : on ? 'cannot run' : 'was disabled'}`,
+    isBackup: on && actions.some(({ kind }) => kind.startsWith('backup.')),
   }
 }

@@ -12,10 +12,17 @@ export interface Seen {
 
 const tolerance = 0.1
 const downMs = 5 * 60_000
+/** Measurements arrive at least once a minute. After a longer gap than this, the load in between is unknown. */
+const MAX_GAP_MS = 150_000
 
 export class ReplicasByLoad {
   /** What was needed in the last minutes. */
   #needed: Array<{ readonly at: number; readonly replicas: number }> = []
+  readonly #maxGapMs: number
+
+  constructor(maxGapMs = MAX_GAP_MS) {
+    this.#maxGapMs = maxGapMs
+  }
 
   /** What it should run now; each time is looked at once. */
   next(
@@ -26,8 +33,9 @@ export class ReplicasByLoad {
     const asked = Math.abs(ratio - 1) <= tolerance ? replicas : Math.ceil(replicas * ratio)
     const atOnce = Math.max(2 * replicas, replicas + 4)
     const needed = Math.min(max, Math.max(min, Math.min(asked, atOnce)))
-    // At the start nobody knows that fewer would have done for a while.
-    if (this.#needed.length === 0) this.#needed.push({ at, replicas })
+    // At the start and after a gap, the five minutes start again from the current count.
+    const last = this.#needed.at(-1)
+    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs) this.#needed = [{ at, replicas }]
     this.#needed.push({ at, replicas: needed })
     this.#needed = this.#needed.filter((each) => at - each.at < downMs)
     const most = Math.max(...this.#needed.map((each) => each.replicas))
@@ -45,7 +53,9 @@ export function replay(
   past: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
   replicas: number,
 ): number[] {
-  const follower = new ReplicasByLoad()
+  // The history of a week has fewer samples than live measurements.
+  const stepMs = (past[1]?.at ?? 0) - (past[0]?.at ?? 0)
+  const follower = new ReplicasByLoad(Math.max(MAX_GAP_MS, 1.5 * stepMs))
   let now = replicas
   return past.map(({ at, percent }) => {
     if (percent !== null) now = follower.next(rule, { at, percent: percent / now, replicas: now })

@@ -1,7 +1,13 @@
 // Adds, changes, removes and validates rules.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { mayRepeat, verbOf, withoutValues, type Action } from '../../shared/actions/index.ts'
+import {
+  mayRepeat,
+  storesSecretsInRule,
+  verbOf,
+  withoutValues,
+  type Action,
+} from '../../shared/actions/index.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { AutomationDraft, AutomationRule } from '../../shared/model/automation.ts'
@@ -31,13 +37,17 @@ export class Rules {
   ): AutomationRule {
     const { book } = this.#deps
     validateRule(draft)
+    // A rule that moves here is accepted as it is. If its alert is missing, the trigger reports that.
+    const when = keepId === undefined ? this.#resolveAlert(draft.when) : draft.when
     const id = keepId ?? randomUUID()
     if (book.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = ignoringPastAlerts(this.#deps, {
       ...draft,
+      when,
       id,
       by: caller.user,
+      tokenId: caller.access?.id ?? null,
       fromLabels: false,
       problem: null,
     })
@@ -45,24 +55,47 @@ export class Rules {
     return rule
   }
 
-  /** @throws AppError `engine.notFound`, `input.invalid` */
-  change(id: string, to: Partial<AutomationDraft>): void {
+  /** The caller becomes the rule's owner. @throws AppError `engine.notFound`, `input.invalid` */
+  change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
     const { book } = this.#deps
     const { rule, nextAt } = this.get(id)
     rejectIfFromLabels(rule)
-    const next = { ...rule, ...to }
-    if (to.actions !== undefined || to.when !== undefined) validateRule(next)
-    const hasSameTrigger = rule.on === next.on && isDeepStrictEqual(rule.when, next.when)
+    const when =
+      to.when === undefined || isDeepStrictEqual(to.when, rule.when) ? rule.when : this.#resolveAlert(to.when)
+    const next = { ...rule, ...to, when, changedBy: caller.user, tokenId: caller.access?.id ?? null }
+    if (changesBehavior(to)) validateRule(next)
+    const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) book.save(next, nextAt)
     else book.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
+  /** @throws AppError `engine.notFound`, `input.invalid` */
   remove(id: string): void {
-    const rule = this.#deps.book.find(id)?.rule
-    if (rule !== undefined) rejectIfFromLabels(rule)
+    rejectIfFromLabels(this.get(id).rule)
     this.#deps.book.remove(id)
   }
+
+  /** Accepts an alert's id or its name, and stores the id. */
+  #resolveAlert(when: AutomationRule['when']): AutomationRule['when'] {
+    if (when.kind !== 'alert') return when
+    const all = this.#deps.alertRules()
+    if (all.some(({ id }) => id === when.rule)) return when
+    const [match, other] = all.filter(({ name }) => name.toLowerCase() === when.rule.trim().toLowerCase())
+    if (match !== undefined && other === undefined) return { ...when, rule: match.id }
+    const ids = all.map(({ id }) => id)
+    const message =
+      match === undefined ? `There is no alert “${when.rule}”.` : `Several alerts are named “${when.rule}”.`
+    throw new AppError('input.invalid', message, {
+      field: 'when.rule',
+      hint: `Use one of these ids: ${ids.join(', ')}. GET /api/alerts/rules lists them with their names.`,
+      details: { ids },
+    })
+  }
 }
+
+/** Renaming or disabling a rule is always possible, even if the rule could no longer be created. */
+export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
+  on === true || when !== undefined || actions !== undefined || overlap !== undefined
 
 const nextRunTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | null =>
   on && when.kind === 'schedule' ? nextOf(when, new Date()) : null
@@ -80,11 +113,18 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw new AppError('input.invalid', 'A rule for new commits can only deploy their stack.', {
       field: 'actions',
     })
+  if (when.kind === 'load' && (actions.length > 1 || actions[0]?.kind !== 'service.scale'))
+    throw new AppError('input.invalid', 'A load rule needs exactly one action, which scales a service.', {
+      field: 'actions',
+    })
+  // Throws for an invalid expression or time zone, which a disabled rule would otherwise keep until it is enabled.
+  if (when.kind === 'schedule') nextOf(when, new Date())
 }
 
-/** Rules are stored unencrypted, so an action that contains a secret is rejected too. */
+/** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */
 function rejectUnlessRepeatable(action: Action): void {
-  if (mayRepeat(action) && isDeepStrictEqual(withoutValues(action), action)) return
+  if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(withoutValues(action), action)))
+    return
   throw new AppError('input.invalid', `“${verbOf(action)}” cannot run automatically.`, {
     hint: 'Rules scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
     field: 'actions',

@@ -1,22 +1,33 @@
 // Runs a rule's actions and records the run. The triggers decide when.
+import { inWords } from '../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'
-import type { AutomationRule, RuleProblem } from '../../shared/model/automation.ts'
-import { counted } from '../actions/consequence.ts'
+import type { AutomationRule } from '../../shared/model/automation.ts'
+import { commandResults, storedResults, type Operation } from '../../shared/model/operation.ts'
+import { counted, listed } from '../actions/consequence.ts'
 import type { Outcome, Reason } from './automationBook.ts'
-import type { AutomationDeps } from './deps.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
 import { recordImageRun } from './imageRuns.ts'
 
-/** A problem before it is stored with the time that it started. */
-export type Problem = Omit<RuleProblem, 'since'>
-
 const MAX_LOG_LINES = 40
+const MAX_WAIT_HOURS = 24
 
 /** These errors repeat until somebody changes the files or deploys them manually, so the commit is not retried. */
 const PERMANENT_ERRORS = new Set<ErrorCode>(['compose.invalid', 'stack.blocked', 'stack.revisionNotFound'])
 
 interface ActiveRun {
   readonly cancellation: AbortController
-  readonly recorded: Promise<void>
+  readonly recorded: Promise<Outcome>
+}
+
+interface RunReport {
+  readonly lines: string[]
+  readonly operations: Operation[]
+  readonly failures: Array<Pick<Operation, 'detail' | 'error'>>
+}
+
+export const CLUSTER_UNREACHABLE: Problem = {
+  code: 'clusterUnreachable',
+  text: 'Waiting for the cluster, which is unreachable',
 }
 
 export class Runner {
@@ -29,15 +40,15 @@ export class Runner {
     this.#deps = deps
   }
 
-  /** Whether the rule is running, or a job that it would restart. */
+  /** Whether the rule is running, or every one of its actions would restart a running job. */
   isBusy({ id, connectionId, actions }: AutomationRule): boolean {
     const { book, isUnderWay } = this.#deps
-    return book.isRunning(id) || actions.some((action) => isUnderWay(connectionId, action))
+    return book.isRunning(id) || actions.every((action) => isUnderWay(connectionId, action))
   }
 
   /** Starts a run, or records a skipped run if the rule is busy. @returns the id of the run */
   start(rule: AutomationRule, reason: Reason, nextAt: Date | null): number {
-    const { book, track } = this.#deps
+    const { book } = this.#deps
     if (this.isBusy(rule))
       return book.begin(rule, reason, nextAt, {
         outcome: 'skipped',
@@ -47,7 +58,7 @@ export class Runner {
       })
     const runId = book.begin(rule, reason, nextAt)
     const cancellation = new AbortController()
-    const recorded = track(rule, () => this.#runAndRecord(runId, rule, cancellation.signal))
+    const recorded = this.#runAndRecord(runId, rule, cancellation.signal)
     this.#active.set(rule.id, { cancellation, recorded })
     return runId
   }
@@ -64,6 +75,11 @@ export class Runner {
     return true
   }
 
+  /** Resolves when the rule's current run is recorded. Undefined if this process is not running the rule. */
+  result(ruleId: string): Promise<Outcome> | undefined {
+    return this.#active.get(ruleId)?.recorded
+  }
+
   /** Stores or clears the rule's problem. `since` stays the same until the rule has no problem. */
   setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
     if (problem?.code === current?.code && problem?.text === current?.text) return
@@ -73,11 +89,26 @@ export class Runner {
 
   /** Why a run that is due cannot start yet. */
   blocker(rule: AutomationRule): Problem | null {
-    if (!this.#deps.isLive(rule.connectionId))
-      return { code: 'clusterUnreachable', text: 'Waiting for the cluster, which is unreachable' }
+    if (!this.#deps.isLive(rule.connectionId)) return CLUSTER_UNREACHABLE
     if (rule.overlap === 'wait' && this.isBusy(rule))
-      return { code: 'previousRun', text: 'Waiting for the previous run to finish' }
+      return { code: 'previousRun', text: `Waiting for ${this.#describeBusy(rule)} to finish` }
     return null
+  }
+
+  /** If the rule has waited too long, records a failed run, which ends the wait. @returns the problem that remains */
+  waitOrGiveUp(rule: AutomationRule, blocker: Problem, reason: Reason, nextAt: Date | null): Problem | null {
+    const waitedMs = rule.problem === null ? 0 : Date.now() - Date.parse(rule.problem.since)
+    if (waitedMs < MAX_WAIT_HOURS * 3_600_000) return blocker
+    const detail = `The run could not start within ${MAX_WAIT_HOURS} hours. ${blocker.text}`
+    this.#deps.book.begin(rule, reason, nextAt, { outcome: 'failed', code: 'timeout', detail, log: [] })
+    return null
+  }
+
+  /** Without this problem, a job that never finishes would make the rule skip every run unnoticed. */
+  skipping(rule: AutomationRule): Problem | null {
+    const [last] = this.#deps.book.runsOf([rule.id], 1)
+    if (last?.code !== 'overlap' || !this.isBusy(rule)) return null
+    return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
   }
 
   /** A job whose node is down waits for that node, and so does its run. */
@@ -92,66 +123,106 @@ export class Runner {
     this.#closing.abort()
   }
 
-  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<void> {
+  #describeBusy({ id, actions }: AutomationRule): string {
+    if (this.#deps.book.isRunning(id)) return 'the previous run'
+    return `the job ${listed(
+      actions.map((action) => inWords(action).target.name),
+      3,
+    )}`
+  }
+
+  /** Never rejects: a run that is not recorded would block its rule. */
+  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<Outcome> {
+    try {
+      return await this.#deps.track(rule, async () =>
+        this.#record(runId, rule, this.#summarize(rule, await this.#runActions(rule, cancelled), cancelled)),
+      )
+    } catch (error) {
+      const { message: detail } = this.#asAppError(error)
+      return this.#record(runId, rule, { outcome: 'failed', code: 'actionFailed', detail, log: [] })
+    }
+  }
+
+  #record(runId: number, { id, when }: AutomationRule, result: Outcome): Outcome {
     const { book, log } = this.#deps
-    const result = await this.#runActions(rule, cancelled)
-    this.#active.delete(rule.id)
+    this.#active.delete(id)
     try {
       book.end(runId, result)
-      if (rule.when.kind === 'schedule' && rule.when.once && result.outcome === 'done') book.remove(rule.id)
+      if (when.kind === 'schedule' && when.once && result.outcome === 'done') book.remove(id)
     } catch (error) {
       // After the shutdown deadline the database is closed, and the next start records the run.
       if (!this.#closing.signal.aborted) log('error', 'A run could not be recorded', { error: String(error) })
     }
+    return result
   }
 
+  /** An action that fails, times out or is skipped does not keep the later ones from running. */
   async #runActions(
-    { id, connectionId, actions, when }: AutomationRule,
+    { id, connectionId, actions }: AutomationRule,
     cancelled: AbortSignal,
-  ): Promise<Outcome> {
-    const { book, run, caller, log } = this.#deps
+  ): Promise<RunReport> {
+    const { book, run, isUnderWay, caller } = this.#deps
     const signal = AbortSignal.any([this.#closing.signal, cancelled])
-    const lines: string[] = []
-    const failures: string[] = []
-    let errorCode: ErrorCode | null = null
-    let lastDetail = ''
+    const report: RunReport = { lines: [], operations: [], failures: [] }
     for (const action of actions) {
       try {
         cancelled.throwIfAborted()
+        if (isUnderWay(connectionId, action)) {
+          report.lines.push(`Skipped ${inWords(action).target.name}, because the job is still running`)
+          continue
+        }
         const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)
         recordImageRun(book, id, action, operation)
-        lines.push(operation.title, ...operation.log.map(({ text }) => text))
-        lastDetail = operation.detail
-        if (operation.state !== 'converged') failures.push(operation.detail)
-        if (operation.error?.code === 'engine.conflict') errorCode = operation.error.code
-      } catch (error) {
-        const message = error instanceof AppError ? error.message : 'The action failed unexpectedly.'
-        if (!(error instanceof AppError)) log('error', 'A rule failed unexpectedly', { error: String(error) })
-        errorCode = error instanceof AppError ? error.code : 'internal'
-        lines.push(message)
-        failures.push(message)
+        const { state, title, detail, error, log } = operation
+        report.operations.push(operation)
+        report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))
+        if (state !== 'converged') report.failures.push({ detail, error })
+      } catch (thrown) {
+        const error = this.#asAppError(thrown).toData()
+        report.lines.push(error.message, ...(error.hint ? [error.hint] : []))
+        report.failures.push({ detail: error.message, error })
       }
     }
-    const tail = lines.slice(-MAX_LOG_LINES)
+    return report
+  }
+
+  #summarize(
+    { actions, when }: AutomationRule,
+    { lines, operations, failures }: RunReport,
+    cancelled: AbortSignal,
+  ): Outcome {
+    const results = storedResults(operations.flatMap(commandResults))
+    const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
     const [first] = failures
-    if (first === undefined) return { outcome: 'done', detail: lastDetail, log: tail }
+    if (first === undefined) return { outcome: 'done', detail: operations.at(-1)?.detail ?? '', ...output }
     const retry = when.kind === 'commit' ? { again: true } : {}
     if (this.#closing.signal.aborted) {
       const detail = 'Interrupted because Swarmdeck quit'
-      return { outcome: 'failed', code: 'interrupted', detail, log: tail, ...retry }
+      return { outcome: 'failed', code: 'interrupted', detail, ...output, ...retry }
     }
     if (cancelled.reason instanceof AppError)
-      return { outcome: 'skipped', code: 'cancelled', detail: cancelled.reason.message, log: tail }
+      return { outcome: 'skipped', code: 'cancelled', detail: cancelled.reason.message, ...output }
     const count =
       failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''
+    const errorCode = first.error?.code
+    const exitCode = first.error?.details?.['exitCode']
     // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict'
+    // A deploy that Docker accepted and that then failed would fail again.
+    const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
     return {
       outcome: lostRace ? 'skipped' : 'failed',
-      code: lostRace ? 'conflict' : 'actionFailed',
-      detail: `${first}${count}`,
-      log: tail,
-      ...(errorCode !== null && !PERMANENT_ERRORS.has(errorCode) ? retry : {}),
+      code: lostRace ? 'conflict' : errorCode === 'timeout' ? 'timeout' : 'actionFailed',
+      ...(typeof exitCode === 'number' && { exitCode }),
+      detail: `${first.detail}${count}`,
+      ...output,
+      ...(lostRace || isTemporary ? retry : {}),
     }
+  }
+
+  #asAppError(error: unknown): AppError {
+    if (error instanceof AppError) return error
+    this.#deps.log('error', 'A rule failed unexpectedly', { error: String(error) })
+    return new AppError('internal', 'The rule failed unexpectedly.')
   }
 }

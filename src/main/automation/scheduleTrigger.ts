@@ -1,15 +1,17 @@
 // Starts rules that run on a schedule.
 import type { AutomationRule } from '../../shared/model/automation.ts'
-import type { AutomationBook, KeptRule } from './automationBook.ts'
-import type { AutomationDeps } from './deps.ts'
+import type { AutomationBook, KeptRule, Reason } from './automationBook.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
 import { nextOf } from './readSchedule.ts'
-import type { Problem, Runner } from './runner.ts'
+import type { Runner } from './runner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
 
 /** A run that starts later than this counts as missed. */
 const MISSED_RUN_AFTER_MS = 60_000
 const MAX_CLOCK_SKEW_MS = 3_600_000
+const ON_TIME: Reason = { trigger: 'schedule', why: 'schedule' }
+const LATE: Reason = { trigger: 'catchUp', why: 'schedule, late' }
 
 /** Starts the rule if it is due. @returns what it is waiting for */
 export function checkSchedule(
@@ -27,18 +29,20 @@ export function checkSchedule(
   }
   if (nextAt > now) return null
   const isLate = now.getTime() - nextAt.getTime() > MISSED_RUN_AFTER_MS
-  if (isLate && !schedule.catchUp) {
-    const detail = 'Swarmdeck was not running, or the cluster was unreachable'
-    book.begin(rule, { trigger: 'schedule', why: 'schedule' }, next, { outcome: 'missed', detail, log: [] })
+  const waitedFor = rule.problem?.code
+  const isQueued = rule.overlap === 'wait' && (waitedFor === 'previousRun' || waitedFor === 'jobStalled')
+  if (isLate && !schedule.catchUp && !isQueued) {
+    const detail =
+      waitedFor === 'clusterUnreachable' ? 'The cluster was unreachable' : 'Swarmdeck was not running'
+    book.begin(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
     return null
   }
+  const reason = isLate ? LATE : ON_TIME
   const blocker = runner.blocker(rule)
-  if (blocker !== null) return blocker
-  runner.start(
-    rule,
-    isLate ? { trigger: 'catchUp', why: 'schedule, late' } : { trigger: 'schedule', why: 'schedule' },
-    next,
-  )
+  // The user asked to catch up on missed runs, so this run stays due. The problem raises an alert.
+  if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
+  if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
+  runner.start(rule, reason, next)
   return null
 }
 

@@ -2,7 +2,7 @@
 import { highestRole, type Find, type Role, type Thing } from '../../shared/access.ts'
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { Person } from '../../shared/model/person.ts'
+import type { OwnedRule, Person } from '../../shared/model/person.ts'
 import type { OwnStacks, Parts } from '../../shared/stackParts.ts'
 import type { Core } from '../live/core.ts'
 import { ownStacks, type Sources } from './ownStacks.ts'
@@ -17,7 +17,19 @@ interface Found {
 /** Where things are that calls name by their own id, and what they are about. */
 export type Things = Readonly<Record<Thing, (id: string) => Found | null | undefined>>
 
-export function openPeople({ deps, store, clusters }: Core, things: Things, volumes: Sources['volumes']) {
+interface TokenRules {
+  /** The enabled rules, by the id of the token that owns them. */
+  readonly byToken: () => ReadonlyMap<string, OwnedRule[]>
+  /** Disables the rules of tokens that were revoked or have expired. */
+  readonly disableOrphaned: (caller: Caller) => void
+}
+
+export function openPeople(
+  { deps, store, clusters }: Core,
+  things: Things,
+  volumes: Sources['volumes'],
+  rules: TokenRules = { byToken: () => new Map(), disableOrphaned: () => {} },
+) {
   const find: Find = (thing, ids) => {
     const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
     // The handler says that there is no such thing.
@@ -36,7 +48,7 @@ export function openPeople({ deps, store, clusters }: Core, things: Things, volu
     return { stacks: limits.get(id) ?? null, find }
   })
 
-  const all = ({ access }: Caller): Person[] => [
+  const all = ({ access }: Caller, owned = rules.byToken()): Person[] => [
     {
       id: 'start',
       name: deps.user,
@@ -49,8 +61,16 @@ export function openPeople({ deps, store, clusters }: Core, things: Things, volu
       lastUsedFrom: '',
       isYou: access === undefined,
       isStart: true,
+      rules: [],
     },
-    ...people.list().map((each) => ({ ...each, isYou: each.id === access?.id, isStart: false })),
+    ...people
+      .list()
+      .map((each) => ({
+        ...each,
+        isYou: each.id === access?.id,
+        isStart: false,
+        rules: owned.get(each.id) ?? [],
+      })),
   ]
   const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
     const entry = { connectionId: null, connectionName: '', who, via, what, target, text }
@@ -74,7 +94,7 @@ export function openPeople({ deps, store, clusters }: Core, things: Things, volu
           field: 'name',
         })
       if (draft.expiresAt !== null && Date.parse(draft.expiresAt) <= Date.now())
-        throw new AppError('input.invalid', 'This time is over.', { field: 'expiresAt' })
+        throw new AppError('input.invalid', 'The expiry date is in the past.', { field: 'expiresAt' })
       if (draft.role === 'admin' && draft.stacks !== null)
         throw new AppError('input.invalid', 'An admin has all stacks.', {
           field: 'stacks',
@@ -106,6 +126,8 @@ export function openPeople({ deps, store, clusters }: Core, things: Things, volu
       people.remove(found.id)
       limits.delete(found.id)
       record(caller, 'person.revoke', found.name, 'lost their token')
+      rules.disableOrphaned(caller)
+      return { disabledRules: found.rules }
     },
   }
   return { people, handlers: { people: handlers } }

@@ -59,6 +59,24 @@ const usedMs = 60_000
 const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 const isOver = ({ expiresAt }: Kept): boolean => expiresAt !== null && Date.parse(expiresAt) <= Date.now()
 
+export interface TokenState {
+  readonly id: string
+  readonly name: string
+  readonly isExpired: boolean
+}
+
+/** All named tokens that have not been revoked. */
+export const tokenStates = (database: DatabaseSync): TokenState[] =>
+  readRows(database, 'TRUE').map((token) => ({ id: token.id, name: token.name, isExpired: isOver(token) }))
+
+const readRows = (database: DatabaseSync, where: string, ...values: string[]): Kept[] =>
+  inStore('read the tokens', () =>
+    database
+      .prepare(`SELECT ${columns} FROM people WHERE ${where}`)
+      .all(...values)
+      .map((each) => row.parse(each)),
+  )
+
 /** What a token needs of the rest of the program. */
 type Reach = (token: Pick<Kept, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
 
@@ -75,7 +93,7 @@ export class People {
   }
 
   /** By name. */
-  list(): Omit<Person, 'isYou' | 'isStart'>[] {
+  list(): Omit<Person, 'isYou' | 'isStart' | 'rules'>[] {
     return this.#rows('TRUE ORDER BY name COLLATE NOCASE')
   }
 
@@ -160,11 +178,6 @@ export class People {
   }
 
   #rows(where: string, ...values: string[]): Kept[] {
-    return inStore('read the tokens', () =>
-      this.#database
-        .prepare(`SELECT ${columns} FROM people WHERE ${where}`)
-        .all(...values)
-        .map((each) => row.parse(each)),
-    )
+    return readRows(this.#database, where, ...values)
   }
 }

@@ -10,13 +10,17 @@ import {
   loadPreview,
   partsOfRule,
   schedule,
+  type AutomationRun,
+  type AutomationState,
 } from '../model/automation.ts'
-import { highestRole } from '../access.ts'
-import { needOf, partsOf } from '../actions/index.ts'
+import { cronjobProposals } from '../model/cronjob.ts'
+import { highestRole, type Access } from '../access.ts'
+import { needOf, partsOf, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './define.ts'
 import { byIdOf, named, ofNoStack } from './forStacks.ts'
-import { allParts, parts } from '../stackParts.ts'
+import { mayOpenTaskTerminal } from './terminals.ts'
+import { parts } from '../stackParts.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const ofRule: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
@@ -26,6 +30,20 @@ const ruleChange = automationDraft
   .pick({ name: true, on: true, when: true, actions: true })
   .extend({ overlap: automationDraft.shape.overlap.unwrap() })
   .partial()
+
+/** Command output needs the same permission as a terminal. The rule may have been about another stack at the time of the run. */
+function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
+  if (results === undefined || !mayOpenTaskTerminal(access)) return run
+  const isVisible = (service: string): boolean =>
+    access.stacks?.has(connectionId, parts('service', service)) ?? true
+  return { ...run, results: results.filter(({ serviceName }) => isVisible(serviceName)) }
+}
+
+const visibleRule = (rule: AutomationState, access: Access): AutomationState => ({
+  ...rule,
+  actions: mayOpenTaskTerminal(access) ? rule.actions : rule.actions.map(withoutSecrets),
+  last: rule.last && visibleRun(rule.last, access, rule.connectionId),
+})
 
 export const automationContract = {
   /** The rules of a cluster by name, and the latest runs: of all, or of the rule `runsOf`. Again with each change. */
@@ -39,6 +57,15 @@ export const automationContract = {
       followsLabels: z.boolean(),
     }),
     {
+      show: (all, access) => {
+        // Runs are removed with their rule, so there is a rule if there are runs.
+        const connectionId = all.rules[0]?.connectionId ?? ''
+        return {
+          ...all,
+          rules: all.rules.map((rule) => visibleRule(rule, access)),
+          runs: all.runs.map((run) => visibleRun(run, access, connectionId)),
+        }
+      },
       stacks: {
         show: (all, own) => {
           const rules = all.rules.filter((rule) => own.has(rule.connectionId, partsOfRule(rule)))
@@ -48,6 +75,27 @@ export const automationContract = {
       },
     },
   ),
+  /** Errors: `engine.notFound` */
+  get: query(byId, automationState, {
+    needs: ({ id }, find) => ({ ...find('rule', [id]), role: 'viewer' }),
+    show: visibleRule,
+    stacks: byIdOf('rule'),
+  }),
+  /** The latest runs of the caller's rules, or of the rule `ruleId`, newest first. */
+  runs: query(
+    onConnection.extend({ ruleId: z.string().optional() }),
+    z.object({ connectionId: z.string(), runs: z.array(automationRun) }),
+    {
+      show: ({ connectionId, runs }, access) => ({
+        connectionId,
+        runs: runs.map((run) => visibleRun(run, access, connectionId)),
+      }),
+      // The handler filters by stack, so that other stacks' runs do not use up the limit.
+      stacks: { about: () => [] },
+    },
+  ),
+  /** Rules for services with `swarm.cronjob.*` labels that have none yet. `timeZone` applies if swarm-cronjob sets none. */
+  cronjobProposals: query(onConnection.extend({ timeZone: z.string().max(100) }), cronjobProposals),
   /** What was typed, as in `weekdays at 8`, or cron, and its next times. Errors: `input.invalid` */
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
@@ -64,14 +112,14 @@ export const automationContract = {
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
    * `keepId` is the id of a rule that moves here from another Swarmdeck. It needs an admin, because it claims that rule's backups.
-   * Errors: `input.invalid` if an action cannot run automatically, `engine.conflict` if the id is taken, `connection.readOnly`
+   * Errors: `input.invalid` if an action cannot run automatically or its service or alert does not exist, `engine.conflict` if the id is taken, `connection.readOnly`
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
     needs: ({ keepId, actions }) =>
       keepId === undefined ? needOf(actions) : { role: 'admin', clusters: 'all' },
     stacks: { about: partsOfRule },
   }),
-  /** The rule keeps its id. Errors: those of `add` */
+  /** The rule keeps its id, and the caller becomes its owner. The handler also authorizes the resulting rule. Errors: those of `add` */
   change: command(byId.extend({ to: ruleChange }), z.void(), {
     needs: ({ id, to }, find) => {
       const current = find('rule', [id])
@@ -81,10 +129,14 @@ export const automationContract = {
     },
     stacks: {
       about: ({ id, to }) =>
-        to.when?.kind === 'alert' ? null : allParts([parts('rule', id), partsOf(to.actions ?? [])]),
+        to.when?.kind === 'alert' || partsOf(to.actions ?? []) === null ? null : parts('rule', id),
     },
   }),
+  /** Errors: `engine.notFound` */
   remove: command(byId, z.void(), { ...ofRule, stacks: byIdOf('rule') }),
-  /** Begins at once. Errors: `engine.conflict` while it runs */
-  run: command(byId, z.void(), { ...ofRule, stacks: byIdOf('rule') }),
+  /** Starts a run and returns it when it has finished, or after `waitSeconds`. Errors: `engine.conflict` if the rule is running */
+  run: command(byId.extend({ waitSeconds: z.number().min(0).max(3600).optional() }), automationRun, {
+    ...ofRule,
+    stacks: byIdOf('rule'),
+  }),
 }

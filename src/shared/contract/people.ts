@@ -1,6 +1,6 @@
 // People and programs that may use the browser host, each with a token of its own.
 import { z } from 'zod'
-import { person, personDraft } from '../model/person.ts'
+import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './define.ts'
 import { ofNoStack } from './forStacks.ts'
 
@@ -14,6 +14,8 @@ export const peopleContract = {
   }),
   /** The token is in this answer only. Errors: `object.name`, `input.invalid` */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),
-  /** By id or name. Ends what is open with that token, too. Errors: `engine.notFound`, `input.invalid` for one's own */
-  revoke: command(z.object({ person: z.string().min(1) }), z.void(), { role: 'admin' }),
+  /** By id or name. Also ends the token's sessions, and disables and returns its rules. Errors: `engine.notFound`, `input.invalid` for one's own */
+  revoke: command(z.object({ person: z.string().min(1) }), z.object({ disabledRules: z.array(ownedRule) }), {
+    role: 'admin',
+  }),
 }

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { action, partsOf } from '../actions/index.ts'
 import type { Parts } from '../stackParts.ts'
+import { commandResult } from './operation.ts'
 
 /** When something is due, by the clock of a place. */
 export const schedule = z.object({
@@ -11,6 +12,14 @@ export const schedule = z.object({
   cron: z.string(),
   /** As in `Europe/Berlin`. */
   timeZone: z.string(),
+  /** For intervals that cron cannot express. `days`: only every nth day of `cron` counts. `minutes`: replaces `cron`. Both count from `start`. */
+  interval: z
+    .object({
+      unit: z.enum(['days', 'minutes']),
+      count: z.number().int().min(1).max(527_040),
+      start: z.iso.datetime(),
+    })
+    .optional(),
 })
 export type Schedule = z.infer<typeof schedule>
 
@@ -25,7 +34,10 @@ export const byLoad = z
     min: z.number().int().min(1, 'Enter at least 1.').max(1000),
     max: z.number().int().min(1, 'Enter at least 1.').max(1000),
   })
-  .refine(({ min, max }) => min <= max, { path: ['max'], message: 'Enter at least as many as the least.' })
+  .refine(({ min, max }) => min <= max, {
+    path: ['max'],
+    message: 'The maximum must not be lower than the minimum.',
+  })
 export type ByLoad = z.infer<typeof byLoad>
 
 const when = z.discriminatedUnion('kind', [
@@ -56,6 +68,7 @@ export const ruleProblem = z.object({
       'previousRun',
       'jobStalled',
       'serviceMissing',
+      'serviceUnsettled',
       'alertRuleMissing',
       'noCapacity',
       'staleData',
@@ -83,8 +96,10 @@ export const automationRule = z.object({
   actions: z.array(action).min(1).max(200),
   /** What becomes of a run that is due while the last one goes on. */
   overlap: z.enum(['skip', 'wait']).default('skip'),
-  /** The name of the owner: the person who created, last edited or last enabled the rule. */
+  /** Who created the rule. */
   by: z.string(),
+  /** Who last edited, enabled or disabled the rule, and so owns it instead of its creator. */
+  changedBy: z.string().optional(),
   /** The owner's token. Null if the owner used no named token; missing in rules stored by earlier releases. */
   tokenId: z.string().nullable().optional(),
   /** Labels of a service ask for it: it is changed there. */
@@ -99,6 +114,7 @@ export type AutomationRule = z.infer<typeof automationRule>
 export const automationDraft = automationRule.omit({
   id: true,
   by: true,
+  changedBy: true,
   tokenId: true,
   fromLabels: true,
   problem: true,
@@ -135,6 +151,8 @@ export const automationRun = z.object({
   detail: z.string(),
   /** The last lines of what it did. */
   log: z.array(z.string()),
+  /** The output of its commands. Viewers do not get it. */
+  results: z.array(commandResult).optional(),
   /** What kept it from its commit may pass: it is tried again. */
   again: z.boolean().optional(),
 })

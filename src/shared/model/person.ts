@@ -20,6 +20,10 @@ export const personDraft = z.object({
 })
 export type PersonDraft = z.infer<typeof personDraft>
 
+/** An enabled rule that is disabled when its owner's token is revoked or expires. */
+export const ownedRule = z.object({ id: z.string(), name: z.string(), connectionId: z.string() })
+export type OwnedRule = z.infer<typeof ownedRule>
+
 export const person = z.object({
   ...personDraft.shape,
   id: z.string(),
@@ -31,5 +35,6 @@ export const person = z.object({
   isYou: z.boolean(),
   /** The token that the program was started with: an admin's, and never revoked. */
   isStart: z.boolean(),
+  rules: z.array(ownedRule),
 })
 export type Person = z.infer<typeof person>

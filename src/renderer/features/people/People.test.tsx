@@ -19,6 +19,7 @@ const person = (part: Partial<Person>): Person => ({
   lastUsedFrom: '',
   isYou: false,
   isStart: false,
+  rules: [],
   ...part,
 })
 

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import type { Person } from '../../../shared/model/person.ts'
+import type { OwnedRule, Person } from '../../../shared/model/person.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -140,15 +140,32 @@ function Revoke({ person, onClose }: { readonly person: Person; readonly onClose
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
   const { name, lastUsedAt, lastUsedFrom } = person
+  // The list may be 15 seconds old, and the token may have added a rule since.
+  const people = useQuery({ ...peopleQuery(client), refetchOnMount: 'always' })
+  const { rules } = people.data?.find(({ id }) => id === person.id) ?? person
+  const { list } = useConnections()
+  const describeRule = (rule: OwnedRule): string => {
+    const cluster = list?.find(({ connection }) => connection.id === rule.connectionId)?.connection.name
+    return cluster === undefined ? `“${rule.name}”` : `“${rule.name}” on ${cluster}`
+  }
   const last = useQuery(auditQuery(client, null, 2000)).data?.find(({ who }) => who === name)
   return (
     <ConfirmForm
       consequences={[
         { tone: 'bad', text: `${name} is locked out at once.`, detail: 'Open pages and requests end.' },
+        ...(rules.length === 0
+          ? []
+          : [
+              {
+                tone: 'warn' as const,
+                text: rules.length === 1 ? '1 rule is disabled.' : `${rules.length} rules are disabled.`,
+                detail: `${rules.map(describeRule).join(', ')}. To keep a rule running, enable it again in Automation. You then own it.`,
+              },
+            ]),
         {
           tone: 'ok',
-          text: lastUsedAt === null ? 'It was never used.' : 'What runs in the clusters goes on.',
-          detail: lastUsedAt === null || person.role === 'viewer' ? '' : 'So do the rules that it made.',
+          text: lastUsedAt === null ? 'It was never used.' : 'Services and stacks keep running.',
+          detail: '',
         },
       ]}
       intro={

@@ -9,7 +9,7 @@ export const roleNames: Readonly<Record<Role, string>> = {
 
 export const aboutRole: Readonly<Record<Role, string>> = {
   viewer:
-    'Sees pages, logs and figures. Changes nothing, opens no terminal and sees no secrets or join tokens.',
+    'Sees pages, logs, metrics and the settings of services, including passwords in environment variables. Changes nothing, opens no terminal and sees no secrets or join tokens.',
   operator:
     'Changes services, stacks and nodes, and opens terminals in tasks. Does not remove nodes, and sees no join tokens.',
   admin: 'Does everything. With all clusters, also people and settings.',
