@@ -137,8 +137,13 @@ export class Orchestrator {
       const again = (): void => {
         if (this.#cluster.services.get(service.ID) === service) this.reconcile(service)
       }
-      this.#cluster.clock.after(task.state === 'complete' ? 100 : delayMs, again)
-      if (task.state !== 'complete') stopTask(this.#cluster, task, 'shutdown')
+      if (task.state === 'complete') return void this.#cluster.clock.after(100, again)
+      stopTask(this.#cluster, task, 'shutdown')
+      const key = `${service.ID}/${task.slotKey}/${task.jobIteration}`
+      const attempts = (this.#restarts.get(key) ?? 0) + 1
+      this.#restarts.set(key, attempts)
+      if (policy?.Condition !== 'none' && attempts <= (policy?.MaxAttempts || Infinity))
+        this.#cluster.clock.after(delayMs, again)
       return
     }
     // What died while it only got ready had not waited out its delay: its successor waits from the start.

@@ -68,7 +68,7 @@ export function updateService(
     delete service.UpdateStatus
   }
   service.Endpoint = endpointOf(cluster, service.Spec, service.Endpoint)
-  if (isJob(service.Spec) && service.Spec.TaskTemplate !== present.TaskTemplate)
+  if (isJob(service.Spec))
     service.JobStatus = {
       JobIteration: { Index: (service.JobStatus?.JobIteration.Index ?? 0) + 1 },
       LastExecution: cluster.clock.stamp(),

@@ -41,13 +41,14 @@ export interface StepSighting {
   readonly detail: string
   readonly log: readonly string[]
   readonly steps: readonly OperationStep[]
+  readonly exitCode?: number
 }
 
 /** How to tell when an accepted action is done. */
 export type Follow =
-  /** The tasks of `spec` run and stay. `rollback`: going back is what was asked. */
+  /** The tasks of `spec` run and stay, or a job has finished. `rollback`: going back is what was asked. */
   | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
-  /** A job that was started again has ended. */
+  /** The service was started as a job, whatever its mode, and its run has finished. */
   | { readonly kind: 'jobEnds'; readonly serviceId: string }
   /** The last task of a removed service is gone. */
   | { readonly kind: 'tasksGone'; readonly serviceId: string }

@@ -73,7 +73,7 @@ test('a drain is done when no task is left, and superseded when someone takes it
   expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 2 },
-    detail: '1 task has yet to leave',
+    detail: '1 task has yet to leave node3',
   })
   expect(drainSighting({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
   expect(drainSighting({ ...node, tasks: [] }, seen)).toMatchObject({
@@ -100,7 +100,7 @@ test('a drain names the jobs that it does not stop', async () => {
   })
   const drain = followDrain('n3')
   const look = () => drain.look(standIn.engine, new Map(), new AbortController().signal)
-  expect((await look()).detail).toBe('1 task has yet to leave; the job backup runs to its end first')
+  expect((await look()).detail).toBe('1 task has yet to leave node3; the job backup runs to its end first')
   await look()
   expect(standIn.requests.filter(({ path }) => path === '/services')).toHaveLength(1)
   task.Status.State = 'complete'

@@ -2,13 +2,13 @@
 import { AppError, assertNever, type ErrorCode } from '../../shared/errors.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { Follow } from './accepted.ts'
+import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './deadlines.ts'
 import { followCaRotation } from './followCaRotation.ts'
 import { followDrain } from './followDrain.ts'
-import { followJob } from './followJob.ts'
 import { followRemoval } from './followRemoval.ts'
 import { followRole } from './followRole.ts'
 import { followService } from './followService.ts'
-import type { Follower, Nodes, Sighting } from './sighting.ts'
+import { StallTimer, type Follower, type Nodes, type Sighting } from './sighting.ts'
 import { pause } from '../../shared/pause.ts'
 
 export interface Surroundings {
@@ -32,31 +32,43 @@ export async function* follow(
   yield* followBy(followerOf(what, name), surroundings, signal)
 }
 
-/** The same with a follower of one's own. */
+/** The same with any follower. Errors: `timeout` if it makes no progress or the cluster stays unreachable. */
 export async function* followBy(
   follower: Follower,
   surroundings: Surroundings,
   signal: AbortSignal,
 ): AsyncGenerator<Sighting> {
-  let away = false
-  let last: Sighting['progress'] = null
+  const stall = new StallTimer()
+  let awaySince: number | null = null
+  let last: Sighting | null = null
   while (!signal.aborted) {
+    let sighting: Sighting
     try {
       const engine = await surroundings.engine(signal)
-      const sighting = await follower.look(engine, surroundings.nodes(), signal)
-      yield away ? { ...sighting, log: ['The link is back', ...sighting.log] } : sighting
-      if (sighting.state !== 'running') return
-      away = false
-      last = sighting.progress
+      sighting = await follower.look(engine, surroundings.nodes(), signal)
     } catch (error) {
       if (signal.aborted) return
       const because = error instanceof Error ? error.message : String(error)
       if (!passes(error)) throw error
       follower.resume()
+      stall.skipTo(Date.now())
       const detail = `Waiting for the cluster: ${because}`
-      yield { state: 'running', progress: last, detail, log: away ? [] : [detail], isAway: true }
-      away = true
+      const log = awaySince === null ? [detail] : []
+      awaySince ??= Date.now()
+      if (Date.now() - awaySince >= CONNECTION_TIMEOUT_MS)
+        throw unreachableError(CONNECTION_TIMEOUT_MS, because, last?.detail)
+      yield { state: 'running', progress: last?.progress ?? null, detail, log, isAway: true }
+      await pause(everyMs, signal)
+      continue
     }
+    yield awaySince === null ? sighting : { ...sighting, log: ['The link is back', ...sighting.log] }
+    if (sighting.state !== 'running') return
+    awaySince = null
+    last = sighting
+    const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = sighting
+    // A new timeout starts a new wait, as when a job ends during a drain.
+    if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
+      throw stallError(timeoutMs, detail)
     await pause(everyMs, signal)
   }
 }
@@ -86,7 +98,7 @@ function followerOf(what: Followed, name: string): Follower {
     case 'serviceConverges':
       return followService(what.serviceId, what.rollback)
     case 'jobEnds':
-      return followJob(what.serviceId)
+      return followService(what.serviceId, false, { asJob: true })
     case 'tasksGone':
       return followRemoval(what.serviceId, name)
     case 'nodeDrains':

@@ -33,7 +33,7 @@ describe('a rotation of the CA', () => {
     expect(caSighting(now({ nodes }), 1, 'old')).toEqual({
       state: 'running',
       progress: { done: 1, total: 2 },
-      detail: '1 of 2 nodes have a certificate of the new root',
+      detail: '1 of 2 nodes have a certificate of the new root; waiting for node2',
       log: [],
     })
   })

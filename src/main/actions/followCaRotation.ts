@@ -1,5 +1,6 @@
 // Follows the exchange of the swarm's root CA until every node has a certificate of the new one.
 import { isRenewed, readCaRotation, type CaRotation } from '../live/caRotation.ts'
+import { listed } from './consequence.ts'
 import type { Follower, Sighting } from './sighting.ts'
 
 /** GET /swarm and GET /nodes. @param round CAConfig.ForceRotate of this rotation @param issuerBefore who signed before it */
@@ -34,9 +35,10 @@ export function caSighting(now: CaRotation, round: number, issuerBefore: string)
   if (!now.rotating && left.length === down.length) {
     return ended('converged', progress, 'Every node has a certificate of the new root')
   }
+  const pending = left.length === 0 ? '' : `; waiting for ${listed(left.map(({ hostname }) => hostname))}`
   const detail =
     down.length === 0
-      ? `${progress.done} of ${total} nodes have a certificate of the new root`
+      ? `${progress.done} of ${total} nodes have a certificate of the new root${pending}`
       : `${waitsFor}${down.join(', ')}: ${down.length === 1 ? 'it is' : 'they are'} down and must come back or be removed`
   return { state: 'running', progress, detail, log: [] }
 }

@@ -3,6 +3,7 @@ import type { Availability } from '../../shared/model/node.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { Engine } from '../engine/engine.ts'
 import { listed } from './consequence.ts'
+import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
 import { getNode } from '../live/nodes.ts'
 import { rawServices } from '../live/rawServices.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
@@ -85,5 +86,12 @@ export function drainSighting(
       : jobs.length === 1
         ? `; the job ${listed(jobs)} runs to its end first`
         : `; the jobs ${listed(jobs)} run to their end first`
-  return { state: 'running', progress, detail: `${detail}${because}`, log: [] }
+  const timeoutMs = jobs.length > 0 && !down ? JOB_TIMEOUT_MS : TASK_STOP_TIMEOUT_MS
+  return {
+    state: 'running',
+    progress,
+    detail: `${detail} ${name}${down ? ', which is down' : ''}${because}`,
+    log: [],
+    timeoutMs,
+  }
 }

@@ -1,7 +1,9 @@
 // Follows a removed service until its last task is gone.
 import type { Task } from '../../shared/model/task.ts'
+import { TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
 import { readTasks } from './readTasks.ts'
 import type { Follower, Sighting } from './sighting.ts'
+import { onNodes } from './troubleInWords.ts'
 
 /** GET /tasks by the name they begin with: the engine knows no filter for a service that is gone. */
 export function followRemoval(serviceId: string, name: string): Follower {
@@ -15,7 +17,7 @@ export function followRemoval(serviceId: string, name: string): Follower {
       )
       const left = tasks.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
       total = Math.max(total, left.length)
-      return removalSighting(left.length, total, tasks.length - left.length)
+      return removalSighting(left.length, total, tasks.length - left.length, onNodes(left, nodes))
     },
   }
 }
@@ -24,12 +26,18 @@ export function followRemoval(serviceId: string, name: string): Follower {
 const holdsContainer = ({ phase }: Task): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'stopping'
 
-/** @param outOfReach tasks on nodes that are down, which end when the node is back */
-export function removalSighting(left: number, total: number, outOfReach: number): Sighting {
+/** @param outOfReach tasks on nodes that are down, which end when the node is back @param location as in ` on node2` */
+export function removalSighting(left: number, total: number, outOfReach: number, location = ''): Sighting {
   const progress = { done: total - left, total }
   if (left > 0) {
     const detail = left === 1 ? '1 task is still stopping' : `${left} tasks are still stopping`
-    return { state: 'running', progress, detail, log: [] }
+    return {
+      state: 'running',
+      progress,
+      detail: `${detail}${location}`,
+      log: [],
+      timeoutMs: TASK_STOP_TIMEOUT_MS,
+    }
   }
   const rest =
     outOfReach === 0

@@ -13,8 +13,8 @@ type Role = SwarmNode['role']
 const patienceMs = 120_000
 
 /**
- * GET /nodes/{id}. A promotion is followed for as long as it takes: the node's engine goes on trying. What most likely keeps it
- * from that is said after two minutes. @param connected the connection leads to that very node
+ * GET /nodes/{id}. After two minutes, the likely cause of a stuck promotion is reported; the node's engine keeps
+ * trying. @param connected the connection leads to that very node
  */
 export function followRole(nodeId: string, role: Role, connected: boolean): Follower {
   let name = nodeId

@@ -5,13 +5,16 @@ import { askJson } from '../engine/ask.ts'
 import { listOf } from '../engine/fields.ts'
 import { normalizeTask, type TaskNames } from '../live/records/taskRecord.ts'
 
-/** GET /tasks with these filters. */
+/** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */
 export async function readTasks(
   engine: Engine,
   filters: Readonly<Record<string, readonly string[]>>,
   names: TaskNames,
   signal: AbortSignal,
+  keep: (raw: unknown) => boolean = () => true,
 ): Promise<Task[]> {
   const raw = await askJson(engine, { path: '/tasks', query: { filters }, about: 'the tasks' }, signal)
-  return listOf(raw, 'the tasks').flatMap((each) => normalizeTask(each, names) ?? [])
+  return listOf(raw, 'the tasks')
+    .filter(keep)
+    .flatMap((each) => normalizeTask(each, names) ?? [])
 }

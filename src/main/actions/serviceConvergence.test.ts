@@ -339,3 +339,33 @@ test('who waits for a health check is told when the first one comes', () => {
   const waiting = task('a', 1, 'starting', { since: new Date(0).toISOString() })
   expect(look([waiting], { spec }).detail).toBe('0 of 1 run; first health check in 4 s')
 })
+
+describe('every wait has a deadline', () => {
+  const after = 11 * 60_000
+
+  test('an update that waits for a node that is down names the node', () => {
+    const look = watching()
+    const onNode = (id: string, nodeId: string, state: Task['state']) =>
+      task(id, 0, state, { slot: null, nodeId })
+    const tasks = [onNode('a', 'n1', 'running'), onNode('b', 'n2', 'assigned')]
+    const update = { state: 'updating', mode: { kind: 'global' } } as const
+    const detail = expect.stringContaining('node2')
+    expect(look(tasks, update)).toMatchObject({ state: 'running', detail })
+    expect(look(tasks, { ...update, after })).toMatchObject({ state: 'failed', detail })
+  })
+
+  test('an automatic rollback that hangs', () => {
+    const look = watching()
+    expect(look(running(1), { state: 'rollback_started' }).state).toBe('running')
+    expect(look(running(1), { state: 'rollback_started', after }).state).toBe('failed')
+  })
+
+  test('a task that keeps exiting with code 0 and restarting', () => {
+    const look = watching({ replicas: 1 })
+    const states = Array.from({ length: 12 }, (_, round) => {
+      look(running(1, `round${round}`), { after: 60_000 })
+      return look([task(`next${round}`, 1, 'ready')]).state
+    })
+    expect([states[0], states.at(-1)]).toEqual(['running', 'failed'])
+  })
+})

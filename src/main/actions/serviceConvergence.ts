@@ -4,12 +4,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { at, numberOf } from '../../shared/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../shared/model/node.ts'
-import { isJob, type Service } from '../../shared/model/service.ts'
+import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { endedWell } from '../live/endedWell.ts'
 import { placeOf } from '../live/taskOrder.ts'
-import type { Sighting } from './sighting.ts'
-import { failureOf, troubleOf } from './troubleInWords.ts'
+import { formatTimeout, STALL_TIMEOUT_MS } from './deadlines.ts'
+import { StallTimer, type Sighting } from './sighting.ts'
+import { describeDownNodes, failureOf, onNodes, troubleOf } from './troubleInWords.ts'
 
 /** One look: the service and only those of its tasks that are of its present spec. */
 export interface ServiceLook {
@@ -33,7 +34,6 @@ export interface ServiceLook {
 const failuresPerPlace = 3
 /** A place whose task failed and that nobody starts again. */
 const abandonedMs = 15_000
-const patienceMs = 10 * 60_000
 /** However short the monitor period: at least this long must all run, and longer where a task has failed before. */
 const steadyMs = 3000
 const steadyAfterFailureMs = 10_000
@@ -42,6 +42,8 @@ const byHand = /manually requested rollback/i
 type Counted = Pick<Sighting, 'progress' | 'log'> & {
   readonly why: string | null
   readonly settled: boolean
+  /** Time since the last progress. */
+  readonly idleMs: number
   readonly runningTasks: string
   /** Places whose task ended well and is not to start again. */
   readonly ended: ReadonlySet<string>
@@ -59,8 +61,7 @@ export class ServiceConvergence {
   #spec: unknown = undefined
   #settledSince: number | null = null
   #settledTasks = ''
-  #progressKey = ''
-  #progressAt = 0
+  readonly #stall = new StallTimer()
   #abandonedSince: number | null = null
   readonly #old = new Set<string>()
   readonly #failed = new Map<string, Task>()
@@ -73,13 +74,24 @@ export class ServiceConvergence {
 
   /** The link was away: the time without a look does not count as time without progress. */
   resume(nowMs: number): void {
-    this.#progressAt = nowMs
+    this.#stall.skipTo(nowMs)
     this.#settledSince = null
   }
 
   look(look: ServiceLook): Sighting {
     if (this.#spec === undefined) this.#begin(look)
     const counted = this.#count(look)
+    const seen = this.#evaluate(look, counted)
+    const timeoutMs = STALL_TIMEOUT_MS + look.monitorMs + look.delayMs
+    if (seen.state !== 'running' || counted.idleMs < timeoutMs) return seen
+    return ended(
+      'failed',
+      counted,
+      `No progress for ${formatTimeout(timeoutMs)}: ${describeStall(look, counted)}`,
+    )
+  }
+
+  #evaluate(look: ServiceLook, counted: Counted): Sighting {
     const { state, message } = look.service.update
     const backByItself = state.startsWith('rollback') && !this.#rollback && !byHand.test(message)
     if (!backByItself && !isDeepStrictEqual(this.#spec, look.spec)) {
@@ -103,7 +115,6 @@ export class ServiceConvergence {
       case 'updating':
       case 'completed':
     }
-    if (isJob(look.service)) return ended('converged', counted, 'The job runs again')
     return this.#judge(look, counted)
   }
 
@@ -120,7 +131,6 @@ export class ServiceConvergence {
 
   #begin(look: ServiceLook): void {
     this.#spec = look.spec
-    this.#progressAt = look.nowMs
     for (const task of look.tasks) if (task.phase === 'failed') this.#old.add(task.id)
   }
 
@@ -136,6 +146,8 @@ export class ServiceConvergence {
       const left = confirmed || counted.runningTasks === '' ? 0 : watch - (look.nowMs - this.#settledSince)
       const moving = state === 'updating' || state === 'rollback_started'
       if (left <= 0 && !moving) return ended('converged', counted, allAsAsked(look, counted))
+      const down = moving ? findDownNodes(look) : null
+      if (down !== null) return going(counted, `Waiting: ${down}`)
       const watching = moving
         ? `All ${counted.does}; the engine still watches the last ones`
         : `All ${counted.does}; watching ${Math.ceil(left / 1000)} s more that they stay`
@@ -151,9 +163,6 @@ export class ServiceConvergence {
   #failure(look: ServiceLook, counted: Counted): string | null {
     const { state } = look.service.update
     const why = counted.why ?? 'the tasks do not start'
-    const limit = patienceMs + look.monitorMs + look.delayMs
-    if (look.nowMs - this.#progressAt >= limit)
-      return `No progress for ${Math.round(limit / 60_000)} min: ${why}`
     // While an update goes on, the engine itself decides by its failure action.
     if (state === 'updating' || state === 'rollback_started') return null
     const open = [...this.#failed.values()].filter((task) => !counted.ended.has(placeOf(task)))
@@ -194,14 +203,11 @@ export class ServiceConvergence {
     const done = running + over.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length
     const key = `${done}/${total}/${stopping}/${service.update.state}`
-    if (key !== this.#progressKey) {
-      this.#progressKey = key
-      this.#progressAt = look.nowMs
-    }
     const missing = done < total || (service.mode.kind === 'global' && total === 0)
     return {
       progress: { done: Math.min(done, total), total },
       log,
+      idleMs: this.#stall.check(key, look.nowMs),
       why: missing ? troubleOf(look) : null,
       settled: !missing && running <= total && stopping === 0,
       runningTasks: wanted
@@ -212,6 +218,31 @@ export class ServiceConvergence {
       does: over.size === 0 ? 'run' : running === 0 ? 'ended well' : 'run or ended well',
     }
   }
+}
+
+/** Docker's updater waits forever for a new task on a node that went down. */
+const findDownNodes = ({ tasks, nodes }: ServiceLook): string | null =>
+  describeDownNodes(
+    tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed'),
+    nodes,
+  )
+
+function describeStall(look: ServiceLook, { why, settled }: Counted): string {
+  const { tasks, nodes, service } = look
+  const reason = why ?? findDownNodes(look)
+  if (reason !== null) return reason
+  const starting = tasks.filter(({ phase }) => phase === 'starting')
+  if (starting.length > 0) return `the tasks do not start${onNodes(starting, nodes)}`
+  const stopping = tasks.filter(({ phase }) => phase === 'stopping')
+  if (stopping.length > 0) return `the tasks do not stop${onNodes(stopping, nodes)}`
+  if (service.update.state !== 'updating' && service.update.state !== 'rollback_started')
+    return settled || tasks.length > 0 ? 'the tasks do not keep running' : 'the tasks do not start'
+  // The task that blocks the update may be of the previous spec, and so not among `tasks`.
+  const down = describeDownNodes(
+    [...nodes.keys()].map((nodeId) => ({ nodeId })),
+    nodes,
+  )
+  return `Docker does not finish the update${down === null ? '' : `; ${down}`}`
 }
 
 const going = ({ progress, log }: Counted, detail: string): Sighting => ({

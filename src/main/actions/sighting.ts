@@ -14,6 +14,10 @@ export interface Sighting {
   readonly log: readonly string[]
   /** The cluster does not answer for now; `detail` says why. */
   readonly isAway?: boolean
+  /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
+  readonly timeoutMs?: number
+  /** Set when a job has finished. */
+  readonly exitCode?: number
 }
 
 export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
@@ -22,4 +26,25 @@ export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 export interface Follower {
   look(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<Sighting>
   resume(): void
+}
+
+/** Measures the time without progress. A state that was seen before is not progress, so a flapping service cannot reset it. */
+export class StallTimer {
+  readonly #states = new Set<string>()
+  #progressAt: number | null = null
+  #checkedAt = 0
+
+  /** @param state null counts as progress @returns the time since the last progress */
+  check(state: string | null, nowMs: number): number {
+    if (this.#progressAt === null || state === null || !this.#states.has(state)) this.#progressAt = nowMs
+    if (state !== null) this.#states.add(state)
+    this.#checkedAt = nowMs
+    return nowMs - this.#progressAt
+  }
+
+  /** The time since the last check does not count, because the cluster was unreachable. */
+  skipTo(nowMs: number): void {
+    if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
+    this.#checkedAt = nowMs
+  }
 }

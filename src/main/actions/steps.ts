@@ -3,6 +3,7 @@
 // is done already.
 import { AppError } from '../../shared/errors.ts'
 import type { OperationStep } from '../../shared/model/operation.ts'
+import { RETRY_TIMEOUT_MS, unreachableError } from './deadlines.ts'
 import { passes, followBy } from './follow.ts'
 import type { Follower, Sighting } from './sighting.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -51,7 +52,7 @@ export interface Closing {
   /** While steps are under way, one clause about all of them. Left out, or null: what changed last says it. */
   now?(): string | null
   /** Where every step was taken, one clause; with a state where that is not `converged`. */
-  done(): string | Pick<StepSighting, 'state' | 'detail'>
+  done(): string | Pick<StepSighting, 'state' | 'detail' | 'exitCode'>
   /** What is now, where it ended before its end: one sentence without its full stop, read after everything was put back. */
   standing(): string
 }
@@ -90,9 +91,9 @@ export async function* takeSteps(
   const { end } = board
   if (end === null) {
     const closed = closing.done()
-    const { state, detail } =
-      typeof closed === 'string' ? { state: 'converged' as const, detail: closed } : closed
-    yield { ...board.seen(detail, board.isSaid(detail) ? [] : [detail]), state }
+    const result = typeof closed === 'string' ? { state: 'converged' as const, detail: closed } : closed
+    const { detail } = result
+    yield { ...board.seen(detail, board.isSaid(detail) ? [] : [detail]), ...result }
     return
   }
   if ('error' in end) {
@@ -383,7 +384,7 @@ const failingMs = 5 * 60_000
 /**
  * Does one thing and does it again once the link or the swarm is back, where that was away. The request under way is not
  * cut off by a stop: whether it was carried out would not be known. An engine that answers, but only that it failed, is
- * given some minutes.
+ * given some minutes. Errors: `timeout` if the cluster is unreachable for `timeoutMs`.
  * @param verb must take being called a second time after an attempt whose answer was lost
  * @returns null where the user stopped it before it was done
  */
@@ -391,8 +392,10 @@ export async function* insist<T>(
   tools: StepTools,
   signal: AbortSignal,
   verb: (engine: Engine, signal: AbortSignal) => Promise<T>,
+  timeoutMs = RETRY_TIMEOUT_MS,
 ): AsyncGenerator<Glimpse, { readonly value: T } | null> {
   let away = false
+  const deadline = Date.now() + timeoutMs
   let failingSince: number | null = null
   while (!signal.aborted) {
     const limit = new AbortController()
@@ -410,6 +413,7 @@ export async function* insist<T>(
       else if (!isLate) failingSince = null
       if (isFailing && Date.now() - (failingSince ?? 0) > failingMs) throw stillFailing(error)
       const because = isLate ? 'it does not answer' : error instanceof Error ? error.message : String(error)
+      if (Date.now() >= deadline) throw unreachableError(timeoutMs, because)
       const detail = `Waiting for the cluster: ${because}`
       yield away ? { detail, isAway: true } : { detail, isAway: true, log: [detail] }
       away = true

@@ -5,6 +5,8 @@ import type { Task } from '../../shared/model/task.ts'
 import { failureInWords } from '../live/failureInWords.ts'
 import { openFailures } from '../live/reason.ts'
 import { schedulingInWords } from '../live/schedulingInWords.ts'
+import { listed } from './consequence.ts'
+import type { Nodes } from './sighting.ts'
 
 export interface Trouble {
   readonly service: Pick<Service, 'constraints' | 'ports'>
@@ -27,6 +29,25 @@ export function troubleOf({ service, tasks, nodes }: Trouble): string | null {
 export function failureOf(task: Task, service: Trouble['service'], nodes: Trouble['nodes']): string {
   const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
   return withEngineText(failureInWords(task, { node, ports: service.ports }), task.error ?? '')
+}
+
+type Placed = Pick<Task, 'nodeId'>
+
+const hostnames = (tasks: readonly Placed[], nodes: Trouble['nodes']): string[] => [
+  ...new Set(tasks.flatMap(({ nodeId }) => nodes.get(nodeId ?? '')?.hostname ?? [])),
+]
+
+/** As in ` on node1 and node2`; empty if no node is known. */
+export function onNodes(tasks: readonly Placed[], nodes: Trouble['nodes']): string {
+  const names = hostnames(tasks, nodes)
+  return names.length === 0 ? '' : ` on ${listed(names)}`
+}
+
+/** As in `node3 is down`; null if none of the tasks is on a node that is down. */
+export function describeDownNodes(tasks: readonly Placed[], nodes: Nodes): string | null {
+  const lost = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state === 'down')
+  const names = hostnames(lost, nodes)
+  return names.length === 0 ? null : `${listed(names)} ${names.length === 1 ? 'is' : 'are'} down`
 }
 
 function withEngineText(plain: string, engine: string): string {

@@ -72,6 +72,12 @@ it.each([
   }
 })
 
+it('a failed job is a 502 with its exit code', async () => {
+  end = { state: 'failed', exitCode: 3 }
+  const answer = await askHost(host, 'POST', '/api/swarm/deploy-stack', { name: 'shop', compose, wait: 5 })
+  expect(answer).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
+})
+
 it('answers at once, or after a while, where the script has named no time', async () => {
   end = { state: 'failed' }
   const scaled = await askHost(host, 'POST', '/api/swarm/services/web/scale', { replicas: 2 })

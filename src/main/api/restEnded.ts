@@ -77,12 +77,16 @@ export async function outcomeOf(
     signal.throwIfAborted()
     operation = await client.actions.get({ operationId: begun.id }, { signal })
   }
-  const { state, error, title, detail } = operation
+  const { state, error, title, detail, exitCode } = operation
   if (error !== null) throw new NotDone(AppError.fromData(error), operation, shown(operation))
   if (state === 'converged' || (state === 'running' && !isDeadline)) return operation
   const { code, became } = ends[state]
   const message = `${title} ${became}${detail === '' ? '' : `: ${detail}`}.`
-  throw new NotDone(new AppError(code, message), operation, shown(operation))
+  throw new NotDone(
+    new AppError(code, message, exitCode === undefined ? {} : { details: { exitCode } }),
+    operation,
+    shown(operation),
+  )
 }
 
 /** Any end but the one that was asked for. */

@@ -2,6 +2,7 @@
 // environment, secrets and volumes.
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
+import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import type { Engine } from '../engine/engine.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
@@ -60,7 +61,7 @@ export function jobSpec({ name, command, template: given }: RunBefore): Readonly
 
 /**
  * Says what the command prints, and removes the job however it ends.
- * Errors: `engine.failed` where the command fails or cannot be started.
+ * Errors: `engine.failed` where the command fails or cannot be started, `timeout`.
  */
 export async function runBefore(
   engine: (signal: AbortSignal) => Promise<Engine>,
@@ -80,13 +81,24 @@ export async function runBefore(
       for (const line of lines.slice(told)) say(line)
       told = Math.max(told, lines.length)
     }
+    const startedAt = Date.now()
     for (;;) {
       await pause(everyMs, signal)
       signal.throwIfAborted()
       const names = { service: () => undefined, nodeName: () => undefined }
       const [task] = await readTasks(await engine(signal), { service: [id] }, names, signal)
       if (task !== undefined && task.phase !== 'pending') await tell()
-      if (task === undefined || !hasEnded(task.phase)) continue
+      if (task === undefined || !hasEnded(task.phase)) {
+        const isRunning = task?.phase === 'running'
+        const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS
+        if (Date.now() - startedAt < timeoutMs) continue
+        const reason = task?.error ?? task?.message ?? 'it has no task'
+        const limit = formatTimeout(timeoutMs)
+        const problem = isRunning
+          ? `did not finish within ${limit}`
+          : `did not start within ${limit}: ${reason}`
+        throw new AppError('timeout', `“${what.command}” ${problem}.`, { hint: 'The earlier version stays.' })
+      }
       if (task.phase === 'complete') return
       const why = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
       throw new AppError('engine.failed', `“${what.command}” failed: ${why}.`, {

@@ -5,6 +5,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import { counted, listed } from '../actions/consequence.ts'
+import { formatTimeout } from '../actions/deadlines.ts'
 import type { Glimpse } from '../actions/steps.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { Host } from '../engine/hosts/host.ts'
@@ -234,6 +235,8 @@ async function onLine<T>(
   }
 }
 
+const PORT_TIMEOUT_MS = 60 * 60_000
+
 /** Waits while the machine gets another image, from here or from somebody else's Swarmdeck. */
 async function listen(
   host: Host,
@@ -244,6 +247,7 @@ async function listen(
   if (host.listen === undefined)
     throw new AppError('ssh.forwardRefused', `${host.address} has no way back to Swarmdeck.`)
   let refusals = 0
+  const deadline = Date.now() + PORT_TIMEOUT_MS
   for (let isFirst = true; ; isFirst = false) {
     try {
       return await host.listen(port, serve, signal)
@@ -253,6 +257,14 @@ async function listen(
       refusals = (await answers(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
     }
+    if (Date.now() > deadline)
+      throw new AppError(
+        'timeout',
+        `Port ${port} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
+        {
+          hint: 'Swarmdeck sends images through this port. Wait for the other transfer, or stop the program that uses the port.',
+        },
+      )
     if (isFirst) say(`${host.address} may be getting another image: waiting for that`)
     await pause(everyMs, signal)
     signal.throwIfAborted()

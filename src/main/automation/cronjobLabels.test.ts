@@ -2,8 +2,8 @@ import { expect, it, vi } from 'vitest'
 import type { Service } from '../../shared/model/service.ts'
 import * as raw from '../live/rawService.ts'
 import { sampleService } from '../live/samples.ts'
-import type { Engine } from '../engine/engine.ts'
-import { proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
+import { engineAt } from '../engine/engineStandIn.ts'
+import { findCronjobLabels, proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
 
 const cronjob = (schedule: string, labels: Service['labels'] = {}, more: Partial<Service> = {}): Service =>
   sampleService({
@@ -45,9 +45,20 @@ it('skip-running skips an overlapping run; otherwise the run waits', () => {
   expect([overlap({ 'swarm.cronjob.skip-running': 'True' }), overlap({})]).toEqual(['skip', 'wait'])
 })
 
+it('a plan mentions the labels unless swarm-cronjob handles them', () => {
+  const job = { name: 'report', spec: { Labels: { 'swarm.cronjob.enable': 'true' } } }
+  const scheduler = {
+    name: 'cron',
+    spec: { TaskTemplate: { ContainerSpec: { Image: 'ghcr.io/crazy-max/swarm-cronjob' } } },
+  }
+  const state = { services: new Map() }
+  expect(findCronjobLabels([job], state)).toMatchObject([{ code: 'plan.cronjobLabels', item: 'report' }])
+  expect(findCronjobLabels([job, scheduler], state)).toEqual([])
+})
+
 const propose = (services: Service[], rules: Parameters<typeof proposeCronjobRules>[2] = []) =>
   proposeCronjobRules(
-    {} as Engine,
+    engineAt('unused'),
     { services: new Map(services.map((each) => [each.id, each])) },
     rules,
     'Europe/Berlin',

@@ -1,8 +1,10 @@
 // Turns the `swarm.cronjob.*` labels of services into proposals for rules.
 import { AppError } from '../../shared/errors.ts'
+import { at, textOf, type Json } from '../../shared/json.ts'
 import type { AutomationRule } from '../../shared/model/automation.ts'
 import type { CronjobProposal, CronjobProposals } from '../../shared/model/cronjob.ts'
 import { runsToCompletion, type Service } from '../../shared/model/service.ts'
+import type { PlanFinding } from '../../shared/model/stack.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
@@ -14,14 +16,14 @@ type LabeledService = Pick<Service, 'name' | 'labels' | 'mode' | 'restart'>
 /** The spellings that Go's ParseBool accepts. */
 const isTrue = (value: string | undefined): boolean => /^(?:1|t|T|true|True|TRUE)$/.test(value ?? '')
 
-export const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
+const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
   isTrue(labels['swarm.cronjob.enable'])
 
 /** The services that run swarm-cronjob itself, from any registry. */
-export const findSchedulers = <T extends Pick<Service, 'image' | 'desired'>>(services: Iterable<T>): T[] =>
+const findSchedulers = <T extends Pick<Service, 'image' | 'desired'>>(services: Iterable<T>): T[] =>
   [...services].filter(({ image, desired }) => desired > 0 && /(?:^|\/)swarm-cronjob(?:[:@]|$)/.test(image))
 
-export const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
+const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
   `swarm-cronjob still runs as ${listed(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
 
 /** @param timeZone the user's; applies if neither the label nor a running swarm-cronjob sets a time zone */
@@ -51,6 +53,31 @@ export async function proposeCronjobRules(
       .toSorted((a, b) => a.service.localeCompare(b.service)),
     warning: scheduler === undefined ? null : describeDoubleRun(schedulers),
   }
+}
+
+/** For the plan of a stack: the labels alone schedule nothing unless swarm-cronjob runs or is part of the stack. */
+export function findCronjobLabels(
+  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  { services }: Pick<ClusterState, 'services'>,
+): PlanFinding[] {
+  const jobs = wanted.filter(({ spec }) => isTrue(textOf(at(spec, 'Labels', 'swarm.cronjob.enable'))))
+  const [first] = jobs
+  if (first === undefined) return []
+  const added = wanted.map(({ spec }) => ({
+    image: textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    desired: 1,
+  }))
+  if (findSchedulers([...services.values(), ...added]).length > 0) return []
+  return [
+    {
+      severity: 'note',
+      code: 'plan.cronjobLabels',
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${listed(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
+      hint: 'After the deploy, create rules from the labels on the Automation page.',
+      item: first.name,
+      place: null,
+    },
+  ]
 }
 
 async function readTimeZone(engine: Engine, serviceId: string, signal: AbortSignal): Promise<string> {

@@ -1,24 +1,21 @@
-// Rules that run a Swarm job: its state, its output, and cleaning up the containers of earlier runs.
+// Rules that run a Swarm job: its state, and cleaning up the containers of earlier runs.
 import type { Action } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { isJob, type Service } from '../../shared/model/service.ts'
+import { isJob, runsToCompletion, type Service } from '../../shared/model/service.ts'
 import { counted } from '../actions/consequence.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import type { Core } from '../live/core.ts'
-import { readLogs } from '../live/logs.ts'
-import type { EngineOf } from '../live/logs/follow.ts'
 import { findService } from './findService.ts'
 import { tidyJob } from './tidyJob.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
-const MAX_OUTPUT_LINES = 20
 
 export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
   const jobOf = (connectionId: string, action: Action): Service | null => {
     if (action.kind !== 'service.restart') return null
     const state = clusters.picture(connectionId)
     const service = state === null ? undefined : findService(state, action.service)
-    return service !== undefined && isJob(service) ? service : null
+    return service !== undefined && runsToCompletion(service) ? service : null
   }
 
   /** Cleans up on the nodes of the run that just finished. @returns lines for the run's log */
@@ -52,7 +49,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task starts') : null
     },
 
-    /** Called after each action of a run. If the action ran a job, adds its output to the log and cleans up. */
+    /** Called after each action of a run. If the action ran a job, cleans up its earlier containers. */
     finish: async (
       connectionId: string,
       action: Action,
@@ -60,35 +57,12 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       signal: AbortSignal,
     ): Promise<Operation> => {
       const job = jobOf(connectionId, action)
-      if (job === null || signal.aborted) return operation
-      const output = await readOutput(operation, (until) => clusters.engine(connectionId, until), signal)
+      // Docker's task history limit already covers services that are not in a job mode.
+      if (job === null || !isJob(job) || signal.aborted) return operation
       const at = new Date().toISOString()
       const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))
-      return { ...operation, log: [...operation.log, ...cleanup, ...output] }
+      // A run keeps only the end of its log, which must be the job's output.
+      return { ...operation, log: [...cleanup, ...operation.log] }
     },
   }
-}
-
-/** The last lines that the job wrote in this run. */
-async function readOutput(
-  { target, startedAt }: Operation,
-  engineOf: EngineOf,
-  signal: AbortSignal,
-): Promise<Operation['log']> {
-  if (target.id === null) return []
-  const query = {
-    target: { kind: 'service', id: target.id },
-    follow: false,
-    tail: MAX_OUTPUT_LINES,
-    since: startedAt,
-  } as const
-  const lines: Operation['log'] = []
-  try {
-    for await (const item of readLogs(engineOf, query, signal))
-      if (item.kind === 'lines') lines.push(...item.lines.map(({ at, text }) => ({ at, text })))
-  } catch (error) {
-    const text = `The job's output could not be read: ${error instanceof Error ? error.message : String(error)}`
-    lines.push({ at: new Date().toISOString(), text })
-  }
-  return lines.slice(-MAX_OUTPUT_LINES)
 }

@@ -2,6 +2,7 @@
 import { AppError } from '../../shared/errors.ts'
 import type { ActionTools, StepTools, Accepted } from '../actions/accepted.ts'
 import { consequence } from '../actions/consequence.ts'
+import { STALL_TIMEOUT_MS, stallError } from '../actions/deadlines.ts'
 import type { PreviewBody } from '../actions/define.ts'
 import { followRole } from '../actions/followRole.ts'
 import {
@@ -174,12 +175,14 @@ function renewSteps(
       if (outcome.state !== 'done') return outcome
       // Until it knows so itself, it would take up its old part instead of a new one.
       yield { detail: `Waiting until ${name} knows` }
+      const deadline = Date.now() + STALL_TIMEOUT_MS
       while (!signal.aborted) {
         const own = yield* insist(through(manager.id, tools), signal, readStanding)
         if (own?.value.manager === false) {
           at.isWorker = true
           return outcome
         }
+        if (Date.now() > deadline) throw stallError(STALL_TIMEOUT_MS, `${name} still acts as a manager`)
         await pause(everyMs, signal)
       }
       return { state: 'stopped' }

@@ -1,6 +1,8 @@
 // A container that does a short job on one machine, and is looked at until it has ended, over a link that is cut, too.
 import { z } from 'zod'
+import { AppError } from '../../shared/errors.ts'
 import { pause } from '../../shared/pause.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { passes } from '../actions/follow.ts'
 import type { Glimpse } from '../actions/steps.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
@@ -37,6 +39,7 @@ export async function* runContainer(
     const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
     await engineRequest(await host.engine(signal), start, signal)
     let isAway = false
+    const deadline = Date.now() + JOB_TIMEOUT_MS
     for (;;) {
       await pause(everyMs, signal)
       signal.throwIfAborted()
@@ -47,7 +50,7 @@ export async function* runContainer(
       } catch (error) {
         signal.throwIfAborted()
         // It goes on by itself over there.
-        if (!passes(error)) throw error
+        if (!passes(error) || Date.now() > deadline) throw error
         if (!isAway) yield { detail: `${what}; waiting for ${host.address}` }
         isAway = true
         continue
@@ -55,7 +58,14 @@ export async function* runContainer(
       if (isAway) yield { detail: what }
       isAway = false
       const { State } = parseRecord(inspected, answer, about)
-      if (State.Status !== 'exited' && State.Status !== 'dead') continue
+      if (State.Status !== 'exited' && State.Status !== 'dead') {
+        if (Date.now() <= deadline) continue
+        const limit = formatTimeout(JOB_TIMEOUT_MS)
+        throw new AppError(
+          'timeout',
+          `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,
+        )
+      }
       const status = State.ExitCode ?? 0
       return { status, said: status === 0 ? '' : await lastWords(host, id, signal) }
     }

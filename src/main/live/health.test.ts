@@ -237,3 +237,24 @@ it.each([
   const state = sampleState({ nodes: [sampleManager('m1')], services: [sampleService({ database })] })
   expect(clusterHealth(state).reasons.map(({ kind }) => kind)).toEqual(kinds)
 })
+
+describe('the text of a finding', () => {
+  const findingOf = (part: Parameters<typeof sampleService>[0]) =>
+    clusterHealth(sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(part)] }))
+      .reasons[0]
+
+  it('says only once that an update is paused', () => {
+    const reason = { plain: 'The update is paused: its health check fails', engine: null }
+    expect(findingOf({ health: 'paused', reason })).toMatchObject({
+      kind: 'updatePaused',
+      because: 'its health check fails',
+    })
+  })
+
+  it('tells a failed job from a stalled job', () => {
+    const job = { mode: { kind: 'global-job' }, running: 0, health: 'degraded' } as const
+    const reason = { plain: 'Exits with code 1', engine: null }
+    expect(findingOf({ ...job, reason: { ...reason, final: true } })?.text).toMatch(/failed$/)
+    expect(findingOf({ ...job, reason })?.text).toMatch(/stalled$/)
+  })
+})

@@ -398,7 +398,7 @@ function checkDatabaseMount({ id, name, database }: Service): Finding[] {
 
 /** Nothing but the service decides. */
 const judgeOne = remembered((service: Service) =>
-  isJob(service) ? judgeJob(service) : judgeService(service),
+  isJob(service) || service.reason?.final === true ? judgeJob(service) : judgeService(service),
 )
 
 /** What every finding about a service has in common. */
@@ -435,7 +435,10 @@ function judgeService(service: Service): Finding[] {
       break
     case 'paused': {
       const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
-      say('degraded', 'updatePaused', `the ${what} of ${name} is paused`)
+      // The text already says that it is paused.
+      const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
+      const text = `the ${what} of ${name} is paused`
+      found.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))
       break
     }
     case 'starting':
@@ -462,14 +465,15 @@ function wayBack({ name, canRollBack, update, health, reason }: Service): Findin
 
 function judgeJob(service: Service): Finding[] {
   const { name, health } = service
-  if (health !== 'degraded' && health !== 'starting') return []
-  const isStalled = health === 'degraded'
+  const hasFailed = service.reason?.final === true
+  if (!hasFailed && health !== 'degraded' && health !== 'starting') return []
+  const isStalled = hasFailed || health === 'degraded'
   return [
     finding({
       ...about(service),
       severity: isStalled ? 'degraded' : 'ongoing',
       kind: isStalled ? 'serviceDegraded' : 'serviceUpdating',
-      text: `job ${name} is ${isStalled ? 'stalled' : 'starting'}`,
+      text: `job ${name} ${hasFailed ? 'failed' : isStalled ? 'is stalled' : 'is starting'}`,
     }),
   ]
 }

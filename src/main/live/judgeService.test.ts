@@ -247,3 +247,24 @@ describe('a service that starts', () => {
     expect(judged(job, failing, 175).health).toBe('degraded')
   })
 })
+
+describe('a job', () => {
+  const job = { mode: { kind: 'replicated-job', total: 1, concurrent: 1 }, running: 0, desired: 1 } as const
+  const runOnce = { restart: 'none', labels: { 'swarmdeck.run-once': 'true' } } as const
+
+  it.each([job, runOnce])('has failed once Docker starts no other task', (service) => {
+    const failed = task(1, 'failed', 1, 5, crash)
+    expect(judged(service, [failed], 60).reason?.final).toBe(true)
+    expect(judged(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
+  })
+
+  it('does not run on a node that is down', () => {
+    const lost = task(1, 'running', 1, 1, { nodeId: 'dead', desiredState: 'complete' })
+    expect(judged({ ...job, running: 1 }, [lost], 60)).toMatchObject({ running: 0, overdue: 1 })
+  })
+
+  it('is complete after a rollback, although Docker never finishes the rollback', () => {
+    const update = { state: 'rollback_started', message: '', startedAt: time(0), completedAt: null } as const
+    expect(judged({ ...job, completed: 1, update }, [task(1, 'complete', 1)], 60).health).toBe('complete')
+  })
+})

@@ -2,13 +2,14 @@
 // engine's own counts are not enough: they take tasks on a dead node for running, and hide missing replicas behind surplus ones.
 import { fittingNodes } from '../../shared/constraintMatch.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
-import { isJob, type Service, type WithoutData } from '../../shared/model/service.ts'
+import { isJob, runsToCompletion, type Service, type WithoutData } from '../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../shared/model/task.ts'
 import { endedWell } from './endedWell.ts'
 import { serviceReason } from './reason.ts'
 import { crashLoopOf, presentExits, restartsOf, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { placeOf } from './taskOrder.ts'
+import { hasEnded } from './taskPhase.ts'
 
 export interface Circumstances {
   readonly nodes: ReadonlyMap<string, SwarmNode>
@@ -25,7 +26,7 @@ export function judgeService(
 ): Service {
   const { now, exits, nodes } = circumstances
   const counted = isJob(service)
-    ? { ...service, overdue: overdueOfJob(service, tasks, now) }
+    ? countJob(service, tasks, now)
     : countReplicas(service, tasks, circumstances)
   const places = presentExits(exits, service)
   const { restarts, atLeast } = restartsOf(places)
@@ -36,10 +37,28 @@ export function judgeService(
     crashLoop: counted.desired === 0 ? null : crashLoopOf(places, now),
   }
   const health = serviceHealthOf(
-    isUpdateOver(judged, tasks) ? { ...judged, update: { state: 'completed' } } : judged,
+    // Docker never updates the rollback status of a job.
+    isJob(service) || isUpdateOver(judged, tasks) ? { ...judged, update: { state: 'completed' } } : judged,
   )
   const named = { ...judged, health, withoutData: begunWithoutData(service, tasks) }
-  return { ...named, reason: serviceReason(named, tasks, nodes, now) ?? fitsNowhere(named, nodes) }
+  const reason = serviceReason(named, tasks, nodes, now) ?? fitsNowhere(named, nodes)
+  return {
+    ...named,
+    reason: reason !== null && hasJobFailed(named, tasks) ? { ...reason, final: true } : reason,
+  }
+}
+
+const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
+  runsToCompletion(service) &&
+  tasks.every(({ phase }) => hasEnded(phase)) &&
+  newestFirst(tasks).find(({ phase }) => phase !== 'complete')?.phase === 'failed'
+
+function countJob(service: Service, tasks: readonly Task[], now: number): Service {
+  // Docker counts a task on a node that is down as running.
+  const running = tasks.some(mayStillRun)
+    ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
+    : service.running
+  return { ...service, running, overdue: overdueOfJob({ ...service, running }, tasks, now) }
 }
 
 /** Each slot keeps its data in its own volume, on the node that it ran on. */
@@ -163,7 +182,7 @@ const ranWell = (task: Task): boolean =>
  */
 function isUpdateOver(service: Service, tasks: readonly Task[]): boolean {
   const { update, desired, completed } = service
-  if (isJob(service) || update.state !== 'paused' || desired > 0 || completed === 0) return false
+  if (update.state !== 'paused' || desired > 0 || completed === 0) return false
   const begun = Date.parse(update.startedAt ?? '')
   return endedWell(service, tasks).every(({ createdAt }) => Date.parse(createdAt) >= begun)
 }

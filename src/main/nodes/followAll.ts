@@ -28,8 +28,15 @@ export function followAll(services: ReadonlyArray<{ readonly id: string; readonl
           return { ...seen, log, progress: progress(), detail: `${service.name}: ${seen.detail}` }
         }
       }
+      // Each service has its own deadline.
       if (waiting.length > 0)
-        return { state: 'running', progress: progress(), detail: listed(waiting, 2), log }
+        return {
+          state: 'running',
+          progress: progress(),
+          detail: listed(waiting, 2),
+          log,
+          timeoutMs: Infinity,
+        }
       const detail =
         runs.length === 0
           ? 'Nothing is left to wait for'

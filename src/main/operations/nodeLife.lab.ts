@@ -263,7 +263,7 @@ describe.skipIf(!hasLab)('the life of nodes, on the lab', () => {
       await running('life-slow', 1)
       const drain = await lab.run({ kind: 'node.drain', node: 'node3' })
       const leaving = await lab.until(drain, ({ progress }) => progress !== null && progress.total > 0)
-      expect(leaving.detail).toMatch(/yet to leave$/)
+      expect(leaving.detail).toMatch(/yet to leave node\d$/)
       expect(await lab.stop(drain)).toMatchObject({
         state: 'stopped',
         detail: 'Stopped. node3 is set to drain',

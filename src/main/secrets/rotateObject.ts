@@ -161,7 +161,8 @@ function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void):
           return { state: 'done', detail: 'No node fits it now; its next tasks have the new version' }
         }
         for (;;) {
-          const ended = yield* watch(tools, signal, followService(id, false))
+          // A job that fails or takes hours must not keep the other services on the old version.
+          const ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
           // The engine was told: the service goes on to the new version by itself.
           if (ended === null) {
             onMoved()

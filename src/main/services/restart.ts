@@ -1,7 +1,12 @@
-// Restart: every task is replaced though nothing else changes.
+// Restart: every task is replaced though nothing else changes. A job, or a service that is used as a job, runs once.
 import type { ActionOf } from '../../shared/actions/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import { isRunOnce, RUN_ONCE_LABEL, runsToCompletion, type Service } from '../../shared/model/service.ts'
 import type { Accepted } from '../actions/accepted.ts'
+import { consequence, counted } from '../actions/consequence.ts'
 import type { Engine } from '../engine/engine.ts'
+import type { RawService, RawSpec } from '../live/rawService.ts'
+import { normalizeService } from '../live/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { defineAction, type PreviewBody } from '../actions/define.ts'
 import { previewOn, type ServiceScene } from './scene.ts'
@@ -10,37 +15,103 @@ import { specFacts } from './specFacts.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
-/** Counts TaskTemplate.ForceUpdate up by one, as `docker service update --force` does. */
+/** Errors: `operation.failed` if the restart is unattended and would start no task. */
 export async function restartService(
   engine: Engine,
   action: RestartAction,
   signal: AbortSignal,
+  isUnattended = false,
 ): Promise<Accepted> {
-  const { before, warnings } = await changeService(
-    engine,
-    action.service,
-    {
-      apply: ({ Spec: spec }) => ({
-        ...spec,
-        TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: (spec.TaskTemplate.ForceUpdate ?? 0) + 1 },
-      }),
-    },
-    signal,
-  )
+  const apply = (raw: RawService): RawSpec => {
+    if (isUnattended) refuseWithoutTasks(normalizeService(raw))
+    return specForRestart(raw)
+  }
+  const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
   const { Name: name } = before.Spec
   return {
     target: { kind: 'service', id: before.ID, name },
-    follow:
-      (before.Spec.Mode.ReplicatedJob ?? before.Spec.Mode.GlobalJob)
-        ? { kind: 'jobEnds', serviceId: before.ID }
-        : { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
+    follow: runsToCompletion(normalizeService(before))
+      ? { kind: 'jobEnds', serviceId: before.ID }
+      : { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
     warnings,
     undo: null,
     action: { ...action, service: name },
   }
 }
 
+/** Increments TaskTemplate.ForceUpdate, as `docker service update --force` does. */
+export function specForRestart(raw: RawService): RawSpec {
+  const { TaskTemplate: template, Mode: mode, UpdateConfig: update } = raw.Spec
+  const spec = { ...raw.Spec, TaskTemplate: { ...template, ForceUpdate: (template.ForceUpdate ?? 0) + 1 } }
+  const service = normalizeService(raw)
+  if (!isRunOnce(service)) return spec
+  // The service is not scaled back to 0 afterward, because that would delete its tasks and their logs.
+  const replicas = countRunTasks(service)
+  return {
+    ...spec,
+    Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
+    Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
+    // Docker takes a task that exits early for a failed update. It would skip the other tasks, or roll back and run again.
+    UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
+  }
+}
+
+/** Null for a global service. */
+function countRunTasks({ mode, labels }: Service): number | null {
+  if (mode.kind !== 'replicated') return null
+  const label = labels['swarm.cronjob.replicas'] ?? ''
+  return Math.max(1, /^\d+$/.test(label) ? Number(label) : mode.replicas)
+}
+
+function refuseWithoutTasks(service: Service): void {
+  const { name, mode } = service
+  const count =
+    mode.kind === 'replicated' ? mode.replicas : mode.kind === 'replicated-job' ? mode.total : null
+  if (count !== 0 || isRunOnce(service)) return
+  throw new AppError('operation.failed', `${name} has 0 replicas, so a restart would run nothing.`, {
+    hint:
+      mode.kind === 'replicated'
+        ? 'Scale it up or turn the rule off. To run it as a job, set its restart condition to none.'
+        : 'Set its replicas to at least 1, or turn the rule off.',
+  })
+}
+
+function runOncePreview({ service }: ServiceScene): PreviewBody {
+  const { name, running, labels } = service
+  const count = countRunTasks(service)
+  const tasks =
+    count === null
+      ? 'One task on each node runs'
+      : `${counted(count, 'task')} ${count === 1 ? 'runs' : 'run'}`
+  return {
+    title: `Run ${name}?`,
+    intro: 'Docker never restarts the tasks of this service, so it runs as a job.',
+    consequences: [
+      consequence(
+        'busy',
+        `${tasks} to completion.`,
+        'Swarmdeck reports the exit code and the last lines of output.',
+      ),
+      ...(running > 0 ? [consequence('warn', 'The current run is stopped first.')] : []),
+      ...(labels[RUN_ONCE_LABEL] === 'true'
+        ? []
+        : [
+            consequence(
+              'idle',
+              'Its settings change until its next deploy.',
+              `${count === null ? 'It' : `It keeps ${counted(count, 'replica')},`} gets the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and updates all tasks at once without pausing.`,
+            ),
+          ]),
+    ],
+    confirm: `Run ${name}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+  }
+}
+
 export function restartPreview(scene: ServiceScene): PreviewBody {
+  if (isRunOnce(scene.service)) return runOncePreview(scene)
   const { name } = scene.service
   return {
     title: `Restart ${name}?`,
@@ -55,5 +126,6 @@ export function restartPreview(scene: ServiceScene): PreviewBody {
 
 export const restart = defineAction<'service.restart'>({
   preview: (wish, asked) => previewOn(wish, asked, restartPreview),
-  run: (wish, { engine, signal }) => restartService(engine, wish, signal),
+  run: (wish, { engine, tools, signal }) =>
+    restartService(engine, wish, signal, tools.caller.ruleId !== undefined),
 })

@@ -1,6 +1,7 @@
 // How the parts of a plan are sent: ports that change hands, and what becomes of the others where one part is refused.
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, expect, it } from 'vitest'
+import { at } from '../../shared/json.ts'
 import type { Json } from '../compose/stackRequests.ts'
 import type { StepSighting, StepTools } from '../actions/accepted.ts'
 import { standInEngine, type Answer, type EngineStandIn, type Recorded } from '../engine/engineStandIn.ts'
@@ -216,3 +217,44 @@ it('a network that is listed but that the swarm has just removed is created agai
   const sent = standIn.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
   expect(sent).toEqual(['/networks/create', '/services/create'])
 })
+
+it('a failed job fails the deploy with its exit code, and shows while another service is stuck', async () => {
+  const job = {
+    ...raw('job', null),
+    Spec: {
+      Name: 'job',
+      Mode: { ReplicatedJob: { TotalCompletions: 1 } },
+      TaskTemplate: { RestartPolicy: { Condition: 'none' } },
+    },
+  }
+  const Status = {
+    State: 'failed',
+    Err: 'task: non-zero exit (7)',
+    ContainerStatus: { ContainerID: 'c', ExitCode: 7 },
+  }
+  const web = {
+    ...job,
+    ID: 'id-web',
+    Spec: { ...job.Spec, Name: 'web', Mode: { Replicated: { Replicas: 1 } } },
+  }
+  const tasks: object[] = [{ ID: 't', ServiceID: 'id-job', Status }]
+  const standIn = await standInEngine(({ method, path, body }) => {
+    if (method === 'POST') return { body: { ID: `id-${String(at(body, 'Name'))}` } }
+    if (path === '/services') return { body: [job, web] }
+    if (path === '/tasks') return { body: tasks }
+    return { body: Buffer.from('2001-01-01T00:00:00.000000000Z  no table\n') }
+  })
+  open.push(standIn)
+  const tools = { engine: async () => standIn.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const deps = { logins: async () => null, nodeHost: async () => expect.fail('no node is asked') }
+  const plan = held([wanted('job', null), wanted('web', null)])
+  let last: StepSighting | undefined
+  for await (last of deploying(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))
+    if (/job: .*code 7.*web: /.test(last.detail))
+      tasks[1] = { ID: 'w', ServiceID: 'id-web', Status: { State: 'complete' } }
+  expect(last).toMatchObject({
+    state: 'failed',
+    exitCode: 7,
+    steps: [{ state: 'failed' }, { state: 'done' }],
+  })
+}, 20_000)

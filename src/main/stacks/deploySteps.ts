@@ -1,7 +1,9 @@
 // The steps of a deploy, in the docker CLI's order: networks, secrets and configs, services, and what is pruned. What is safe
 // side by side goes side by side; each service is followed to convergence while the next ones are sent.
+import { AppError } from '../../shared/errors.ts'
 import type { StepSighting, ActionTools, StepTools } from '../actions/accepted.ts'
 import { listed } from '../actions/consequence.ts'
+import { CONNECTION_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { followService, readTogether } from '../actions/followService.ts'
 import type { Follower, Sighting } from '../actions/sighting.ts'
 import {
@@ -45,6 +47,7 @@ export function deploying(
   const ids = { secrets: { ...known.secrets }, configs: { ...known.configs } }
   const requests = new Requests()
   const ends: Ends = new Map()
+  const waits = new Map<string, string>()
   const together = readTogether()
 
   const removing = ({ id, name }: LiveService): Step =>
@@ -101,10 +104,14 @@ export function deploying(
         if (login !== null || !keepsOwn) told.onLogin?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by the engine', isAccepted: true, log }
-        const end = yield* watch(around, stop, naming(name, followService(id, false, together)))
+        const end = yield* watch(
+          around,
+          stop,
+          naming(name, followService(id, false, { read: together }), waits),
+        )
         if (end === null) return letGo
         const { state, detail } = end
-        ends.set(name, { state, detail })
+        ends.set(name, end)
         // It went back to the login of before, too.
         if (state === 'rolledBack') told.onLogin?.(id, '')
         return { state: state === 'converged' ? 'done' : 'failed', detail }
@@ -125,12 +132,14 @@ export function deploying(
     removed.filter((each) => !isFirst(each)).map(removing),
   ])
   const closing: Closing = {
-    now: () => (services.length === 0 ? null : detailOf(services, ends)),
+    now: () => (services.length === 0 ? null : detailOf(services, ends, waits)),
     done: () => {
       const state = worst([...ends.values()].map((end) => end.state))
+      const exitCode = [...ends.values()].find((end) => end.state === 'failed' && end.exitCode)?.exitCode
       return {
         state,
-        detail: state === 'converged' ? allDone(held, services.length) : detailOf(services, ends),
+        ...(exitCode !== undefined && { exitCode }),
+        detail: state === 'converged' ? allDone(held, services.length) : detailOf(services, ends, waits),
       }
     },
     standing: () => requests.standing(),
@@ -138,7 +147,7 @@ export function deploying(
   return takeSteps(steps, closing, tools, signal)
 }
 
-type Ends = Map<string, Pick<Sighting, 'state' | 'detail'>>
+type Ends = Map<string, Pick<Sighting, 'state' | 'detail' | 'exitCode'>>
 
 /** Each phase begins once all of the one before is done. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
@@ -177,10 +186,15 @@ class Request {
     stop: AbortSignal,
     verb: (engine: Engine, limit: AbortSignal) => Promise<T>,
   ): AsyncGenerator<Glimpse, { readonly value: T } | null> {
-    this.answer = 'refused'
-    const sent = yield* insist(tools, stop, verb)
-    this.answer = sent === null ? 'unknown' : 'accepted'
-    return sent
+    try {
+      this.answer = 'refused'
+      const sent = yield* insist(tools, stop, verb, CONNECTION_TIMEOUT_MS)
+      this.answer = sent === null ? 'unknown' : 'accepted'
+      return sent
+    } catch (error) {
+      if (error instanceof AppError && error.code === 'timeout') this.answer = 'unknown'
+      throw error
+    }
   }
 }
 
@@ -222,11 +236,13 @@ class Requests {
   }
 }
 
-/** The same, with the name of the service in each line of the log. */
-const naming = (name: string, follower: Follower): Follower => ({
+/** Adds the service's name to each log line, and records in `waits` what the service is waiting for. */
+const naming = (name: string, follower: Follower, waits: Map<string, string>): Follower => ({
   ...follower,
   look: async (...around) => {
     const seen = await follower.look(...around)
+    if (seen.state === 'running') waits.set(name, seen.detail)
+    else waits.delete(name)
     return { ...seen, log: seen.log.map((line) => `${name}: ${line}`) }
   },
 })
@@ -244,15 +260,23 @@ function allDone({ plan }: HeldPlan, services: number): string {
   return all === 1 ? 'Its service is as the file says' : `All ${all} services are as the file says`
 }
 
-/** Those that ended badly with their reason, else how many have converged. */
-function detailOf(services: readonly WantedService[], ends: Ends): string {
-  const bad = [...ends].filter(([, { state }]) => state !== 'converged')
-  if (bad.length > 0)
-    return listed(
-      bad.map(([name, { detail }]) => `${name}: ${detail}`),
-      3,
-    )
-  return `${ends.size} of ${services.length} services are as asked`
+/** The failures, how many services have converged, and what the rest are waiting for. */
+function detailOf(
+  services: readonly WantedService[],
+  ends: Ends,
+  waits: ReadonlyMap<string, string>,
+): string {
+  const failures = [...ends].flatMap(([name, { state, detail }]) =>
+    state === 'converged' ? [] : `${name}: ${detail}`,
+  )
+  const count = `${ends.size - failures.length} of ${services.length} services are as asked`
+  const [first, ...others] = waits
+  const pending =
+    first === undefined
+      ? []
+      : [others.length === 0 ? first.join(': ') : `Waiting for ${listed([...waits.keys()])}`]
+  if (failures.length === 0) return [count, ...pending].join('. ')
+  return [listed(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join('. ')
 }
 
 function worst(states: ReadonlyArray<StepSighting['state']>): StepSighting['state'] {

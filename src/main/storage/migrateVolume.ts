@@ -6,6 +6,7 @@ import { pause } from '../../shared/pause.ts'
 import { lowerFirst } from '../../shared/words.ts'
 import type { Accepted, ActionTools, StepTools } from '../actions/accepted.ts'
 import { counted, listed } from '../actions/consequence.ts'
+import { stallError, TASK_STOP_TIMEOUT_MS } from '../actions/deadlines.ts'
 import type { Asked } from '../actions/define.ts'
 import { followService } from '../actions/followService.ts'
 import { takeSteps, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
@@ -154,7 +155,12 @@ async function waitForExit(
     running && task && stops.some((service) => name.startsWith(`${service.name}.`))
   for (const { node } of scene.held) {
     const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-    while ((await holdersOf(engine, volume, signal)).some(isWriting)) await pause(POLL_INTERVAL_MS, signal)
+    const deadline = Date.now() + TASK_STOP_TIMEOUT_MS
+    while ((await holdersOf(engine, volume, signal)).some(isWriting)) {
+      if (Date.now() > deadline)
+        throw stallError(TASK_STOP_TIMEOUT_MS, `a container on ${node.hostname} still uses ${volume}`)
+      await pause(POLL_INTERVAL_MS, signal)
+    }
   }
 }
 

@@ -131,6 +131,8 @@ export const operation = z.object({
   /** What it is doing or how it ended, one clause. */
   detail: z.string(),
   error: appErrorData.nullable(),
+  /** Of the job that the operation ran; in a deploy, of a job that failed. */
+  exitCode: z.number().int().optional(),
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),

@@ -159,7 +159,13 @@ export const service = z.object({
    * that is known; null where it runs.
    */
   reason: z
-    .object({ plain: z.string(), engine: z.string().nullable(), remedy: z.string().optional() })
+    .object({
+      plain: z.string(),
+      engine: z.string().nullable(),
+      remedy: z.string().optional(),
+      /** Set for a job that failed and that Docker does not start again. */
+      final: z.boolean().optional(),
+    })
     .nullable(),
   createdAt: z.string(),
   updatedAt: z.string(),

@@ -8,12 +8,23 @@ import swarm from '../records/fixtures/swarm.json' with { type: 'json' }
 import { sampleNode, sampleService, sampleState, sampleTask } from '../samples.ts'
 import { mostInBatches } from '../tasksOf.ts'
 import { differences, mergeChanges, splitChange, wholePicture } from './clusterChanges.ts'
+import { delayAfterTurn } from './followCluster.ts'
 import { keepSameById, keepSameList } from './keepSame.ts'
 import { withServices, withTasks, type Picture } from './picture.ts'
 import { Pulse } from '../../engine/pulse.ts'
 import { TaskAgenda } from './taskAgenda.ts'
 
 const before = sampleState({ nodes: [sampleNode()], services: [sampleService()], tasks: [sampleTask()] })
+
+describe('the delay after a slow turn', () => {
+  it('stays short in a small swarm, so one stalled request does not leave its state stale', () => {
+    expect(delayAfterTurn(15_000, 1_500, 100)).toEqual({ waitMs: 3_000, pauseMs: 3_000 })
+  })
+
+  it('grows in a large swarm', () => {
+    expect(delayAfterTurn(4_000, 5_000, 10_000)).toEqual({ waitMs: 12_000, pauseMs: 4_000 })
+  })
+})
 
 describe('the differences between two pictures', () => {
   it('are none where only the time of reading differs', () => {

@@ -17,6 +17,9 @@ const unwatchedTurn = 8_000
 /** Each reading brings all services, though nothing was heard of them. */
 const perService = 0.5
 const slowestTurn = 15_000
+/** The backoff protects a manager from large reads, so its limit grows with the number of objects. */
+const MIN_BACKOFF_LIMIT_MS = 3_000
+const BACKOFF_PER_OBJECT_MS = 5
 /** A stream of events that held so long is opened again soon; each that did not doubles the wait. */
 const steady = 10_000
 const soon = 150
@@ -84,10 +87,21 @@ async function turns(live: LiveReading, parts: FollowParts, signal: AbortSignal)
     const leisure = parts.isWatched() ? calmTurn : unwatchedTurn
     const calm = Math.max(leisure, parts.current().state.services.size * perService)
     const turn = parts.agenda.isBusy(Date.now()) ? quickTurn : calm
-    await parts.pulse.wait(Math.min(slowestTurn, Math.max(turn - took, took * 3)), signal)
+    const { services, nodes, tasks } = parts.current().state
+    const { waitMs, pauseMs } = delayAfterTurn(took, turn, services.size + nodes.size + tasks.size)
+    await parts.pulse.wait(waitMs, signal)
     if (!willDo()) return
     // A burst of events is one turn, and a heavy turn is not repeated at once
-    await pause(Math.max(gather, Math.min(took, slowestTurn)), signal)
+    await pause(pauseMs, signal)
+  }
+}
+
+/** An event ends `waitMs` early, but not the `pauseMs` that follows. */
+export function delayAfterTurn(tookMs: number, intervalMs: number, objectCount: number) {
+  const limitMs = Math.min(slowestTurn, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
+  return {
+    waitMs: Math.min(slowestTurn, Math.max(intervalMs - tookMs, Math.min(tookMs * 3, limitMs))),
+    pauseMs: Math.max(gather, Math.min(tookMs, limitMs)),
   }
 }
 

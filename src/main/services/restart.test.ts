@@ -1,0 +1,51 @@
+import { afterEach, expect, test } from 'vitest'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { standInEngine, type EngineStandIn } from '../engine/engineStandIn.ts'
+import { restart } from './restart.ts'
+
+let standIn: EngineStandIn
+afterEach(() => standIn.close())
+const sent = () => standIn.requests.find(({ method }) => method === 'POST')?.body
+
+async function run(Mode: object, Condition: string, Labels: object = {}, ruleId?: string) {
+  const Spec = { Name: 'report', Labels, Mode, TaskTemplate: { RestartPolicy: { Condition } } }
+  standIn = await standInEngine(() => ({ body: { ID: 'id', Version: { Index: 1 }, Spec } }))
+  const tools = toolsWith({
+    caller: { via: 'rest', user: 'tester', ...(ruleId !== undefined && { ruleId }) },
+  })
+  const signal = new AbortController().signal
+  return restart.run(
+    { kind: 'service.restart', service: 'report' },
+    { engine: standIn.engine, tools, signal },
+  )
+}
+const replicas = (Replicas: number) => ({ Replicated: { Replicas } })
+const schedule = { 'swarm.cronjob.schedule': '@daily' }
+
+test.each([
+  ['0 replicas', replicas(0), {}, replicas(1)],
+  ['an earlier run', replicas(1), { 'swarmdeck.run-once': 'true' }, replicas(1)],
+  ['a replicas label', replicas(1), { ...schedule, 'swarm.cronjob.replicas': '3' }, replicas(3)],
+  ['a schedule label in global mode', { Global: {} }, schedule, { Global: {} }],
+])('a service without restarts and with %s runs as a job', async (_, mode, labels, expected) => {
+  expect((await run(mode, 'none', labels, 'rule')).follow.kind).toBe('jobEnds')
+  expect(sent()).toMatchObject({
+    Mode: expected,
+    Labels: { ...labels, 'swarmdeck.run-once': 'true' },
+    TaskTemplate: { ForceUpdate: 1 },
+    UpdateConfig: { Parallelism: 0, FailureAction: 'continue' },
+  })
+})
+
+test('a server without restarts is not taken for a job', async () => {
+  expect((await run(replicas(2), 'none')).follow.kind).toBe('serviceConverges')
+  expect(sent()).not.toHaveProperty('UpdateConfig')
+})
+
+test.each([
+  ['service', replicas(0), 'any'],
+  ['job', { ReplicatedJob: { TotalCompletions: 0, MaxConcurrent: 0 } }, 'none'],
+])('a rule that restarts a %s with 0 replicas fails and sends nothing', async (_, mode, condition) => {
+  await expect(run(mode, condition, {}, 'rule')).rejects.toMatchObject({ code: 'operation.failed' })
+  expect(sent()).toBeUndefined()
+})
