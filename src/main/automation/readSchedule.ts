@@ -1,44 +1,59 @@
-// When something is due, as people write it: `weekdays at 8`, `every 2 h`, `1st of the month 03:00`, or a cron expression.
+// Reads a schedule in a time zone, and computes when it is due. `parseSchedule.ts` has the grammar.
 import { Cron } from 'croner'
-import { AppError } from '../../shared/errors.ts'
 import type { Schedule } from '../../shared/model/automation.ts'
+import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
 
-const dayNames = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday'] as const
-const groups: Readonly<Record<string, { readonly days: string; readonly words: string }>> = {
-  '': { days: '*', words: 'daily' },
-  daily: { days: '*', words: 'daily' },
-  'every day': { days: '*', words: 'daily' },
-  weekdays: { days: '1-5', words: 'weekdays' },
-  'every weekday': { days: '1-5', words: 'weekdays' },
-  weekends: { days: '0,6', words: 'weekends' },
-}
-const hint = 'For example: daily at 03:00, weekdays at 8, every 2 h, 1st of the month 03:00, 0 8 * * 1-5.'
+const MINUTE_MS = 60_000
+const DAY_MS = 86_400_000
 
-/** @throws AppError `input.invalid`, naming the field `schedule` or `timeZone` */
-export function readSchedule(text: string, timeZone: string): Schedule {
-  const typed = text.trim().replace(/\s+/g, ' ')
-  if (typed === '') throw refusal('schedule', 'Say when.')
-  const read = /^[\d*][\d*,/-]*( \S+){4}$/.test(typed) ? { cron: typed, words: typed } : inCron(typed)
-  if (read === null) throw refusal('schedule', 'This is no time that Swarmdeck understands.')
-  const schedule = { ...read, timeZone }
-  if (nextOf(schedule, new Date()) === null) throw refusal('schedule', 'This date never comes.')
-  return schedule
-}
+type Timing = Omit<Schedule, 'words'>
 
-/** The next time after this one; null where none comes. @throws as readSchedule */
-export function nextOf({ cron, timeZone }: Pick<Schedule, 'cron' | 'timeZone'>, after: Date): Date | null {
-  try {
-    // Seconds and years are for machines.
-    return new Cron(cron, { timezone: timeZone, mode: '5-part', paused: true }).nextRun(after)
-  } catch (error) {
-    const said = error instanceof Error ? error.message.replace(/^\w+: /, '') : ''
-    throw /time ?zone/i.test(said)
-      ? refusal('timeZone', `There is no time zone ${timeZone}.`)
-      : refusal('schedule', `This is no cron expression: ${said}`)
+/**
+ * @param now an interval without a start date is counted from this day
+ * @throws AppError `input.invalid`, naming the field `schedule` or `timeZone`
+ */
+export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
+  const { cron, words, interval } = parseSchedule(text)
+  const next = nextOf({ cron, timeZone }, now)
+  if (next === null) throw invalidSchedule('This date never comes.')
+  if (interval === undefined) return { cron, words, timeZone }
+
+  const { unit, count } = interval
+  const start = firstTimeFrom({ cron, timeZone }, interval.startDate ?? localDate(unit === 'days' ? next : now, timeZone))
+  const [minute = 0, hour = 0] = cron.split(' ').map(Number)
+  const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
+  return {
+    cron,
+    // With the start in the words, editing a rule does not shift its rhythm.
+    words: `${words} starting ${localDate(start, timeZone)}${startTime}`,
+    timeZone,
+    interval: { unit, count, start: start.toISOString() },
   }
 }
 
-export function nextTimes(schedule: Schedule, after: Date, count: number): Date[] {
+/** The first time after `after`, or null if there is none. @throws as readSchedule */
+export function nextOf({ interval, ...timing }: Timing, after: Date): Date | null {
+  if (interval === undefined) return nextCronTime(timing, after)
+  const startMs = Date.parse(interval.start)
+  if (after.getTime() < startMs) return new Date(startMs)
+  if (interval.unit === 'minutes') {
+    const stepMs = interval.count * MINUTE_MS
+    return new Date(startMs + (Math.floor((after.getTime() - startMs) / stepMs) + 1) * stepMs)
+  }
+  const dayOf = (time: Date): number => Date.parse(localDate(time, timing.timeZone)) / DAY_MS
+  const startDay = dayOf(new Date(startMs))
+  // The limit ends the search in a schedule whose days never meet its interval.
+  for (let from = after, tries = 0; tries < 100; tries += 1) {
+    const next = nextCronTime(timing, from)
+    if (next === null) return null
+    const daysPast = (dayOf(next) - startDay) % interval.count
+    if (daysPast === 0) return next
+    from = new Date(next.getTime() + Math.max(0, interval.count - daysPast - 2) * DAY_MS)
+  }
+  return null
+}
+
+export function nextTimes(schedule: Timing, after: Date, count: number): Date[] {
   const times: Date[] = []
   for (
     let next = nextOf(schedule, after);
@@ -50,107 +65,44 @@ export function nextTimes(schedule: Schedule, after: Date, count: number): Date[
 }
 
 /** The latest first. */
-export const lastTimes = ({ cron, timeZone }: Schedule, count: number): Date[] =>
-  new Cron(cron, { timezone: timeZone, mode: '5-part', paused: true }).previousRuns(count)
-
-function inCron(typed: string): { cron: string; words: string } | null {
-  const words = typed.toLowerCase()
-  return everySoOften(words) ?? onDayOfMonth(words) ?? onDays(words)
+export function lastTimes(schedule: Timing, count: number, now = new Date()): Date[] {
+  const { interval } = schedule
+  if (interval === undefined) return cronOf(schedule).previousRuns(count, now)
+  const spanMs = (count + 1) * interval.count * (interval.unit === 'days' ? DAY_MS : MINUTE_MS)
+  const times: Date[] = []
+  let next = nextOf(schedule, new Date(now.getTime() - spanMs))
+  for (; next !== null && next <= now; next = nextOf(schedule, next)) times.unshift(next)
+  return times.slice(0, count)
 }
 
-/** `every 15 min`, `every 2 h`, `hourly`, also `from 2:00 to 5:00`. Only what divides the hour or the day comes at even distances. */
-function everySoOften(typed: string): { cron: string; words: string } | null {
-  const [words = '', ...window] = typed.split(/,? (?:only )?(?:from|between) /)
-  const found = /^(?:hourly|every (?:(\d{1,2}) ?)?(minutes?|min|m|hours?|h))$/.exec(words)
-  if (found === null || window.length > 1) return null
-  const count = Number(found[1] ?? 1)
-  const isHours = !(found[2] ?? 'h').startsWith('m')
-  const whole = isHours ? 24 : 60
-  if (count < 1 || count >= whole || whole % count !== 0)
-    throw refusal(
-      'schedule',
-      `Every ${count} ${isHours ? 'hours' : 'minutes'} does not divide the ${isHours ? 'day' : 'hour'} evenly.`,
-    )
-  const within = window[0] === undefined ? null : readWindow(window[0], isHours ? count : 1)
-  const said = !isHours ? `every ${count} min` : count === 1 ? 'hourly' : `every ${count} h`
-  const minutes = isHours ? '0' : count === 1 ? '*' : `*/${count}`
-  const hours = within?.hours ?? (isHours && count > 1 ? `*/${count}` : '*')
-  return { cron: `${minutes} ${hours} * * *`, words: within === null ? said : `${said} ${within.words}` }
+const cronOf = ({ cron, timeZone }: Timing): Cron =>
+  new Cron(cron, { timezone: timeZone, mode: cron.split(' ').length === 6 ? '6-part' : '5-part', paused: true })
+
+function nextCronTime(timing: Timing, after: Date): Date | null {
+  try {
+    return cronOf(timing).nextRun(after)
+  } catch (error) {
+    const reason = error instanceof Error ? error.message.replace(/^\w+: /, '') : ''
+    throw /time ?zone/i.test(reason)
+      ? invalidSchedule(`There is no time zone ${timing.timeZone}.`, 'timeZone')
+      : invalidSchedule(`This is not a valid cron expression: ${reason}`)
+  }
 }
 
-/** `2 to 5`, `22:00 and 6:00`: until that hour begins. */
-function readWindow(words: string, step: number): { readonly hours: string; readonly words: string } {
-  const [from, to] = words.split(/ (?:to|and|until) /).map(readTime)
-  if (!from || !to || from.minute !== 0 || to.minute !== 0 || from.hour === to.hour)
-    throw refusal('schedule', 'A time window begins and ends on the hour, as in from 2:00 to 5:00.')
-  const length = (to.hour - from.hour + 24) % 24
-  const hours = Array.from({ length: Math.ceil(length / step) }, (_, at) => (from.hour + at * step) % 24)
-  return { hours: hours.sort((a, b) => a - b).join(), words: `from ${clock(from)} to ${clock(to)}` }
+/** The first time of the cron expression on or after a local date. */
+function firstTimeFrom(timing: Timing, date: string): Date {
+  const utcMidnight = new Date(date)
+  if (Number.isNaN(utcMidnight.getTime()) || !utcMidnight.toISOString().startsWith(date) || date < '2000')
+    throw invalidSchedule(`${date} is not a valid start date.`)
+  let next = nextCronTime(timing, new Date(utcMidnight.getTime() - DAY_MS))
+  while (next !== null && localDate(next, timing.timeZone) < date) next = nextCronTime(timing, next)
+  if (next === null) throw invalidSchedule('This date never comes.')
+  return next
 }
 
-/** `1st of the month 03:00`, `last day of the month at 22:00`, `monthly on the 15th`. */
-function onDayOfMonth(words: string): { cron: string; words: string } | null {
-  const found =
-    /^(?:(?:monthly )?on )?(?:the )?(?:(\d{1,2})(?:st|nd|rd|th)?|(last) day) of (?:the|each|every) month(?:,? (?:at )?(.+))?$/.exec(
-      words,
-    )
-  if (found === null) return null
-  const time = readTime(found[3] ?? '00:00')
-  const day = found[2] === undefined ? Number(found[1]) : 'L'
-  if (time === null || (day !== 'L' && (day < 1 || day > 31))) return null
-  const said = day === 'L' ? 'last day' : `${day}${ordinal(day)}`
-  return { cron: `${time.minute} ${time.hour} ${day} * *`, words: `${said} of the month at ${clock(time)}` }
+/** As in `2026-03-01`. */
+function localDate(time: Date, timeZone: string): string {
+  const format = new Intl.DateTimeFormat('en-US', { timeZone, year: 'numeric', month: '2-digit', day: '2-digit' })
+  const parts = new Map(format.formatToParts(time).map(({ type, value }) => [type, value]))
+  return `${parts.get('year')}-${parts.get('month')}-${parts.get('day')}`
 }
-
-/** `daily at 3`, `at 8:00`, `weekdays at 8 am`, `mondays and thu 06:00`. */
-function onDays(words: string): { cron: string; words: string } | null {
-  const found = /^(.*?)(?:^|,? )(?:at )?(\S+(?: ?[ap]m)?)$/.exec(words)
-  const time = readTime(found?.[2] ?? '')
-  if (found === null || time === null) return null
-  const days = daysOf(found[1]?.trim() ?? '')
-  return days === null
-    ? null
-    : { cron: `${time.minute} ${time.hour} * * ${days.days}`, words: `${days.words} at ${clock(time)}` }
-}
-
-function daysOf(words: string): { readonly days: string; readonly words: string } | null {
-  const group = groups[words]
-  if (group !== undefined) return group
-  const named = words
-    .replace(/^(?:every|on) /, '')
-    .split(/,? and |, ?| /)
-    .map((word) => dayNames.findIndex((name) => isDay(word, name.toLowerCase())))
-  if (named.includes(-1)) return null
-  const days = [...new Set(named)].sort((a, b) => ((a + 6) % 7) - ((b + 6) % 7))
-  return { days: days.join(), words: days.map((day) => `${dayNames[day]}s`).join(', ') }
-}
-
-/** `mon`, `monday` and `mondays`. */
-const isDay = (word: string, name: string): boolean =>
-  word.length >= 3 && (name.startsWith(word) || word === `${name}s`)
-
-interface Time {
-  readonly hour: number
-  readonly minute: number
-}
-
-/** `8`, `08:00`, `8.30`, `8 pm`, `noon`. */
-function readTime(words: string): Time | null {
-  if (words === 'noon') return { hour: 12, minute: 0 }
-  if (words === 'midnight') return { hour: 0, minute: 0 }
-  const found = /^(\d{1,2})(?:[:.](\d{2}))? ?(am|pm)?$/.exec(words)
-  if (found === null) return null
-  const [typed, minute, half] = [Number(found[1]), Number(found[2] ?? 0), found[3]]
-  if (half !== undefined && (typed < 1 || typed > 12)) return null
-  const hour = half === undefined ? typed : (typed % 12) + (half === 'pm' ? 12 : 0)
-  return hour > 23 || minute > 59 ? null : { hour, minute }
-}
-
-const clock = ({ hour, minute }: Time): string =>
-  `${String(hour).padStart(2, '0')}:${String(minute).padStart(2, '0')}`
-
-const ordinal = (day: number): string =>
-  day > 10 && day < 20 ? 'th' : (['th', 'st', 'nd', 'rd'][day % 10] ?? 'th')
-
-const refusal = (field: 'schedule' | 'timeZone', message: string): AppError =>
-  new AppError('input.invalid', message, { hint, field })
