@@ -1,4 +1,5 @@
 // A small simulated shell, so that terminals can be tried without machines. It knows a dozen commands and changes nothing.
+import { shellWords } from '../shared/shellWords.ts'
 import { filesOf, type DemoFiles } from './files.ts'
 import type { DemoTask } from './objects.ts'
 
@@ -8,6 +9,9 @@ export interface ShellOptions {
   readonly name: string
   readonly serviceName: string
   readonly user: string
+  /** Runs these commands without a prompt, then exits. `;` and `&&` separate them. */
+  readonly script?: string
+  readonly folder?: string
   readonly print: (text: string) => void
   readonly onEnd: (code: number) => void
 }
@@ -18,11 +22,13 @@ const prompt = (user: string, folder: string): string =>
 
 const help = 'cat cd clear date echo env exit help hostname id ls ps pwd sleep uname uptime whoami'
 
+const sleepMs = (seconds = '0'): number => Math.min(Number(seconds) * 1000, 86_400_000) || 0
+
 export class DemoShell {
   readonly #options: ShellOptions
   readonly #history: string[] = []
   #line = ''
-  #folder = '/app'
+  #folder: string
   #back = 0
   #escape = ''
   #sleeping: NodeJS.Timeout | null = null
@@ -30,6 +36,11 @@ export class DemoShell {
 
   constructor(options: ShellOptions) {
     this.#options = options
+    this.#folder = options.folder ?? '/app'
+    if (options.script !== undefined) {
+      this.#runScript(options.script.split(/(;|&&|\n)/), 0)
+      return
+    }
     options.print(
       `\x1b[90mThis shell is simulated: the demo swarm has no real containers. "help" lists its commands.\x1b[0m\r\n`,
     )
@@ -112,16 +123,34 @@ export class DemoShell {
     const [command = '', ...words] = line.split(/\s+/)
     if (command === 'exit') return this.end(Number(words[0] ?? 0) & 255)
     if (command === 'sleep') {
-      const ms = Math.min(Number(words[0] ?? 0) * 1000, 86_400_000) || 0
       this.#sleeping = setTimeout(() => {
         this.#sleeping = null
         this.#ask()
-      }, ms).unref()
+      }, sleepMs(words[0])).unref()
       return
     }
     const said = this.#answer(command, words)
     if (said !== '') this.#options.print(`${said.replaceAll('\n', '\r\n')}\r\n`)
     this.#ask()
+  }
+
+  /** @param parts commands, with the separators between them */
+  #runScript([line = '', separator, ...rest]: readonly string[], lastCode: number): void {
+    const split = shellWords(line)
+    const [command = '', ...words] = 'words' in split ? split.words : [line.trim()]
+    const next = (code: number): void =>
+      separator === undefined || (separator === '&&' && code !== 0) ? this.end(code) : this.#runScript(rest, code)
+    if (command === '') return next(lastCode)
+    if (command === 'exit') return this.end(Number(words[0] ?? lastCode) & 255)
+    if (command === 'sleep') {
+      this.#sleeping = setTimeout(() => next(0), sleepMs(words[0])).unref()
+      return
+    }
+    const output = this.#answer(command, words)
+    if (output !== '') this.#options.print(`${output}\n`)
+    if (output !== `sh: ${command}: not found`) return next(output.endsWith('No such file or directory') ? 1 : 0)
+    this.#options.print(`The demo has no real containers. It simulates: ${help}\n`)
+    next(127)
   }
 
   #answer(command: string, words: readonly string[]): string {

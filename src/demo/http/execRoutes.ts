@@ -1,9 +1,10 @@
-// Commands in containers (exec). Only shells with a terminal truly run, simulated; of Swarmdeck's own scripts beside them
-// the two that matter are answered: what runs there, and hang up.
+// Commands in containers (exec). Terminals and the commands of `service.exec` run in a simulated shell. Of Swarmdeck's own
+// scripts, three are answered: which program runs, hang up, and stop a command.
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { shellIntroduction } from '../../shared/shellIntroduction.ts'
+import { shellLine } from '../../shared/shellQuote.ts'
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import { Refusal } from '../refusal.ts'
@@ -20,6 +21,9 @@ interface Exec {
   readonly command: readonly string[]
   readonly user: string
   readonly tty: boolean
+  readonly workdir: string
+  /** Set for a command of `service.exec`. */
+  readonly mark: string | undefined
   shell: DemoShell | null
   running: boolean
   exitCode: number | null
@@ -36,6 +40,8 @@ const given = z.looseObject({
   Cmd: z.array(z.string()).min(1),
   Tty: z.boolean().default(false),
   User: z.string().default(''),
+  WorkingDir: z.string().default(''),
+  Env: z.array(z.string()).default([]),
 })
 
 export const execRoutes: readonly Route[] = [
@@ -51,7 +57,7 @@ export const execRoutes: readonly Route[] = [
         throw new Refusal(404, `No such container: ${reference}`)
       if (task !== undefined && task.state !== 'running')
         throw new Refusal(409, `container ${reference} is not running`)
-      const { Cmd, Tty, User } = await body(given)
+      const { Cmd, Tty, User, WorkingDir, Env } = await body(given)
       const all = execsOf(cluster)
       const pid = 100 + all.size
       const id = [1, 2, 3, 4, 5, 6, 7, 8]
@@ -61,7 +67,8 @@ export const execRoutes: readonly Route[] = [
             .padStart(8, '0'),
         )
         .join('')
-      const more = { shell: null, running: false, exitCode: null }
+      const mark = Env.find((each) => each.startsWith('SWARMDECK_COMMAND='))?.split('=')[1]
+      const more = { mark, workdir: WorkingDir || '/app', shell: null, running: false, exitCode: null }
       all.set(id, { id, pid, task: task ?? null, command: Cmd, user: User || 'root', tty: Tty, ...more })
       return { status: 201, json: { Id: id } }
     },
@@ -71,6 +78,7 @@ export const execRoutes: readonly Route[] = [
     path: '/exec/*/start',
     handle: (call) => {
       const exec = find(call.simulation.cluster, call.parts[0] ?? '')
+      if (exec.mark !== undefined && exec.task !== null) return startCommand(call, exec, exec.task)
       const said = databaseOutput(exec.command.join(' ')) ?? Buffer.from(besideShell(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
       call.response.end(framed(said))
@@ -98,6 +106,28 @@ export const execRoutes: readonly Route[] = [
   },
 ]
 
+function startCommand({ simulation: { cluster }, response }: Call, exec: Exec, task: DemoTask): 'streamed' {
+  const { command, user, workdir } = exec
+  const print = (text: string): void => void response.write(framed(Buffer.from(text)))
+  const onEnd = (code: number): void => {
+    exec.running = false
+    exec.exitCode = code
+    response.end()
+  }
+  response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' }).flushHeaders()
+  exec.running = true
+  if (command[0] === 'sh' && !hasShell(task)) {
+    print(programNotFound('sh'))
+    onEnd(127)
+    return 'streamed'
+  }
+  const serviceName = cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId
+  const script = command[0] === 'sh' ? (command.at(-1) ?? '') : shellLine(command)
+  const name = `${serviceName}.${task.slotKey}`
+  exec.shell = new DemoShell({ task, name, serviceName, user, script, folder: workdir, print, onEnd })
+  return 'streamed'
+}
+
 function framed(said: Buffer): Buffer {
   if (said.length === 0) return said
   const head = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0])
@@ -114,6 +144,14 @@ function find(cluster: Cluster, id: string): Exec {
 /** What a script prints that asks about a shell in the same container, or ends it. */
 function besideShell({ simulation }: Call, { task, command }: Exec): string {
   const script = command.join(' ')
+  const marked = [...execsOf(simulation.cluster).values()].find(
+    ({ mark }) => mark !== undefined && script.includes(mark),
+  )
+  if (marked !== undefined && task !== null) {
+    if (!hasShell(task)) return ''
+    marked.shell?.end(143)
+    return 'stopped\n'
+  }
   const pid = Number(/\/proc\/(\d+)\/stat/.exec(script)?.[1])
   const other = [...execsOf(simulation.cluster).values()].find(
     (each) => each.task === task && each.pid === pid,
@@ -143,6 +181,10 @@ const upgraded =
 
 /** Images that hold one program and nothing else. */
 const withoutShell = /\/checkout[:@]/
+const hasShell = (task: DemoTask): boolean => !withoutShell.test(task.spec.ContainerSpec?.Image ?? '')
+
+const programNotFound = (program: string): string =>
+  `OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": executable file not found in $PATH: unknown\r\n`
 
 /** Takes over the connection of a request that wants a terminal, as the engine does. */
 export function startTerminal(
@@ -171,11 +213,8 @@ export function startTerminal(
     exec.exitCode = code
     socket.end()
   }
-  if (withoutShell.test(task.spec.ContainerSpec?.Image ?? '')) {
-    const [program = ''] = command
-    socket.write(
-      `OCI runtime exec failed: exec failed: unable to start container process: exec: "${program}": executable file not found in $PATH: unknown\r\n`,
-    )
+  if (!hasShell(task)) {
+    socket.write(programNotFound(command[0] ?? ''))
     return onEnd(127)
   }
   const [, , script = '', , mark = '', wanted = ''] = command

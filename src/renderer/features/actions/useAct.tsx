@@ -9,6 +9,7 @@ import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
 import { RemoveNodeDialog } from '../nodes/RemoveNodeDialog.tsx'
 import { RoleDialog } from '../nodes/RoleDialog.tsx'
+import { ExecDialog } from '../terminals/ExecDialog.tsx'
 import { ImageDialog } from './ImageDialog.tsx'
 import { PreviewDialog } from './PreviewDialog.tsx'
 import { RemoveWithVolumes } from './RemoveWithVolumes.tsx'
@@ -63,6 +64,7 @@ export function ActionDialog({ connectionId, actions, onTitle, onClose }: Action
     const others = rest.filter((each) => each.kind === 'service.image')
     return <ImageDialog {...common} actions={[first, ...others]} />
   }
+  if (first.kind === 'service.exec' && rest.length === 0) return <ExecDialog {...common} action={first} />
   if (first.kind === 'service.rollback' && rest.length === 0) {
     return <RollbackDialog {...common} action={first} />
   }

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
 import { assertNever } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import { commandResults, type Operation } from '../../../shared/model/operation.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/cluster.ts'
@@ -15,6 +15,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
+import { CommandOutput } from '../terminals/CommandOutput.tsx'
 import { againOf, wasCutOff } from './again.ts'
 import { OperationSteps } from './OperationSteps.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
@@ -155,6 +156,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
         <div className={classes.log}>
           {error !== null && !wasCutOff(operation) && <ErrorNotice error={error} />}
           <OperationSteps operation={operation} />
+          <CommandOutput results={commandResults(operation)} />
           <ol className={classes.lines}>
             {log.map((line, index) => (
               <li key={`${line.at}${index}`}>
@@ -168,7 +170,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
             ))}
           </ol>
           <CommandLine commands={commands} />
-          {isRunning && (
+          {isRunning && operation.action.kind !== 'service.exec' && (
             <span className={classes.faint}>
               {isStop
                 ? 'Stopping leaves out what has not begun; what was done for the time being is put back.'

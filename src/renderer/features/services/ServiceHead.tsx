@@ -7,6 +7,7 @@ import {
   IconDots,
   IconFileExport,
   IconPencil,
+  IconPlayerPlay,
   IconPlugConnected,
   IconRefresh,
   IconTag,
@@ -127,6 +128,13 @@ function MoreActions({ service, connectionId }: ServiceHeadProps) {
           As stack file…
         </Menu.Item>
         {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
+        <Menu.Item
+          disabled={blocked !== null}
+          leftSection={<IconPlayerPlay size={15} stroke={1.6} aria-hidden />}
+          onClick={() => act({ kind: 'service.exec', service: service.name, command: '' })}
+        >
+          Run a command…
+        </Menu.Item>
         <Menu.Item
           disabled={blocked !== null || tasks.length === 0}
           leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}

@@ -1,0 +1,63 @@
+// The output and exit code of a command, for each task that it ran in.
+import { useLayoutEffect, useRef } from 'react'
+import type { CommandResult } from '../../../shared/model/operation.ts'
+import { CopyButton } from '../../ui/CopyButton.tsx'
+import classes from './CommandOutput.module.css'
+
+/** Within this distance of the end, the view follows new output. */
+const FOLLOW_DISTANCE_PX = 24
+
+export function CommandOutput({ results = [] }: { readonly results?: readonly CommandResult[] | undefined }) {
+  if (results.length === 0) return null
+  return (
+    <div className={classes.results}>
+      {results.map((result, index) => (
+        <TaskOutput key={index} result={result} />
+      ))}
+    </div>
+  )
+}
+
+function TaskOutput({ result }: { readonly result: CommandResult }) {
+  const { task, node, exitCode, output, truncated } = result
+  const view = useRef<HTMLPreElement>(null)
+  const isFollowing = useRef(true)
+  useLayoutEffect(() => {
+    if (output !== '' && view.current !== null && isFollowing.current)
+      view.current.scrollTop = view.current.scrollHeight
+  }, [output])
+  return (
+    <div>
+      <div className={classes.head}>
+        <b>
+          {task} on {node}
+        </b>
+        <span>
+          {[
+            exitCode !== null && `Exit code ${exitCode}`,
+            output === '' && 'No output',
+            truncated && 'Only the end of the output is shown',
+          ]
+            .filter(Boolean)
+            .join(' · ')}
+        </span>
+        {output !== '' && <CopyButton text={output} label={`Copy the output of ${task}`} />}
+      </div>
+      {output !== '' && (
+        <pre
+          ref={view}
+          className={classes.output}
+          role="log"
+          aria-label={`Output of ${task}`}
+          // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex
+          tabIndex={0}
+          onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
+            isFollowing.current = scrollHeight - scrollTop - clientHeight < FOLLOW_DISTANCE_PX
+          }}
+        >
+          {output}
+        </pre>
+      )}
+    </div>
+  )
+}
