@@ -56,7 +56,9 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     create('exec-global', '--mode=global', WEB_IMAGE)
     create('exec-bare', onWorker, '--no-resolve-image', 'exec-bare:1', '/sleep', '9999')
     await once(relay.listen(0, '127.0.0.1'), 'listening')
-    lab = await labApp(dockerOn(1, 'node', 'ls', '-q').split('\n').map((_, index) => index + 1))
+    const nodes = dockerOn(1, 'node', 'ls', '-q').split('\n').map((_, index) => index + 1)
+    // Without its host key, node2 cannot be reached past the relay.
+    lab = await labApp(nodes.filter((node) => node !== 2))
     const { app, connectionId, context } = lab
     await eventually(async () => {
       for (const service of SERVICES) {

@@ -9,6 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
 import { demultiplexed, execIn } from '../engine/execIn.ts'
 import type { Host } from '../engine/hosts/host.ts'
+import { toAppError } from '../engine/toAppError.ts'
 import { inspectExec } from './place.ts'
 import { stopCommandScript } from './shellScripts.ts'
 
@@ -103,7 +104,7 @@ async function waitForEnd(
   return null
 }
 
-/** @returns whether the output ended without an error */
+/** Throws if Docker refuses to start the command. @returns whether the output ended without an error */
 async function readOutput(
   engine: Engine,
   { execId, onOutput }: StartedCommand,
@@ -114,7 +115,9 @@ async function readOutput(
     stream = await engine.docker.getExec(execId).start({ abortSignal: signal })
     for await (const { bytes } of demultiplexed(stream)) onOutput(bytes)
     return true
-  } catch {
+  } catch (thrown) {
+    const error = toAppError(thrown, 'The container')
+    if (stream === undefined && (error.code === 'engine.conflict' || error.code === 'engine.notFound')) throw error
     return false
   } finally {
     stream?.destroy()
