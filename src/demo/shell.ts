@@ -139,7 +139,9 @@ export class DemoShell {
     const split = shellWords(line)
     const [command = '', ...words] = 'words' in split ? split.words : [line.trim()]
     const next = (code: number): void =>
-      separator === undefined || (separator === '&&' && code !== 0) ? this.end(code) : this.#runScript(rest, code)
+      separator === undefined || (separator === '&&' && code !== 0)
+        ? this.end(code)
+        : this.#runScript(rest, code)
     if (command === '') return next(lastCode)
     if (command === 'exit') return this.end(Number(words[0] ?? lastCode) & 255)
     if (command === 'sleep') {
@@ -148,7 +150,8 @@ export class DemoShell {
     }
     const output = this.#answer(command, words)
     if (output !== '') this.#options.print(`${output}\n`)
-    if (output !== `sh: ${command}: not found`) return next(output.endsWith('No such file or directory') ? 1 : 0)
+    if (output !== `sh: ${command}: not found`)
+      return next(output.endsWith('No such file or directory') ? 1 : 0)
     this.#options.print(`The demo has no real containers. It simulates: ${help}\n`)
     next(127)
   }

@@ -96,7 +96,10 @@ describe('results', { timeout: 30_000 }, () => {
   it('previews the docker command without running it', async () => {
     const { json } = await post({ ...exec('ls -l', { user: 'app' }), dryRun: true })
     expect(json?.['data']).toMatchObject({
-      commands: [expect.stringMatching(/^# on /), expect.stringMatching(/^docker exec --user app \w{12} sh -c 'ls -l'$/)],
+      commands: [
+        expect.stringMatching(/^# on /),
+        expect.stringMatching(/^docker exec --user app \w{12} sh -c 'ls -l'$/),
+      ],
     })
   })
 
@@ -162,7 +165,9 @@ describe('access', { timeout: 30_000 }, () => {
     const viewer = await clientFor({ role: 'viewer' })
     const { token } = await admin.people.add(personDraft.parse({ name: 'script', role: 'viewer' }))
     const get = async (path: string) => {
-      const { status, text } = await askHost(host, 'GET', path, undefined, { authorization: `Bearer ${token}` })
+      const { status, text } = await askHost(host, 'GET', path, undefined, {
+        authorization: `Bearer ${token}`,
+      })
       expect(status).toBe(200)
       return text
     }

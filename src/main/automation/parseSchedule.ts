@@ -47,7 +47,8 @@ export function parseSchedule(text: string): ParsedSchedule {
 /** Five fields, or six with the seconds first. */
 function parseCron(typed: string): ParsedSchedule {
   const fields = typed.split(' ')
-  if (fields.length > 6) throw invalidSchedule('A cron expression has five fields, or six with seconds first.')
+  if (fields.length > 6)
+    throw invalidSchedule('A cron expression has five fields, or six with seconds first.')
   const seconds = fields.length === 6 ? fields.shift() : '0'
   if (!/^[0-5]?\d$/.test(seconds ?? ''))
     throw invalidSchedule('A rule runs at most once a minute. Use one number from 0 to 59 for the seconds.')
@@ -87,7 +88,8 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
   if (found === null || text.startsWith('every second ')) return null
   const minutes = minutesOf(found.groups?.['duration'])
   if (minutes < 1 || !Number.isInteger(minutes)) throw invalidSchedule('Use an interval of whole minutes.')
-  if (minutes > MAX_INTERVAL_DAYS * MINUTES_PER_DAY) throw invalidSchedule('Use an interval of at most a year.')
+  if (minutes > MAX_INTERVAL_DAYS * MINUTES_PER_DAY)
+    throw invalidSchedule('Use an interval of at most a year.')
   const rest = text.replace(found[0], '')
   const offset = found.groups?.['minute']
   if (minutes % MINUTES_PER_DAY === 0 && offset === undefined) {
@@ -106,7 +108,11 @@ function parseRepetition(text: string, startDate?: string, startTime?: string): 
         'With days or a time window, use an interval that divides the hour or the day, and no start date.',
       )
     const { hour, minute } = parseTime(startTime ?? '00:00')
-    return { cron: `${minute} ${hour} * * *`, words, interval: { unit: 'minutes', count: minutes, startDate } }
+    return {
+      cron: `${minute} ${hour} * * *`,
+      words,
+      interval: { unit: 'minutes', count: minutes, startDate },
+    }
   }
   const within = window === null ? null : parseWindow(window.slice(1), hours ?? 1, days.field !== '*')
   const minuteField = hours !== null ? Number(offset ?? 0) : minutes === 1 ? '*' : `*/${minutes}`
@@ -158,7 +164,11 @@ const LEADING_TIMES = new RegExp(String.raw`^(?:at |(?!\d+ (?![ap]m)))(?<times>$
 function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | null {
   // The number could be a day or an hour.
   if (/^(?:monthly|every month),? \d+$/.test(text)) return null
-  const splits: (Partial<Record<string, string>> | undefined)[] = [TRAILING_TIMES.exec(text)?.groups, LEADING_TIMES.exec(text)?.groups, { days: text }]
+  const splits: (Partial<Record<string, string>> | undefined)[] = [
+    TRAILING_TIMES.exec(text)?.groups,
+    LEADING_TIMES.exec(text)?.groups,
+    { days: text },
+  ]
   for (const split of splits) {
     const days = split === undefined ? null : parseDays(split['days'] ?? '')
     if (split === undefined || days === null) continue
@@ -172,7 +182,8 @@ function parseTimesOfDay(text: string, startDate?: string): ParsedSchedule | nul
     if (otherMinutes.length > 0)
       throw invalidSchedule('Several times need the same minute, as in 6:30 and 18:30. Or create two rules.')
     const hours = sortedUnique(times.map(({ hour }) => hour))
-    if (defaultTimes === TWICE_A_DAY && hours.length !== 2) throw invalidSchedule('Enter two times, as in twice a day at 6 and 18.')
+    if (defaultTimes === TWICE_A_DAY && hours.length !== 2)
+      throw invalidSchedule('Enter two times, as in twice a day at 6 and 18.')
     return {
       cron: `${minute} ${hours.join()} ${days.fields}`,
       words: `${days.words} at ${formatList(hours.map((hour) => formatTime({ hour, minute })))}`,
@@ -298,7 +309,8 @@ function resolveHours(times: readonly Time[]): Time[] {
     const afternoon = time.hour + 12
     const previous = resolved.at(-1)?.hour ?? -1
     const wouldGoBack = time.hour <= previous && afternoon > previous && (times[index - 1]?.hour ?? 0) <= 12
-    const precedesPm = time.hour < 6 && times.slice(index + 1).some(({ isPm, hour }) => isPm && afternoon < hour)
+    const precedesPm =
+      time.hour < 6 && times.slice(index + 1).some(({ isPm, hour }) => isPm && afternoon < hour)
     resolved.push(time.isAmbiguous && (wouldGoBack || precedesPm) ? { ...time, hour: afternoon % 24 } : time)
   }
   return resolved

@@ -129,7 +129,9 @@ it.each([
 })
 
 it('refuses an unknown time zone', () => {
-  expect(() => readSchedule('every 2 days', 'Mars/Olympus')).toThrow(expect.objectContaining({ field: 'timeZone' }))
+  expect(() => readSchedule('every 2 days', 'Mars/Olympus')).toThrow(
+    expect.objectContaining({ field: 'timeZone' }),
+  )
 })
 
 it('keeps the meaning of every stored time window', () => {
@@ -188,7 +190,12 @@ describe('intervals', () => {
 
 describe('daylight saving time', () => {
   it.each([
-    ['daily at 2:30', berlin, '2026-03-28T00:00Z', ['2026-03-28T01:30', '2026-03-29T01:00', '2026-03-30T00:30']],
+    [
+      'daily at 2:30',
+      berlin,
+      '2026-03-28T00:00Z',
+      ['2026-03-28T01:30', '2026-03-29T01:00', '2026-03-30T00:30'],
+    ],
     ['daily at 2:30', berlin, '2026-10-24T12:00Z', ['2026-10-25T00:30', '2026-10-26T01:30']],
     ['daily', 'America/Santiago', '2026-09-05T12:00Z', ['2026-09-06T04:00', '2026-09-07T03:00']],
     ['every 2 days at 2:30', berlin, '2026-03-28T12:00Z', ['2026-03-29T01:00', '2026-03-31T00:30']],

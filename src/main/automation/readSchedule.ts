@@ -19,7 +19,10 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
   if (interval === undefined) return { cron, words, timeZone }
 
   const { unit, count } = interval
-  const start = firstTimeFrom({ cron, timeZone }, interval.startDate ?? localDate(unit === 'days' ? next : now, timeZone))
+  const start = firstTimeFrom(
+    { cron, timeZone },
+    interval.startDate ?? localDate(unit === 'days' ? next : now, timeZone),
+  )
   const [minute = 0, hour = 0] = cron.split(' ').map(Number)
   const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
   return {
@@ -76,7 +79,11 @@ export function lastTimes(schedule: Timing, count: number, now = new Date()): Da
 }
 
 const cronOf = ({ cron, timeZone }: Timing): Cron =>
-  new Cron(cron, { timezone: timeZone, mode: cron.split(' ').length === 6 ? '6-part' : '5-part', paused: true })
+  new Cron(cron, {
+    timezone: timeZone,
+    mode: cron.split(' ').length === 6 ? '6-part' : '5-part',
+    paused: true,
+  })
 
 function nextCronTime(timing: Timing, after: Date): Date | null {
   try {
@@ -102,7 +109,12 @@ function firstTimeFrom(timing: Timing, date: string): Date {
 
 /** As in `2026-03-01`. */
 function localDate(time: Date, timeZone: string): string {
-  const format = new Intl.DateTimeFormat('en-US', { timeZone, year: 'numeric', month: '2-digit', day: '2-digit' })
+  const format = new Intl.DateTimeFormat('en-US', {
+    timeZone,
+    year: 'numeric',
+    month: '2-digit',
+    day: '2-digit',
+  })
   const parts = new Map(format.formatToParts(time).map(({ type, value }) => [type, value]))
   return `${parts.get('year')}-${parts.get('month')}-${parts.get('day')}`
 }

@@ -30,7 +30,10 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
   let isRelayUp = true
   const sockets = new Set<Socket>()
   const relay = createServer((client) => {
-    if (!isRelayUp) return void client.destroy()
+    if (!isRelayUp) {
+      client.destroy()
+      return
+    }
     const server = connect(22, addressOfNode(2))
     for (const socket of [client, server]) sockets.add(socket.on('error', () => socket.destroy()))
     client.pipe(server).pipe(client)
@@ -56,7 +59,9 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     create('exec-global', '--mode=global', WEB_IMAGE)
     create('exec-bare', onWorker, '--no-resolve-image', 'exec-bare:1', '/sleep', '9999')
     await once(relay.listen(0, '127.0.0.1'), 'listening')
-    const nodes = dockerOn(1, 'node', 'ls', '-q').split('\n').map((_, index) => index + 1)
+    const nodes = dockerOn(1, 'node', 'ls', '-q')
+      .split('\n')
+      .map((_, index) => index + 1)
     // Without its host key, node2 cannot be reached past the relay.
     lab = await labApp(nodes.filter((node) => node !== 2))
     const { app, connectionId, context } = lab
@@ -66,8 +71,14 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
         expect(new Set(tasks.map(({ phase }) => phase))).toEqual(new Set(['running']))
       }
     })
-    const relayAddress = { host: '127.0.0.1', port: z.object({ port: z.number() }).parse(relay.address()).port }
-    await app.handlers.connections.trustHostKey({ ...relayAddress, key: hostKeyOfNode(2), remember: 'app' }, context)
+    const relayAddress = {
+      host: '127.0.0.1',
+      port: z.object({ port: z.number() }).parse(relay.address()).port,
+    }
+    await app.handlers.connections.trustHostKey(
+      { ...relayAddress, key: hostKeyOfNode(2), remember: 'app' },
+      context,
+    )
     await linkWorker(sshTo(2, relayAddress))
   })
   afterAll(async () => {
@@ -80,7 +91,10 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
   it('reports both output streams and the exit code, with a user and a working directory', async () => {
     const line = 'echo "$(id -u) $PWD it\'s"; sleep 0.2; echo problem >&2; exit 3'
     const ended = await lab.ended(exec(line, { user: '1000', workdir: '/bin' }))
-    expect(ended).toMatchObject({ state: 'failed', error: { code: 'command.failed', details: { exitCode: 3 } } })
+    expect(ended).toMatchObject({
+      state: 'failed',
+      error: { code: 'command.failed', details: { exitCode: 3 } },
+    })
     expect(commandResults(ended)).toMatchObject([{ node: 'node2', output: "1000 /bin it's\nproblem\n" }])
   })
 
@@ -165,7 +179,10 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     isRelayUp = false
     breakConnections()
     try {
-      expect(await lab.stop(operation)).toMatchObject({ state: 'failed', error: { details: { stopped: false } } })
+      expect(await lab.stop(operation)).toMatchObject({
+        state: 'failed',
+        error: { details: { stopped: false } },
+      })
       expect(processesIn('exec-worker')).toContain('sleep 608')
       await expect(lab.run(exec('true'))).rejects.toThrow(/not started in exec-worker\.1 on node2/)
       const one = await lab.ended(exec('true', { service: 'exec-global' }))
@@ -180,7 +197,10 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
 
   it('runs and stops a command through dial-stdio', async () => {
     const address = { host: addressOfNode(2), port: 2222 }
-    await lab.app.handlers.connections.trustHostKey({ ...address, key: hostKeyOfNode(2), remember: 'app' }, lab.context)
+    await lab.app.handlers.connections.trustHostKey(
+      { ...address, key: hostKeyOfNode(2), remember: 'app' },
+      lab.context,
+    )
     await linkWorker(sshTo(2, address))
     expect(outputOf(await lab.ended(exec('echo hi')))).toBe('hi\n')
     expect(await lab.stop(await started(exec('echo started; sleep 609')))).toMatchObject({ state: 'stopped' })

@@ -48,9 +48,9 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
 ]
 
 /** Works without a running task, too, so that a rule can be created for a stopped service. */
-function previewExec(scene: ServiceScene, action: ExecAction): PreviewBody {
-  const { name } = scene.service
-  const running = runningTargets(scene)
+function previewExec(context: ServiceScene, action: ExecAction): PreviewBody {
+  const { name } = context.service
+  const running = runningTargets(context)
   const targets = action.tasks === 'all' ? running : running.slice(0, 1)
   const places = listed(targets.map(placeOf))
   return {
@@ -267,15 +267,15 @@ async function* runInTargets(
 }
 
 async function startExec(
-  scene: ServiceScene,
+  context: ServiceScene,
   action: ExecAction,
   tools: NodeAccess,
   signal: AbortSignal,
 ): Promise<Accepted> {
-  const { id, name } = scene.service
+  const { id, name } = context.service
   if (action.command === HIDDEN_COMMAND)
     throw new AppError('input.invalid', 'This command line was hidden. Enter it again.', { field: 'command' })
-  const running = runningTargets(scene)
+  const running = runningTargets(context)
   if (running.length === 0)
     throw new AppError('engine.conflict', `${name} has no running task, so the command was not started.`, {
       hint: 'Start the service, or wait until one of its tasks is running.',
@@ -305,7 +305,7 @@ export const exec = defineAction<'service.exec'>({
   preview: async (action, { engine, tools, signal }) =>
     previewExec(await serviceScene(engine, await tools.picture(signal), action.service, signal), action),
   run: async (action, { engine, tools, signal }) => {
-    const scene = await serviceScene(engine, await tools.picture(signal), action.service, signal)
-    return startExec(scene, action, tools, signal)
+    const context = await serviceScene(engine, await tools.picture(signal), action.service, signal)
+    return startExec(context, action, tools, signal)
   },
 })

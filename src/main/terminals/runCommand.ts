@@ -117,7 +117,8 @@ async function readOutput(
     return true
   } catch (thrown) {
     const error = toAppError(thrown, 'The container')
-    if (stream === undefined && (error.code === 'engine.conflict' || error.code === 'engine.notFound')) throw error
+    if (stream === undefined && (error.code === 'engine.conflict' || error.code === 'engine.notFound'))
+      throw error
     return false
   } finally {
     stream?.destroy()

@@ -19,8 +19,15 @@ async function* silence(): AsyncIterable<never> {
 }
 
 function open(action: ActionInput) {
-  const result = { serviceName: 'web', task: 'web.1', node: 'node2', exitCode: 0, output: 'cleared', truncated: false }
-  const run = vi.fn(async (_: unknown) => ({
+  const result = {
+    serviceName: 'web',
+    task: 'web.1',
+    node: 'node2',
+    exitCode: 0,
+    output: 'cleared',
+    truncated: false,
+  }
+  const run = vi.fn(async () => ({
     id: 'op1',
     action,
     state: 'converged',
@@ -30,7 +37,10 @@ function open(action: ActionInput) {
   }))
   const preview = async () => ({ title: '', consequences: [], confirm: 'Run', typedName: null, asOf: '' })
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const client = { connections: { watch: silence }, actions: { watch: silence, preview, run } } as unknown as Client
+  const client = {
+    connections: { watch: silence },
+    actions: { watch: silence, preview, run },
+  } as unknown as Client
   render(
     <MantineProvider env="test">
       <ApiProvider api={createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})}>

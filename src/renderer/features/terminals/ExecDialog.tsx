@@ -177,7 +177,12 @@ function ExecResult({ started, onBack, onClose }: ExecResultProps) {
       <div className={classes.foot}>
         <span className={classes.note}>{isRunning && 'The command continues if you close this dialog.'}</span>
         {isRunning ? (
-          <Button variant="default" size="md" loading={stop.isPending || stop.isSuccess} onClick={() => stop.mutate()}>
+          <Button
+            variant="default"
+            size="md"
+            loading={stop.isPending || stop.isSuccess}
+            onClick={() => stop.mutate()}
+          >
             Stop command
           </Button>
         ) : (
