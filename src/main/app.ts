@@ -1,6 +1,7 @@
 // Builds the whole application without knowing who is asking: the desktop shell and the browser host both call this. Each room
 // opens itself, with what it uses, and gives back its handlers, what its actions use, its work in the background and its end.
 import { contract, type Caller, type Handlers } from '../shared/contract/index.ts'
+import { NO_CLUSTER } from '../shared/model/alert.ts'
 import type { Volume } from '../shared/model/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
 import type { ActionTools, RunAction } from './actions/accepted.ts'
@@ -14,6 +15,7 @@ import { openApps } from './apps/open.ts'
 import { recordCutOff } from './apps/recordBuild.ts'
 import type { ReceiveWebhook } from './apps/webhooks/open.ts'
 import { openAutomation } from './automation/open.ts'
+import { ruleTransfer } from './automation/ruleTransfer.ts'
 import { openBackups } from './backups/open.ts'
 import { openSwarm } from './cluster/open.ts'
 import { goneAddress } from './cluster/recovery/goneAddress.ts'
@@ -108,7 +110,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const alerts = openAlerts(core, {
     metrics: metrics.metrics,
     commits: (id) => apps.book.commits(id),
-    failedRules: (id) => [...automation.failures(id), ...backups.failures(id)],
+    failedRules: (id) => [...automation.failures(id), ...backups.failures(id), ...alwaysOn.failures(id)],
+    selfChecks: () => alwaysOn.selfChecks(),
   })
   const automation = openAutomation(core, {
     operations: operations.operations,
@@ -140,12 +143,16 @@ export async function createApp(deps: AppDeps): Promise<App> {
         volumes = reading.volumes
       return volumes
     },
+    automation.tokenRules,
   )
   const alwaysOn = openAlwaysOn(core, {
     own: () => localClient(contract, handlers, core.self),
     stacks: stacks.tools.stacks,
     keptLogin: registries.tools.keptLogin,
     adoptLogin: registries.adoptLogin,
+    journal: operations.journal,
+    rules: ruleTransfer(store.database),
+    run,
   })
   const stopBackground = background === null ? () => {} : workInBackground(background)
   const { status, onStatusChange, freezeCounts } = watchStatus(core.work, readCounts, deps.log)
@@ -211,7 +218,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
         ? 0
         : sum(connected, (id) => automation.countEnabled(id) + apps.countUnattended(id)),
       monitoredClusters: alerts.book.settings().rules.some(({ on }) => on) ? connected.length : 0,
-      openAlerts: sum(saved, (id) => alerts.book.countOpen(id, Date.now())),
+      openAlerts: sum([...saved, NO_CLUSTER], (id) => alerts.book.countOpen(id, Date.now())),
     }
   }
 
@@ -237,6 +244,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       ...operations.tools(connection),
       ...nodes.tools(connection),
       ...automation.tools(connection, caller),
+      ...alwaysOn.tools(connection),
     }
   }
 
@@ -257,7 +265,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const opening = setInterval(openClusters, 10_000).unref()
     const stops = [
       held.onChange(openClusters),
-      ...[metrics, alerts, apps, automation, backups].map(({ background: begin }) => begin(held)),
+      ...[metrics, alerts, apps, automation, backups, alwaysOn].map(({ background: begin }) => begin(held)),
     ]
     return () => {
       clearInterval(opening)

@@ -2,6 +2,7 @@
 import { commandLine, type Action, type ActionKind, type ActionOf } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { ActionPreview } from '../../shared/model/operation.ts'
+import * as alwaysOn from '../alwaysOn/actions.ts'
 import * as apps from '../apps/actions.ts'
 import * as backups from '../backups/actions.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -101,6 +102,7 @@ const definitions: { readonly [Kind in ActionKind]: ActionDefinition<ActionOf<Ki
   'swarm.startEngine': cluster.engineStart,
   'swarm.renewAddress': cluster.address,
   'swarm.restore': cluster.restoreBackup,
+  'alwaysOn.move': alwaysOn.move,
 }
 
 /** The wish and its definition belong together by the kind they share. */

@@ -49,6 +49,7 @@ export function toolsWith(given: Partial<ActionTools>): ActionTools {
       test: unexpected('a network test'),
       addOverlay: unexpected('a test of the overlay'),
     },
+    alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
     followMove: () => [],
     secondTasks: { note: () => {}, forget: () => {} },
     appBook: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },

@@ -1,7 +1,14 @@
 // Alerts, rules and channels in the database, where the desktop and the browser host both find them.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { alert, alertChannel, alertRule, type Alert, type AlertRule } from '../../shared/model/alert.ts'
+import {
+  alert,
+  alertChannel,
+  alertRule,
+  NO_CLUSTER,
+  type Alert,
+  type AlertRule,
+} from '../../shared/model/alert.ts'
 import { inStore } from '../store/database.ts'
 import { firstOffered, startingRules } from './startingRules.ts'
 
@@ -41,7 +48,7 @@ export interface AlertBook {
   lasting(connectionId: string): Map<string, Lasting>
   /** Those that ended within a day, and of whose end some channel has still to be told. */
   ended(connectionId: string, now: number): Lasting[]
-  /** Those that last, and the latest that ended; newest first. */
+  /** Those that last, and the latest that ended; newest first. Includes alerts about Swarmdeck itself. */
   latest(connectionId: string): Alert[]
   /** Those that lasted at some moment since then, each with what it is about; oldest first. */
   past(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
@@ -67,7 +74,7 @@ export interface AlertBook {
 const row = z
   .object({
     id: z.number(),
-    connection_id: z.string(),
+    connection_id: z.string().nullable(),
     key: z.string(),
     since: z.string(),
     ended_at: z.string().nullable(),
@@ -81,13 +88,15 @@ const row = z
     alert: {
       ...told.parse(JSON.parse(document)),
       id,
-      connectionId: connection_id,
+      connectionId: connection_id ?? NO_CLUSTER,
       since,
       endedAt: ended_at,
       mutedUntil: muted_until,
     } satisfies Alert,
   }))
 
+/** NO_CLUSTER is stored as NULL. */
+const OF_CLUSTER = "connection_id IS nullif(?, '')"
 const mostEnded = 200
 /** Days. */
 const keptFor = 30
@@ -125,27 +134,30 @@ export function alertBook(database: DatabaseSync): AlertBook {
         JSON.stringify({ ...to(present()), offered: startingRules.map(({ id }) => id) }),
       ),
     lasting: (connectionId) =>
-      new Map(read('connection_id = ? AND ended_at IS NULL', connectionId).map((each) => [each.key, each])),
+      new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),
     ended: (connectionId, now) =>
       read(
-        "connection_id = ? AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'",
+        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'`,
         connectionId,
         new Date(now - dayMs).toISOString(),
       ),
     latest: (connectionId) =>
       alerts([
-        ...read('connection_id = ? AND ended_at IS NULL ORDER BY id DESC', connectionId),
         ...read(
-          `connection_id = ? AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${mostEnded}`,
+          '(connection_id = ? OR connection_id IS NULL) AND ended_at IS NULL ORDER BY id DESC',
+          connectionId,
+        ),
+        ...read(
+          `(connection_id = ? OR connection_id IS NULL) AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${mostEnded}`,
           connectionId,
         ),
       ]),
     past: (connectionId, since) =>
-      read('connection_id = ? AND (ended_at IS NULL OR ended_at > ?) ORDER BY id', connectionId, since),
+      read(`${OF_CLUSTER} AND (ended_at IS NULL OR ended_at > ?) ORDER BY id`, connectionId, since),
     after: (connectionId, ruleId, { id, since }) =>
       alerts(
         read(
-          "connection_id = ? AND instr(key || ' ', ?) = 1 AND (id > ? OR since > ?) ORDER BY id",
+          "(connection_id = ? OR connection_id IS NULL) AND instr(key || ' ', ?) = 1 AND (id > ? OR since > ?) ORDER BY id",
           connectionId,
           `${ruleId} `,
           id,
@@ -158,7 +170,7 @@ export function alertBook(database: DatabaseSync): AlertBook {
           database
             .prepare(
               `SELECT count(*) AS count FROM alerts
-               WHERE connection_id = ? AND ended_at IS NULL AND (muted_until IS NULL OR muted_until <= ?)`,
+               WHERE ${OF_CLUSTER} AND ended_at IS NULL AND (muted_until IS NULL OR muted_until <= ?)`,
             )
             .get(connectionId, new Date(now).toISOString())?.['count'],
         ),
@@ -169,7 +181,7 @@ export function alertBook(database: DatabaseSync): AlertBook {
     find: (id) => alerts(read('id = ?', id))[0],
     begin: (connectionId, key, found, now) =>
       void write(
-        'INSERT INTO alerts (connection_id, key, since, document) VALUES (?, ?, ?, ?)',
+        "INSERT INTO alerts (connection_id, key, since, document) VALUES (nullif(?, ''), ?, ?, ?)",
         connectionId,
         key,
         new Date(now).toISOString(),

@@ -10,7 +10,7 @@ import type {
   ChannelDraft,
   QuietHours,
 } from '../../shared/model/alert.ts'
-import { isLoud } from '../../shared/model/alert.ts'
+import { isLoud, NO_CLUSTER } from '../../shared/model/alert.ts'
 import type { Log } from '../deps.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { WakeWatch } from '../wakeWatch.ts'
@@ -18,7 +18,14 @@ import type { AlertBook } from './alertBook.ts'
 import { failureLastsMs } from './failures.ts'
 import { noticeOf, type News } from './message.ts'
 import { addressUnknown, isGathering, Messenger, type ClusterNews } from './messenger.ts'
-import { observe, type Observation, type Seen } from './observe.ts'
+import {
+  observe,
+  observeSelf,
+  type Observation,
+  type Observed,
+  type Seen,
+  type SelfChecks,
+} from './observe.ts'
 import { pause } from '../../shared/pause.ts'
 
 export interface AlertParts {
@@ -33,6 +40,8 @@ export interface AlertParts {
       readonly isOffline?: boolean
     }
   >
+  /** The state of Swarmdeck itself. */
+  readonly self?: () => { readonly checks: SelfChecks; readonly isOffline: boolean }
   readonly log: Log
   readonly fetch?: typeof fetch
 }
@@ -44,6 +53,8 @@ const quietMs = 60_000
 const hourMs = 3_600_000
 /** Wi-Fi needs some seconds after a wake, which is not worth a notification. */
 const OFFLINE_NOTICE_DELAY_MS = 20_000
+
+const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
 
 const OFFLINE_NOTICE = {
   connectionId: null,
@@ -74,7 +85,14 @@ export class Alerts {
   /** Looks at all clusters once. */
   look(now = Date.now()): void {
     const { rules } = this.#parts.book.settings()
-    const news = this.#parts.clusters().map((cluster) => this.#judge(cluster, rules, now))
+    const news = this.#parts.clusters().map((cluster) => {
+      if (cluster.isOffline !== true) return this.#judge(cluster, observe(rules, cluster, now), rules, now)
+      this.#restartWaiting(cluster.id)
+      return null
+    })
+    const self = this.#parts.self?.()
+    if (self !== undefined)
+      news.push(this.#judge(SELF, observeSelf(rules, self.checks, self.isOffline), rules, now))
     this.#messenger.inform(
       news.filter((each) => each !== null),
       now,
@@ -125,7 +143,9 @@ export class Alerts {
       if (offlinePolls === OFFLINE_NOTICE_DELAY_MS / lookEvery) yield OFFLINE_NOTICE
       const now = Date.now()
       const until = new Date(now).toISOString()
-      const real = new Map(clusters.flatMap(({ id, name, demo }) => (demo ? [] : [[id, name] as const])))
+      const real = new Map(
+        [...clusters, SELF].flatMap(({ id, name, demo }) => (demo ? [] : [[id, name] as const])),
+      )
       const { rules } = this.#parts.book.settings()
       const changed = this.#parts.book
         .since(last)
@@ -142,10 +162,11 @@ export class Alerts {
         [...changed.map((alert): News => ({ alert })), ...reminders],
         ({ alert }) => alert.connectionId,
       )
-      for (const [connectionId, all] of own) {
+      for (const [id, all] of own) {
+        const connectionId = id === NO_CLUSTER ? null : id
         const ended = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
         const firing = all.filter((each) => !ended.includes(each))
-        const name = real.get(connectionId) ?? ''
+        const name = real.get(id) ?? ''
         // In this order, so that "resolved" is never the last notice about a problem that came back.
         if (ended.length > 0) yield { connectionId, ...noticeOf('resolved', ended, name) }
         if (firing.length > 0) yield { connectionId, ...noticeOf('firing', firing, name) }
@@ -165,9 +186,11 @@ export class Alerts {
     }
   }
 
-  async addChannel({ kind, name, target, page, rules: chosen }: ChannelDraft): Promise<AlertChannel> {
+  async addChannel(draft: ChannelDraft): Promise<AlertChannel> {
+    const { kind, name, target, page, rules: chosen } = draft
+    const quiet = (kind === 'webhook' && draft.quiet) || null
     const id = randomUUID()
-    const channel = { id, name, kind, target: shownTarget(kind, target), quiet: null, page }
+    const channel = { id, name, kind, target: shownTarget(kind, target), quiet, page }
     if (kind === 'webhook') await this.#parts.secrets.keep(owners.alertChannel(id), 0, target)
     this.#parts.book.change(({ rules, channels }) => ({
       rules: telling(rules, id, chosen),
@@ -218,16 +241,12 @@ export class Alerts {
   }
 
   #judge(
-    cluster: ReturnType<AlertParts['clusters']>[number],
+    cluster: typeof SELF,
+    { holding: found, isUnknown }: Observed,
     rules: readonly AlertRule[],
     now: number,
   ): ClusterNews | null {
-    if (cluster.isOffline === true) {
-      this.#restartWaiting(cluster.id)
-      return null
-    }
     const { book } = this.#parts
-    const { holding: found, isUnknown } = observe(rules, cluster, now)
     const holding = [...found, ...(cluster.demo ? [] : this.#untold(cluster.id))]
     const lasting = book.lasting(cluster.id)
     const of = (key: string): string => `${cluster.id} ${key}`
@@ -268,7 +287,9 @@ export class Alerts {
       this.#gone.delete(of(key))
       // A failure that nobody mended is only too old to be told.
       const isOld = rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= failureLastsMs - hourMs
-      book.end(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld)
+      // Downtime is reported after it is over, so there is nothing to resolve.
+      const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
+      book.end(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld && !isDowntime)
     }
     if (cluster.demo) return null
     const loud = [...book.lasting(cluster.id)].flatMap(([key, each]) => {
@@ -308,7 +329,7 @@ export class Alerts {
     })
     // The keychain may answer late.
     const unknown = this.rules()
-      .channels.filter(({ usable }) => !usable)
+      .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .map((channel) => about(channel, addressUnknown(channel), 1))
     const known = new Set(unknown.map(({ key }) => key))
     const refused = this.#messenger

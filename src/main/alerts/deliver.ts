@@ -1,4 +1,5 @@
 // Tells somebody outside: a webhook, or a command on this machine.
+import { unescape } from 'node:querystring'
 import { AppError } from '../../shared/errors.ts'
 import { runProcess, sanitizeShellVariable } from '../platform/processes.ts'
 import type { Message } from './message.ts'
@@ -8,18 +9,32 @@ const longestAnswer = 300
 /** However long a service asks to be left alone. */
 const longestWaitMs = 3_600_000
 
+/** `fetch` refuses a URL with credentials, and quotes it in the error. They are sent as Basic authentication instead. */
+export function splitCredentials(address: string): {
+  url: string
+  host: string
+  headers: Record<string, string>
+} {
+  const url = new URL(address)
+  const { host, username, password } = url
+  if (username === '' && password === '') return { url: address, host, headers: {} }
+  url.username = url.password = ''
+  const credentials = Buffer.from(unescape(`${username}:${password}`)).toString('base64')
+  return { url: url.href, host, headers: { Authorization: `Basic ${credentials}` } }
+}
+
 /**
  * Slack, Mattermost and Rocket.Chat show `text`, Discord `content`. @returns what was answered
  * @throws AppError `alert.undelivered`, without the address: it is a secret; with `waitMs` in its details where it is to wait
  */
 export async function callWebhook(address: string, message: Message, fetching = fetch): Promise<string> {
-  const { host } = new URL(address)
+  const { url, host, headers } = splitCredentials(address)
   const text = withoutMentions(message.text)
   let response: Response
   try {
-    response = await fetching(address, {
+    response = await fetching(url, {
       method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
+      headers: { ...headers, 'Content-Type': 'application/json' },
       body: JSON.stringify({ ...message, text, content: text }),
       redirect: 'error',
       signal: AbortSignal.timeout(patienceMs),
@@ -27,7 +42,11 @@ export async function callWebhook(address: string, message: Message, fetching = 
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
     const isLate = cause instanceof DOMException && cause.name === 'TimeoutError'
-    const why = isLate ? 'no answer within 10 s' : cause instanceof Error ? cause.message : 'no connection'
+    const why = isLate
+      ? 'no answer within 10 s'
+      : cause instanceof Error && !cause.message.includes('://')
+        ? cause.message
+        : 'no connection'
     throw new AppError('alert.undelivered', `${host} did not get the message: ${why}.`)
   }
   const answer = (await response.text().catch(() => '')).trim().slice(0, longestAnswer)

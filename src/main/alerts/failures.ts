@@ -16,6 +16,8 @@ export interface Failure {
   readonly stack?: string
   /** The page of backups helps. */
   readonly isBackup?: boolean
+  /** What to do, if no page shows it. */
+  readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
   /** Tokens that are limited to stacks see the alert only if these objects are theirs. */

@@ -1,5 +1,5 @@
 // What a message says of the alerts of one cluster: as text for people, and each alert for scripts. Pure.
-import type { Alert } from '../../shared/model/alert.ts'
+import { NO_CLUSTER, type Alert } from '../../shared/model/alert.ts'
 
 export interface Message {
   readonly cluster: string
@@ -42,8 +42,8 @@ export function messageOf(
   longest = longestText,
 ): Message {
   const sorted = news.toSorted((one, other) => rank(one) - rank(other))
-  const url =
-    page === '' ? null : `${page.replace(/[/#]*$/, '')}/#/c/${encodeURIComponent(cluster.id)}/alerts`
+  const path = cluster.id === NO_CLUSTER ? 'settings' : `c/${encodeURIComponent(cluster.id)}/alerts`
+  const url = page === '' ? null : `${page.replace(/[/#]*$/, '')}/#/${path}`
   const before = `[${cluster.name}] `
   const end = url === null ? '' : `\n${url}`
   const body = bodyOf(state, sorted, longest - before.length - end.length)

@@ -50,7 +50,7 @@ export function observe(rules: readonly AlertRule[], seen: Seen, now: number): O
       const { when } = rule
       if (when.kind === 'away') return isAway ? [away(rule, seen)] : []
       if (when.kind === 'failed') return failed(rule, when, seen)
-      if (!isLive) return []
+      if (when.kind === 'self' || !isLive) return []
       return (when.kind === 'figure' ? overused(rule, when, seen, used) : findings(rule, when, seen)).filter(
         ({ found }) => concerns(rule, found, state),
       )
@@ -62,7 +62,7 @@ export function observe(rules: readonly AlertRule[], seen: Seen, now: number): O
       const [ruleId = '', subject = ''] = key.split(' ')
       const when = kinds.get(ruleId)
       if (when?.kind === 'away') return state.link.state === 'connecting'
-      if (when?.kind === 'failed') return false
+      if (when?.kind === 'failed' || when?.kind === 'self') return false
       if (!isLive) return true
       return (
         when?.kind === 'figure' &&
@@ -70,6 +70,28 @@ export function observe(rules: readonly AlertRule[], seen: Seen, now: number): O
         used(subject, when.figure) === null
       )
     },
+  }
+}
+
+/** A problem of Swarmdeck itself, or null if there is none. Problems with different subjects are separate alerts. */
+export type SelfCheck =
+  (Pick<Found, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string }) | 'unknown' | null
+export type SelfChecks = Readonly<Record<When<'self'>['what'], SelfCheck>>
+
+/** @param isOffline nothing outside this computer can be checked */
+export function observeSelf(rules: readonly AlertRule[], checks: SelfChecks, isOffline: boolean): Observed {
+  const checkOf = ({ when }: AlertRule): SelfCheck => {
+    if (when.kind !== 'self') return null
+    return isOffline && when.what !== 'downtime' ? 'unknown' : checks[when.what]
+  }
+  return {
+    holding: rules.flatMap((rule) => {
+      const check = rule.on ? checkOf(rule) : null
+      if (check === null || check === 'unknown') return []
+      const { subject = 'self', ...found } = check
+      return [{ rule, key: `${rule.id} ${subject}`, found: { ...found, ruleName: rule.name, link: null } }]
+    }),
+    isUnknown: (key) => rules.some((rule) => key.startsWith(`${rule.id} `) && checkOf(rule) === 'unknown'),
   }
 }
 
@@ -122,7 +144,7 @@ const failed = (rule: AlertRule, { what }: When<'failed'>, { failures }: Seen): 
       },
     }))
 
-function helpFor({ stack, isBackup, rule }: Failure): Pick<Found, 'remedy' | 'link'> {
+function helpFor({ stack, isBackup, rule, remedy }: Failure): Pick<Found, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
       remedy: 'See its plan, and deploy it by hand.',
@@ -138,7 +160,7 @@ function helpFor({ stack, isBackup, rule }: Failure): Pick<Found, 'remedy' | 'li
       remedy: 'The rule’s runs show the details.',
       link: { kind: 'rule', id: rule.id, name: rule.name },
     }
-  return { remedy: 'Activity has the whole entry.', link: null }
+  return { remedy: remedy ?? 'Activity has the whole entry.', link: null }
 }
 
 /** Findings are parts of a sentence; a name stays as it is. */

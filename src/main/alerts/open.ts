@@ -9,6 +9,7 @@ import { alertBook } from './alertBook.ts'
 import { Alerts } from './alerts.ts'
 import { failureLastsMs, failuresOf, ruleUser, type Failure } from './failures.ts'
 import { alertsHandlers } from './handlers.ts'
+import type { SelfChecks } from './observe.ts'
 import { troubleSince } from './troubleSince.ts'
 import { alerted } from '../../shared/model/alert.ts'
 
@@ -17,9 +18,13 @@ interface Parts {
   readonly commits: AppBook['commits']
   /** Rules that run by themselves and failed, and destinations of backups that cannot be used. */
   readonly failedRules: (connectionId: string) => readonly Failure[]
+  readonly selfChecks: () => SelfChecks
 }
 
-export function openAlerts({ deps, store, clusters, wake }: Core, { metrics, commits, failedRules }: Parts) {
+export function openAlerts(
+  { deps, store, clusters, wake }: Core,
+  { metrics, commits, failedRules, selfChecks }: Parts,
+) {
   const book = alertBook(store.database)
   const alerts = new Alerts({
     book,
@@ -56,6 +61,7 @@ export function openAlerts({ deps, store, clusters, wake }: Core, { metrics, com
           },
         ]
       }),
+    self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
     log: deps.log,
   })
   return {

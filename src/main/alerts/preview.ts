@@ -1,5 +1,5 @@
 // How often a rule would have fired: on figures by what was recorded of them, on all else by the alerts that were told.
-import type { AlertRule, RulePreview } from '../../shared/model/alert.ts'
+import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../shared/model/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../shared/model/metrics.ts'
 import type { AlertBook } from './alertBook.ts'
 import { concerns, subjectsOf, topicOf, usedOf, type Seen } from './observe.ts'
@@ -160,7 +160,10 @@ function byAlerts(
   /** By what they are about: when the last one of it ended. */
   const until = new Map<string, number>()
   const count = { day: 0, week: 0 }
-  for (const { key, alert } of book.past(id, new Date(now - 7 * day).toISOString())) {
+  for (const { key, alert } of book.past(
+    when.kind === 'self' ? NO_CLUSTER : id,
+    new Date(now - 7 * day).toISOString(),
+  )) {
     if (!concerns(rule, alert, state)) continue
     const [ruleId = '', ...about] = key.split(' ')
     const isMeant =

@@ -41,6 +41,9 @@ export const startingRules: AlertRule[] = [
   rule('serviceCpu', 'Service busy', over('cpu', 90, 'service'), 10, false),
   rule('shareHung', 'Share not responding', found('shareHung'), 1),
   rule('shareFull', 'Share filling up', found('shareFull'), 1),
+  rule('host', 'Always-on host unreachable', { kind: 'self', what: 'host' }, 2),
+  rule('heartbeat', 'Heartbeat failing', { kind: 'self', what: 'heartbeat' }, 5),
+  rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
 ]
 
 /** Those of the first release: whoever changed its rules has seen these. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import { contract } from '../../shared/contract/index.ts'
+import { contract, type Client } from '../../shared/contract/index.ts'
 import { endpoint } from '../../shared/model/connection.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { pause } from '../../shared/pause.ts'
@@ -13,7 +13,15 @@ import { eventually } from '../live/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../operations/labApp.ts'
 import { removeStack } from '../stacks/labStack.ts'
 import { gitServer } from './gitServerFixture.ts'
+import { waitForEnd } from './hostFixture.ts'
 import { removeService, startService } from './labService.ts'
+
+/** @returns the problems of the failed steps */
+async function move(client: Client, connectionId: string): Promise<string[]> {
+  const { id } = await client.actions.run({ connectionId, action: { kind: 'alwaysOn.move' } })
+  const { steps } = await waitForEnd(client, id)
+  return steps.flatMap(({ state, detail }) => (state === 'done' ? [] : detail))
+}
 
 describe.skipIf(!hasLab)('an always-on host', () => {
   let lab: LabApp
@@ -53,7 +61,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
         logins: kind === 'key' ? [`root@${sshTo(1).host}`] : [],
         obstacle: null,
       })
-      expect(await client.alwaysOn.move({ connectionId })).toEqual([])
+      expect(await move(client, connectionId)).toEqual([])
       expect(await plan()).toMatchObject({ isThere: true, rules: [] })
       expect(tryOn(2, process.execPath, '-e', seen)).toBe(`By ${kind}\n3 nodes\n`)
       if (kind === 'password') await client.connections.remove({ id: connectionId })
@@ -80,7 +88,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     expect(await client.alwaysOn.plan()).toMatchObject([
       { rules: ['To vault'], staying: [{ name: 'To disk' }], destinations: ['vault'] },
     ])
-    expect(await client.alwaysOn.move({ connectionId })).toEqual([])
+    expect(await move(client, connectionId)).toEqual([])
     expect(await client.alwaysOn.plan()).toMatchObject([{ rules: [], staying: [{ name: 'To disk' }] }])
     expect(tryOn(2, process.execPath, '-e', seen)).toBe('To vault\n3 nodes\n')
   })
@@ -131,7 +139,7 @@ secrets: { key: { file: key.txt } }
         registryLogins: [registry],
       },
     ])
-    const troubles = await client.alwaysOn.move({ connectionId })
+    const troubles = await move(client, connectionId)
     expect(troubles).toEqual([expect.stringMatching(/^The rule that deploys wiki stays here.*ssh-ed25519 /s)])
     expect(await client.alwaysOn.plan()).toMatchObject([
       { rules: ['wiki'], stacks: [], gitLogins: [], registryLogins: [] },
@@ -139,7 +147,7 @@ secrets: { key: { file: key.txt } }
     // The host has this rule already.
     const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
     await client.automation.add({ connectionId, name: 'again', on: true, when: { kind: 'commit' }, actions })
-    expect(await client.alwaysOn.move({ connectionId })).toHaveLength(1)
+    expect(await move(client, connectionId)).toHaveLength(1)
     const secrets = ['git-token-4711', 'pull-4711', 'variable-4711', 'secret-file-4711']
     expect(
       secrets.filter((each) => JSON.stringify([plan, troubles]).includes(each) || desktop.wroteDown(each)),

@@ -3,9 +3,10 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { pipeline } from 'node:stream'
 import { WebSocket } from 'ws'
-import { contract, type Client } from '../../shared/contract/index.ts'
+import { contract, type CallOptions, type Client } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { createClient } from '../../shared/rpc/client.ts'
+import { clientOver } from '../../shared/rpc/dispatch.ts'
 import type { Wire } from '../../shared/rpc/wire.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import { listenNear } from '../forwards/forwards.ts'
@@ -24,6 +25,48 @@ export interface FarHost {
   /** One more wire to it. Errors: `rpc.disconnected` */
   wire(): Promise<Wire>
   close(): void
+}
+
+/** Whether a request was cut off, so that it is unknown what the host did with it. */
+export const isInterruption = (error: unknown): boolean =>
+  error instanceof AppError && ['rpc.disconnected', 'cancelled'].includes(error.code)
+
+type Methods<Result> = Record<string, Record<string, (input: unknown, options: CallOptions) => Result>>
+
+/** The same host, with a timeout for each request. Errors: `rpc.disconnected` after the timeout, `cancelled` after `signal`. */
+export function withDeadline(far: FarHost, timeoutMs: number, signal?: AbortSignal): FarHost {
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- names and kinds come from the client's own contract
+  const methods = far.client as unknown as Methods<Promise<unknown> & AsyncIterable<unknown>>
+  const send = (name: string, input: unknown, own?: AbortSignal) => {
+    const [domain = '', verb = ''] = name.split('.')
+    const method = methods[domain]?.[verb]
+    if (method === undefined) throw new AppError('internal', `There is no method ${name}.`)
+    const timeout = AbortSignal.timeout(timeoutMs)
+    const any = AbortSignal.any([timeout, signal, own].filter((each) => each !== undefined))
+    const fail = (cause: unknown): never => {
+      if (!timeout.aborted && !(cause instanceof AppError && cause.code === 'rpc.disconnected')) throw cause
+      const message = timeout.aborted
+        ? `${far.name} did not respond within ${timeoutMs / 1000} s.`
+        : `The connection to ${far.name} was lost.`
+      throw new AppError('rpc.disconnected', message, { hint: `Check that ${far.name} is running.`, cause })
+    }
+    return { result: method(input, { signal: any }), fail }
+  }
+  const client = clientOver(contract, {
+    call: (name, _, input, own) => {
+      const { result, fail } = send(name, input, own)
+      return result.catch(fail)
+    },
+    async *listen(name, _, input, own) {
+      const { result, fail } = send(name, input, own)
+      try {
+        yield* result
+      } catch (error) {
+        fail(error)
+      }
+    },
+  })
+  return { ...far, client }
 }
 
 /** Where `swarmdeck service install` puts things. A unit that was written by hand has the same folder. */

@@ -1,17 +1,23 @@
 // Moves rules between two real applications. Only what would need a network is faked: connection tests and destinations.
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { backupDestination, type BackupDestination } from '../../shared/model/backupDestination.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
+import { takeSteps } from '../actions/steps.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
+import { firstOf } from '../api/restRoute.ts'
 import { keychain, testApp, type TestApp } from '../appFixture.ts'
+import { automationBook } from '../automation/automationBook.ts'
+import { ruleTransfer } from '../automation/ruleTransfer.ts'
 import { openCore } from '../live/core.ts'
 import { revisionTable } from '../stacks/revisionTable.ts'
+import { Handovers } from './handover.ts'
+import { fakeHost } from './hostFixture.ts'
 import { matchDestinations } from './matchDestinations.ts'
-import { moveCluster } from './move.ts'
+import { prepareMove } from './move.ts'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const
 const s3 = (name: string, bucket: string, url = 'https://s3.invalid'): BackupDestination =>
@@ -92,24 +98,33 @@ describe('moving a cluster', () => {
     await Promise.all([here.app.close(), host.app.close()])
   })
 
-  const move = (remote = host.connection): Promise<string[]> => {
-    const wire = () => Promise.reject(new Error('unused'))
-    const far = {
-      name: 'server',
-      account: 'ops',
-      key: null,
-      pages: '',
-      client: host.client,
-      wire,
-      close() {},
-    }
-    return moveCluster(here.connection, far, [remote], {
+  /** @returns the problems of the failed steps */
+  async function move(remote = host.connection): Promise<string[]> {
+    const connections = { ...host.client.connections, list: async () => [remote] }
+    const far = fakeHost({ ...host.client, connections })
+    const heartbeat = { url: () => null, remove: () => {} }
+    const handovers = new Handovers({
+      journal: { setRecovery: () => {}, recoveries: () => [], forget: () => {} },
+      rules: ruleTransfer(core.store.database),
+      link: { use: (task) => task(far), chosen: () => null },
+      heartbeat,
+    })
+    const parts = {
       ...core,
       own: here.client,
-      caller: here.app.context.caller,
       stacks: { ...toolsWith({}).stacks, revisions: revisionTable(core.store.database) },
       keptLogin: () => null,
-    })
+      heartbeat,
+      handovers,
+    }
+    const { signal } = here.app.context
+    const options = { heartbeat: true, operationId: () => 'move', signal }
+    const { steps, closing } = await prepareMove(here.connection, far, parts, options)
+    const tools = { engine: vi.fn(), state: vi.fn() }
+    let problems: string[] = []
+    for await (const seen of takeSteps(steps, closing, tools, signal))
+      problems = seen.steps.flatMap(({ state, detail }) => (state === 'failed' ? detail : []))
+    return problems
   }
   const addRule = ({ client, connection }: Side, on = true) =>
     client.automation.add({
@@ -152,12 +167,12 @@ describe('moving a cluster', () => {
   })
 
   it.each([
-    ['fails', new AppError('ssh.unreachable', 'No route.')],
-    ['finds another swarm', 'swarm-b'],
-  ])('keeps the rules here if the connection test %s', async (_, result) => {
+    ['fails', new AppError('ssh.unreachable', 'No route.'), 'connection.notConnected'],
+    ['finds another swarm', 'swarm-b', 'engine.conflict'],
+  ])('keeps the rules here if the connection test %s', async (_, result, code) => {
     tested = result
     await addRule(here)
-    expect(await move()).toHaveLength(1)
+    await expect(move()).rejects.toMatchObject({ code })
     expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
   })
 
@@ -167,6 +182,37 @@ describe('moving a cluster', () => {
     expect(await move()).toEqual([])
     expect((await rulesOf(host)).filter((rule) => rule.on)).toHaveLength(1)
     expect(await rulesOf(here)).toEqual([])
+  })
+
+  it('keeps a rule enabled here if the host refuses it', async () => {
+    const { id } = await addRule(here)
+    await host.client.connections.update({ id: host.connection.id, readOnly: true })
+    expect(await move()).toHaveLength(1)
+    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ id, on: true }], []])
+  })
+
+  it('keeps a rule here while it is running', async () => {
+    const rule = await addRule(here)
+    automationBook(core.store.database).begin(rule, { trigger: 'manual', why: '' }, null)
+    expect(await move()).toHaveLength(1)
+    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
+  })
+
+  it('takes along the state and the runs of a rule, but not its token', async () => {
+    const book = automationBook(core.store.database)
+    const rule = { ...(await addRule(here)), tokenId: 'token-of-this-computer' }
+    const due = new Date('2026-01-01T03:00:00Z')
+    book.save(rule, due)
+    for (const commit of ['aaa', 'bbb'])
+      book.begin(rule, { trigger: 'commit', why: '', commit }, due, {
+        outcome: 'failed',
+        detail: '',
+        log: [],
+      })
+    expect(await move()).toEqual([])
+    const { rules, runs } = await firstOf(host.client.automation.watch({ connectionId: host.connection.id }))
+    expect(rules).toMatchObject([{ id: rule.id, tokenId: null, nextAt: due.toISOString() }])
+    expect(runs).toMatchObject([{ commit: 'bbb' }, { commit: 'aaa' }])
   })
 
   it('completes a move that was interrupted after the rule had been added', async () => {

@@ -3,22 +3,24 @@ import { z } from 'zod'
 import { addressOf } from '../engine/endpoint.ts'
 import { configuredWay, type WayHop } from '../engine/configuredWay.ts'
 import { hostKeyOf, readHostKeyRecord } from '../engine/hostKeys.ts'
-import type { Caller, Client } from '../../shared/contract/index.ts'
-import { stable } from '../../shared/json.ts'
+import type { Client } from '../../shared/contract/index.ts'
 import { pause } from '../../shared/pause.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { AlwaysOnMove } from '../../shared/model/alwaysOn.ts'
-import { automationDraft, type AutomationState } from '../../shared/model/automation.ts'
+import type { AutomationState } from '../../shared/model/automation.ts'
 import type { BackupPlace } from '../../shared/model/backupDestination.ts'
 import type { Connection, SshAuth, SshEndpoint } from '../../shared/model/connection.ts'
 import { counted } from '../actions/consequence.ts'
+import type { Closing, Outcome, Step } from '../actions/steps.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import type { Core } from '../live/core.ts'
 import { each as several } from '../stacks/several.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
-import type { FarHost } from './farHost.ts'
+import { isInterruption, withDeadline, type FarHost } from './farHost.ts'
+import { readRules, type Handovers } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
+import { moveAlerts, planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'
 import {
   moveStacks,
   planStacks,
@@ -28,10 +30,8 @@ import {
   type StackParts,
 } from './moveStacks.ts'
 
-export interface MoveParts extends StackParts, Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> {
-  /** This very program. */
-  readonly own: Client
-  readonly caller: Caller
+export interface MoveParts extends StackParts, AlertDeps, Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> {
+  readonly handovers: Handovers
 }
 
 /** Adds a line to the keys that a login accepts, once. */
@@ -44,7 +44,7 @@ grep -qxF "$key" "$file" && exit 0
 [ -z "$(tail -c 1 "$file")" ] || echo >>"$file"
 printf '%s\\n' "$key" >>"$file"
 `
-const moveMs = 60_000
+const REQUEST_TIMEOUT_MS = 60_000
 const syncedMs = 15_000
 /** Repositories that the host is asked to read at the same time. */
 const atOnce = 4
@@ -65,16 +65,12 @@ const missingFor = (
 const followedBy = ({ actions }: AutomationState): string[] =>
   actions.flatMap((each) => (each.kind === 'stack.deployNewest' ? each.stack : []))
 
-/** Whatever their names are. */
-const isSameRule = (one: Pick<AutomationState, 'when' | 'actions'>, other: AutomationState): boolean =>
-  stable([one.when, one.actions]) === stable([other.when, other.actions])
-
 interface Planned {
   readonly plan: AlwaysOnMove
   /** The target last; empty where it does not lead over SSH. */
   readonly way: readonly WayHop[]
   readonly rules: readonly AutomationState[]
-  readonly rulesThere: readonly AutomationState[]
+  readonly alerts: AlertPlan
   readonly stacks: PlannedStacks
   readonly followsLabels: boolean
   readonly destinations: readonly DestinationMatch[]
@@ -99,7 +95,7 @@ export async function planMove(
         each.address === address &&
         [each.swarmId, connection.swarmId].includes(undefined),
     )
-  const { rules: all, followsLabels } = await rulesOf(own, id)
+  const { rules: all, followsLabels } = await readRules(own, id)
   const ours = await Promise.all(
     (await own.backups.destinations({})).map(async (destination) => ({
       destination,
@@ -107,15 +103,21 @@ export async function planMove(
     })),
   )
   const destinations = matchDestinations(ours, await far.client.backups.destinations({}))
-  const rulesThere = known === undefined ? [] : (await rulesOf(far.client, known.id)).rules
+  const rulesThere = known === undefined ? [] : (await readRules(far.client, known.id)).rules
   const stacks = await planStacks(connection, [...all, ...rulesThere], far, parts)
   const whyStays = (rule: AutomationState): string | null => {
+    // Tokens do not move, so the host would run it again.
+    if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
+      return 'Its owner’s token is no longer valid. Edit the rule to become its owner, and move again.'
+    if (rule.when.kind === 'alert' && rule.when.rule === 'host')
+      return 'Only this computer can notice that the host is unreachable.'
     const local = usedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)
       return `${local.destination.name} is on this computer. Back up to an SSH host or to S3 instead.`
     return followedBy(rule).flatMap((stack) => whyNotFollowed(stack, stacks) ?? [])[0] ?? null
   }
   const rules = all.filter((rule) => !rule.fromLabels && whyStays(rule) === null)
+  const alerts = await planAlerts(rules, far, parts)
   const way = endpoint.kind === 'ssh' ? await configuredWay(endpoint, linkDeps) : []
   const secrets = store.secrets.of(id, endpoint)
   const byKey = way.filter(({ hop }) => isByKey(hop.auth))
@@ -146,134 +148,188 @@ export async function planMove(
     gitLogins: [...stacks.gitLogins],
     registryLogins: [...stacks.registryLogins],
     destinations: missingFor(rules, destinations).map((each) => each.remoteName),
+    ...alerts.summary,
     passwords: way.some(({ hop }) => hop.auth.kind === 'password') || Boolean(secrets.sudo),
     logins: byKey.map(({ hop }) => `${hop.user}@${hop.host}`),
     obstacle: obstacle(),
   }
-  return { plan, way, rules, rulesThere, stacks, followsLabels, destinations, there: known }
+  return { plan, way, rules, alerts, stacks, followsLabels, destinations, there: known }
 }
 
-/** @returns what did not work */
-export async function moveCluster(
+export interface Move {
+  readonly steps: readonly Step[]
+  readonly closing: Closing
+}
+
+/**
+ * Every step but the last only adds to the host and skips what the host has, so it can be interrupted and repeated. The last
+ * step hands the rules over. Errors: `input.invalid` if the cluster cannot move.
+ */
+export async function prepareMove(
   connection: Connection,
-  far: FarHost,
-  there: readonly Connection[],
+  host: FarHost,
   parts: MoveParts,
-): Promise<string[]> {
-  const { own, store, caller } = parts
-  const swarmId = connection.swarmId ?? (await own.connections.test({ id: connection.id })).swarmId
+  options: { readonly heartbeat: boolean; readonly operationId: () => string; readonly signal: AbortSignal },
+): Promise<Move> {
+  const { own, store, handovers } = parts
+  const swarmId =
+    connection.swarmId ??
+    (await own.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
   if (swarmId === null)
     throw new AppError('input.invalid', `${connection.name} does not lead to a swarm manager.`, {
       hint: 'Connect to a manager, then move again.',
     })
-  const planned = await planMove({ ...connection, swarmId }, far, there, parts)
+  const planning = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
+  const there = await planning.client.connections.list()
+  const planned = await planMove({ ...connection, swarmId }, planning, there, parts)
   if (planned.plan.obstacle !== null) throw new AppError('input.invalid', `${planned.plan.obstacle}.`)
-  const signal = AbortSignal.timeout(moveMs)
-  const troubles: string[] = []
-  const finish = (text: string): string[] => {
-    store.audit.add({
-      connectionId: connection.id,
-      connectionName: connection.name,
-      who: caller.user,
-      via: caller.via,
-      what: 'alwaysOn.move',
-      target: connection.name,
-      text,
-      command: null,
-      outcome: troubles.length === 0 ? 'done' : 'failed',
-      detail: troubles.join('; '),
+
+  let remoteId = planned.there?.id ?? ''
+  let moving = planned.rules
+  let moved = 0
+  let problemCount = 0
+  const keepHere = (stays: (rule: AutomationState) => boolean): void => {
+    moving = moving.filter((rule) => !stays(rule))
+  }
+  /** @param run returns the problems that do not prevent later steps */
+  const step = (title: string, run: (far: FarHost, signal: AbortSignal) => Promise<string[]>): Step =>
+    moveStep(title, async (signal) => {
+      const problems = await run(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal)
+      problemCount += problems.length
+      return problems
     })
-    return troubles
-  }
-  /** Tests the host's connection, and records a problem unless it leads to this swarm. */
-  const verify = async (target: Parameters<Client['connections']['test']>[0]) => {
-    try {
-      const tested = await trusting(() => far.client.connections.test(target, { signal }), far, parts)
-      if (tested.swarmId === swarmId) return 'same'
-      troubles.push(
-        `From ${far.name}, this address does not lead to a manager of the same swarm, so everything stays here. Use an address that both machines share.`,
+
+  async function connect(far: FarHost, signal: AbortSignal): Promise<string[]> {
+    const verify = async (target: Parameters<Client['connections']['test']>[0]): Promise<void> => {
+      const tested = await trusting(() => far.client.connections.test(target), far, parts).catch(
+        (cause: unknown) => {
+          if (isInterruption(cause)) throw cause
+          throw new AppError('connection.notConnected', `${far.name} cannot reach it: ${saidBy(cause)}`, {
+            hint: `Correct the connection on ${far.name}, then move again.`,
+            cause,
+          })
+        },
       )
-      return 'other'
-    } catch (error) {
-      troubles.push(`${far.name} does not reach it yet, so its rules stay here: ${saidBy(error)}`)
-      return 'unreachable'
+      if (tested.swarmId !== swarmId)
+        throw new AppError('engine.conflict', `From ${far.name}, this address leads to another swarm.`, {
+          hint: 'Use a manager address that both machines share.',
+        })
     }
-  }
-  let { there: added } = planned
-  let isVerified = added !== undefined && (await verify({ id: added.id })) === 'same'
-  if (added === undefined && connection.endpoint.kind === 'ssh') {
     const { endpoint, name, readOnly } = connection
-    const secrets = store.secrets.of(connection.id, endpoint)
-    if (planned.plan.logins.length > 0)
-      troubles.push(...(await letIn(connection, planned.way, secrets, far, parts, signal)))
-    const draft = { name, readOnly, endpoint: farEndpoint(endpoint, planned.way, secrets) }
-    const result = await verify(draft)
-    isVerified = result === 'same'
-    // An unreachable connection is saved, so that it can be corrected on the host.
-    if (result !== 'other') added = await far.client.connections.add(draft)
-    if (isVerified && added !== undefined) await trustNodes(added.id, far, parts, signal)
-  }
-  if (added === undefined || !isVerified) return finish(`not moved to ${far.name}`)
-  const alertRules = await far.client.alerts.rules()
-  const refused: DestinationMatch[] = []
-  for (const match of missingFor(planned.rules, planned.destinations))
-    await addDestination(match, far, parts, signal).catch((error: unknown) => {
-      refused.push(match)
-      troubles.push(
-        `${far.name} cannot use ${match.destination.name}, so its rules stay here: ${saidBy(error)}`,
-      )
-    })
-  const unmoved = await moveStacks(planned.stacks, added.id, far, parts)
-  for (const [stack, why] of unmoved) troubles.push(`${stack} and its rules stay here. ${why}`)
-  const unread = new Map<string, string>()
-  const followed = [...new Set(planned.rules.flatMap(followedBy))].filter((stack) => !unmoved.has(stack))
-  await several(followed, atOnce, async (stack) => {
-    const why = await whyNotRead(stack, planned.stacks, far)
-    if (why !== null) unread.set(stack, why)
-  })
-  for (const [stack, why] of unread) troubles.push(`The rule that deploys ${stack} stays here. ${why}`)
-  const moving = planned.rules.filter(
-    (rule) =>
-      usedBy(rule, refused).length === 0 &&
-      !followedBy(rule).some((stack) => unmoved.has(stack) || unread.has(stack)),
-  )
-  for (const rule of moving) {
-    const { when } = rule
-    if (when.kind === 'alert' && !alertRules.rules.some((rule) => rule.id === when.rule)) {
-      const alertRule = (await own.alerts.rules()).rules.find(({ id }) => id === when.rule)
-      if (alertRule !== undefined) await far.client.alerts.saveRule({ ...alertRule, channels: [] })
+    if (planned.there !== undefined || endpoint.kind !== 'ssh') {
+      await verify({ id: remoteId })
+      return []
     }
-    await copyRule(rule, added.id, planned, far)
-    await own.automation.remove({ id: rule.id })
+    const secrets = store.secrets.of(connection.id, endpoint)
+    const limit = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const problems =
+      planned.plan.logins.length > 0 ? await letIn(connection, planned.way, secrets, far, parts, limit()) : []
+    const draft = { name, readOnly, endpoint: farEndpoint(endpoint, planned.way, secrets) }
+    try {
+      await verify(draft)
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'connection.notConnected') throw error
+      // An unreachable connection is saved, so that it can be corrected on the host.
+      await far.client.connections.add(draft)
+      const message = [error.message, ...problems].join('\n')
+      throw new AppError(error.code, message, { hint: error.hint, cause: error })
+    }
+    remoteId = (await far.client.connections.add(draft)).id
+    await trustNodes(remoteId, far, parts, limit())
+    return problems
   }
-  if (planned.followsLabels) {
-    await far.client.automation.followLabels({ connectionId: added.id, on: true })
-    await own.automation.followLabels({ connectionId: connection.id, on: false })
+
+  async function copyDestinations(far: FarHost): Promise<string[]> {
+    const problems: string[] = []
+    for (const match of missingFor(moving, planned.destinations))
+      await addDestination(match, far, parts).catch((error: unknown) => {
+        if (isInterruption(error)) throw error
+        keepHere((rule) => usedBy(rule, [match]).length > 0)
+        problems.push(
+          `${far.name} cannot use ${match.destination.name}, so its rules stay here: ${saidBy(error)}`,
+        )
+      })
+    return problems
   }
-  const { stacks, gitLogins, registryLogins } = planned.plan
-  return finish(
-    `moved to ${far.name} with ${counted(moving.length, 'rule')}, ${counted(stacks.length - unmoved.size, 'stack')} and ${counted(gitLogins.length + registryLogins.length, 'login')}`,
-  )
+
+  async function copyStacks(far: FarHost): Promise<string[]> {
+    const unmoved = await moveStacks(planned.stacks, remoteId, far, parts)
+    const unread = new Map<string, string>()
+    const followed = [...new Set(moving.flatMap(followedBy))].filter((stack) => !unmoved.has(stack))
+    await several(followed, atOnce, async (stack) => {
+      const why = await whyNotRead(stack, planned.stacks, far)
+      if (why !== null) unread.set(stack, why)
+    })
+    keepHere((rule) => followedBy(rule).some((stack) => unmoved.has(stack) || unread.has(stack)))
+    return [
+      ...[...unmoved].map(([stack, why]) => `${stack} and its rules stay here. ${why}`),
+      ...[...unread].map(([stack, why]) => `The rule that deploys ${stack} stays here. ${why}`),
+    ]
+  }
+
+  async function copyAlerts(far: FarHost): Promise<string[]> {
+    const disabled = await moveAlerts(planned.alerts, far)
+    const problems = moving.flatMap(({ name, when }) =>
+      when.kind === 'alert' && disabled.has(when.rule)
+        ? `“${name}” stays here, because the alert rule that triggers it is turned off on ${far.name}.`
+        : [],
+    )
+    keepHere(({ when }) => when.kind === 'alert' && disabled.has(when.rule))
+    return problems
+  }
+
+  async function handOver(far: FarHost): Promise<string[]> {
+    const result = await handovers.start(options.operationId(), far, {
+      connectionId: connection.id,
+      remoteId,
+      ruleIds: moving.map(({ id }) => id),
+      destinations: Object.fromEntries(
+        planned.destinations.map(({ destination, remoteName }) => [destination.name, remoteName]),
+      ),
+      followsLabels: planned.followsLabels,
+      heartbeat: options.heartbeat && planned.plan.heartbeat === 'moves',
+    })
+    moved = result.moved
+    return result.problems
+  }
+
+  const summary = (): string => `${counted(moved, 'rule')} moved to ${host.name}`
+  return {
+    steps: [
+      step(`Connect ${host.name} to the cluster`, connect),
+      ...(planned.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
+      step('Copy stacks and credentials', copyStacks),
+      step('Copy alert channels and alert rules', copyAlerts),
+      step('Hand over the rules', handOver),
+    ],
+    closing: {
+      done: () =>
+        problemCount === 0
+          ? summary()
+          : { state: 'failed', detail: `${summary()}, with ${counted(problemCount, 'problem')}` },
+      standing: () =>
+        handovers.describe(connection.id) ?? (moved === 0 ? 'The rules stay on this computer' : summary()),
+    },
+  }
 }
 
-/** The rule keeps its id, because its backups are marked with it. */
-async function copyRule(
-  rule: AutomationState,
-  connectionId: string,
-  { destinations, rulesThere }: Planned,
-  { client }: FarHost,
-): Promise<void> {
-  const nameThere = (name: string): string =>
-    destinations.find(({ destination }) => destination.name === name)?.remoteName ?? name
-  const actions = rule.actions.map((each) =>
-    'destination' in each ? { ...each, destination: nameThere(each.destination) } : each,
-  )
-  const draft = automationDraft.parse({ ...rule, actions, connectionId })
-  // An earlier move was interrupted between adding the rule there and removing it here.
-  if (rulesThere.some(({ id }) => id === rule.id)) await client.automation.change({ id: rule.id, to: draft })
-  else if (!rulesThere.some((other) => isSameRule(draft, other) && (other.on || !rule.on)))
-    await client.automation.add({ ...draft, keepId: rule.id })
-}
+/** @param run returns the problems that do not prevent later steps */
+export const moveStep = (title: string, run: (signal: AbortSignal) => Promise<string[]>): Step => ({
+  title,
+  async *take(_, signal) {
+    yield { detail: '' }
+    return await run(signal).then(
+      (problems): Outcome => ({
+        state: problems.length === 0 ? 'done' : 'failed',
+        detail: problems.join('\n'),
+      }),
+      (error: unknown): Outcome => {
+        if (signal.aborted) return { state: 'stopped' }
+        throw error
+      },
+    )
+  },
+})
 
 /** The location without this computer's SSH aliases and keys. */
 async function remotePlace(
@@ -291,7 +347,6 @@ async function addDestination(
   { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
   far: FarHost,
   parts: MoveParts,
-  signal: AbortSignal,
 ): Promise<void> {
   const { secrets } = parts.store
   const owner = owners.destination(name)
@@ -303,17 +358,7 @@ async function addDestination(
     place.kind === 'ssh'
       ? { place: await remotePlace(place, secrets.of(owner, place.endpoint), parts) }
       : { secretKey: secrets.one(owner) ?? undefined }
-  await trusting(() => far.client.backups.saveDestination({ ...draft, ...there }, { signal }), far, parts)
-}
-
-interface Rules {
-  readonly rules: readonly AutomationState[]
-  readonly followsLabels: boolean
-}
-
-async function rulesOf(client: Client, connectionId: string): Promise<Rules> {
-  for await (const now of client.automation.watch({ connectionId })) return now
-  return { rules: [], followsLabels: false }
+  await trusting(() => far.client.backups.saveDestination({ ...draft, ...there }), far, parts)
 }
 
 /** With a key of this computer, which the host does not get: it has one of its own. */

@@ -14,7 +14,7 @@ import { carried, type KeptStacks } from '../stacks/carriedRevisions.ts'
 import { gitServerOf, isLocalRepository, shown } from '../stacks/files/gitAddress.ts'
 import type { KeptRevision } from '../stacks/revisionTable.ts'
 import { owners } from '../store/secrets.ts'
-import type { FarHost } from './farHost.ts'
+import { isInterruption, type FarHost } from './farHost.ts'
 
 export interface StackParts extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
   readonly stacks: KeptStacks
@@ -120,7 +120,7 @@ export async function moveStacks(
       for (const revisions of inFrames(all))
         await client.alwaysOn.takeRevisions({ connectionId, swarmId, revisions })
     } catch (error) {
-      if (!(error instanceof AppError) || error.code === 'rpc.disconnected') throw error
+      if (!(error instanceof AppError) || isInterruption(error)) throw error
       failed.set(stack, [error.message, error.hint].filter(Boolean).join(' '))
     }
   }

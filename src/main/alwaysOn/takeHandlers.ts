@@ -1,12 +1,19 @@
 // The host's side of a move: takes what only the other computer had. The audit log gets names, never values.
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
 import { counted } from '../actions/consequence.ts'
 import type { Core } from '../live/core.ts'
 import type { Registries } from '../registries/registries.ts'
 import { takeRevisions, type KeptStacks } from '../stacks/carriedRevisions.ts'
+import { owners } from '../store/secrets.ts'
+import type { RuleTransfer } from './handover.ts'
+import { digestUrl, type AlertDeps } from './moveAlerts.ts'
 
 interface Parts extends Pick<Core, 'store' | 'clusters'> {
   readonly stacks: KeptStacks
+  readonly rules: RuleTransfer
+  readonly heartbeat: AlertDeps['heartbeat']
+  readonly own: () => AlertDeps['own']
   readonly adoptLogin: Registries['adopt']
 }
 
@@ -15,7 +22,13 @@ export function takeHandlers({
   clusters,
   stacks,
   adoptLogin,
-}: Parts): Pick<Handlers['alwaysOn'], 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin'> {
+  rules,
+  heartbeat,
+  own,
+}: Parts): Pick<
+  Handlers['alwaysOn'],
+  'urlDigests' | 'takeRule' | 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin'
+> {
   const record = (
     { user: who, via }: Caller,
     on: { readonly id: string; readonly name: string } | null,
@@ -36,6 +49,21 @@ export function takeHandlers({
     })
   }
   return {
+    urlDigests: async () => {
+      const channels = (await own().alerts.rules()).channels.flatMap(({ id }) => {
+        const url = store.secrets.one(owners.alertChannel(id))
+        return url === null ? [] : [[id, digestUrl(url)] as const]
+      })
+      const url = heartbeat.url()
+      return { channels: Object.fromEntries(channels), heartbeat: url === null ? null : digestUrl(url) }
+    },
+    takeRule: async (moved, { caller }) => {
+      const connection = clusters.connection(moved.rule.connectionId)
+      if (connection.readOnly)
+        throw new AppError('connection.readOnly', `${connection.name} is read-only on the host.`)
+      rules.import(moved)
+      record(caller, connection, moved.rule.name, 'rule moved here')
+    },
     newestRevisions: async ({ swarmId }) =>
       stacks.revisions.newest(swarmId).map(({ stack, at }) => ({ stack, at })),
     takeRevisions: async ({ connectionId, swarmId, revisions }, { caller }) => {

@@ -109,7 +109,9 @@ describe('a viewer', () => {
         "alwaysOn.get",
         "alwaysOn.wire",
         "alwaysOn.plan",
+        "alwaysOn.urlDigests",
         "alwaysOn.newestRevisions",
+        "heartbeat.get",
       ]
     `)
   })
@@ -154,6 +156,7 @@ describe('an operator', () => {
         "swarm.rotateCa",
         "swarm.renewAddress",
         "swarm.restore",
+        "alwaysOn.move",
       ]
     `)
     const { ask } = await person('operator')
@@ -524,6 +527,7 @@ const app1 = { app_name: 'blog', github_url: 'https://git.example/blog' }
 const swarmAt = { advertiseAddr: '10.0.0.1' }
 /** What each route takes that does not do with nothing. */
 const bodies: Readonly<Record<string, unknown>> = {
+  'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
   'POST /api/backups/accept-size': { dataId: 'database:auth_db' },
   'POST /api/automation': {

@@ -8,7 +8,7 @@ export function appHandlers(
   deps: AppDeps,
   { secrets, connections }: Pick<Store, 'secrets' | 'connections'>,
   background: Pick<Lease, 'held' | 'holder'> | null,
-  alwaysOn: () => { readonly name: string; readonly here: boolean } | null,
+  alwaysOn: () => { readonly name: string; readonly here: boolean; readonly reachable?: boolean } | null,
 ): Handlers['app'] {
   /** Whose password it is, as the user knows it. */
   function nameOf(owner: string): string {
@@ -17,6 +17,7 @@ export function appHandlers(
     if (connection !== undefined) return connection.name
     if (kind === 'registry') return owner.slice('registry:'.length)
     if (kind === 'alertChannel') return 'a webhook for alerts'
+    if (kind === 'heartbeat') return 'the heartbeat'
     return kind === 'share' ? 'a file share' : 'a cluster setup'
   }
   const since = new Date().toISOString()

@@ -13,6 +13,7 @@ import { automationRoutes } from './restAutomation.ts'
 import { backupRoutes } from './restBackups.ts'
 import { clusterRoutes } from './restCluster.ts'
 import { connectionRoutes } from './restConnections.ts'
+import { heartbeatRoutes } from './restHeartbeat.ts'
 import { machineRoutes } from './restMachines.ts'
 import { metricsRoutes } from './restMetrics.ts'
 import { networkTestRoutes } from './restNetworkTest.ts'
@@ -33,6 +34,7 @@ export const routes: readonly Route[] = [
   ...backupRoutes,
   ...connectionRoutes,
   ...peopleRoutes,
+  ...heartbeatRoutes,
   ...clusterRoutes,
   ...machineRoutes,
   ...swarmRoutes,

@@ -33,6 +33,8 @@ export function restOf(operation: Operation, state: ClusterState | null): Rest {
     return { ...leftByForcing(operation), undo }
   }
   if (action.kind === 'app.deploy') return restOfDeploy(action, undo, state)
+  if (action.kind === 'alwaysOn.move')
+    return { detail: 'Rules stay on this computer unless the host confirms them', undo }
   if (!emptiesNode(operation)) {
     return { detail: 'What had not begun was left out', undo }
   }

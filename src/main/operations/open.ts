@@ -57,6 +57,7 @@ export function openOperations(
   const stopPuttingBack = putBackSecondTasks({ book, clusters, operations, log, caller: self })
   return {
     operations,
+    journal: unfinished,
     tools: ({ id }: ActionTools['connection']) => ({
       secondTasks: {
         note: (task: Parameters<NotedTasks['note']>[0]) => book.note(id, task),

@@ -122,7 +122,8 @@ export class Operations {
     const scaled = new ScaledServices()
     let accepted: Accepted
     try {
-      if (readOnly)
+      // A move changes the always-on host, not the cluster.
+      if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
       const connecting = AbortSignal.any([signal, work.signal])
       const engine = await engineFor(action, () => clusters.engine(connectionId, connecting))

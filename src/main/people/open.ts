@@ -28,7 +28,7 @@ export function openPeople(
   { deps, store, clusters }: Core,
   things: Things,
   volumes: Sources['volumes'],
-  rules: TokenRules = { byToken: () => new Map(), disableOrphaned: () => {} },
+  rules: TokenRules,
 ) {
   const find: Find = (thing, ids) => {
     const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
@@ -63,14 +63,12 @@ export function openPeople(
       isStart: true,
       rules: [],
     },
-    ...people
-      .list()
-      .map((each) => ({
-        ...each,
-        isYou: each.id === access?.id,
-        isStart: false,
-        rules: owned.get(each.id) ?? [],
-      })),
+    ...people.list().map((each) => ({
+      ...each,
+      isYou: each.id === access?.id,
+      isStart: false,
+      rules: owned.get(each.id) ?? [],
+    })),
   ]
   const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
     const entry = { connectionId: null, connectionName: '', who, via, what, target, text }

@@ -3,6 +3,7 @@
 import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import type { ZodType } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { migrate, schemaVersion } from './migrations.ts'
 
@@ -62,6 +63,35 @@ export function inStore<T>(what: string, work: () => T): T {
     throw new AppError('store.failed', `The database could not ${what}: ${reasonOf(error)}.`, {
       cause: error,
     })
+  }
+}
+
+/** Commits `write` as one transaction that survives a power cut. Use it before another machine acts on the result. */
+export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
+  database.exec('PRAGMA synchronous = FULL')
+  try {
+    database.exec('BEGIN IMMEDIATE')
+    const result = write()
+    database.exec('COMMIT')
+    return result
+  } finally {
+    if (database.isTransaction) database.exec('ROLLBACK')
+    database.exec('PRAGMA synchronous = NORMAL')
+  }
+}
+
+/** One JSON value in the table `documents`. A value that does not match the schema reads as null. */
+export function storedDocument<T>(database: DatabaseSync, name: string, schema: ZodType<T>) {
+  return {
+    read: (): T | null =>
+      inStore(`read the ${name}`, () => {
+        const text = database.prepare('SELECT document FROM documents WHERE name = ?').get(name)?.['document']
+        return typeof text === 'string' ? (schema.safeParse(JSON.parse(text)).data ?? null) : null
+      }),
+    write: (value: T | null): void =>
+      inStore(`save the ${name}`, () => {
+        database.prepare('INSERT OR REPLACE INTO documents VALUES (?, ?)').run(name, JSON.stringify(value))
+      }),
   }
 }
 

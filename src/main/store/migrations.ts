@@ -331,6 +331,25 @@ const steps: readonly string[] = [
     PRIMARY KEY (connection_id, service_id)
   ) STRICT;
   `,
+  // Recovery state of operations, small JSON documents by name, and alerts that belong to no cluster.
+  `
+  ALTER TABLE unfinished_operations ADD COLUMN recovery TEXT;
+  CREATE TABLE documents (name TEXT PRIMARY KEY, document TEXT NOT NULL) STRICT, WITHOUT ROWID;
+  ALTER TABLE alerts RENAME TO cluster_alerts;
+  CREATE TABLE alerts (
+    id INTEGER PRIMARY KEY,
+    connection_id TEXT REFERENCES connections (id) ON DELETE CASCADE,
+    key TEXT NOT NULL,
+    since TEXT NOT NULL,
+    ended_at TEXT,
+    muted_until TEXT,
+    document TEXT NOT NULL,
+    told TEXT NOT NULL DEFAULT '{}'
+  ) STRICT;
+  INSERT INTO alerts SELECT id, connection_id, key, since, ended_at, muted_until, document, told FROM cluster_alerts;
+  DROP TABLE cluster_alerts;
+  CREATE INDEX alerts_of_a_cluster ON alerts (connection_id, ended_at);
+  `,
 ]
 
 /** The version this release writes. */

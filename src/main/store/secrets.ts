@@ -34,6 +34,8 @@ export const owners = {
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,
   /** What deliveries to a cluster's webhook are signed with, as hop 0. */
   webhook: (connectionId: string): string => `webhook:${connectionId}`,
+  /** The URL of the heartbeat, as hop 0. */
+  heartbeat: (heartbeatId: string): string => `heartbeat:${heartbeatId}`,
   /** Of the login on the always-on host. */
   alwaysOn: 'alwaysOn',
   /** The password of a CIFS share's profile, as hop 0. */

@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { highestRole, type Need, type Role } from '../access.ts'
 import { allParts, type Parts } from '../stackParts.ts'
+import { moveToHost } from './alwaysOn.ts'
 import * as apps from './apps.ts'
 import * as backups from './backups.ts'
 import * as cluster from './cluster.ts'
@@ -101,6 +102,7 @@ const all = [
   cluster.startEngine,
   cluster.renewAddress,
   cluster.restoreSwarm,
+  moveToHost,
 ] as const
 
 type SchemasOf<List extends readonly { readonly schema: unknown }[]> = {

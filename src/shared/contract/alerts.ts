@@ -21,7 +21,7 @@ export const alertsContract = {
   }),
   /**
    * What began or ended on any cluster but the demo from now on, in words for a notification.
-   * `connectionId` is null for the notice that this computer is offline.
+   * `connectionId` is null for notices about this computer or Swarmdeck itself.
    */
   news: stream(
     'lossless',

@@ -1,6 +1,14 @@
 // The desktop's always-on host: reached over SSH, where Swarmdeck runs as a service.
 import { z } from 'zod'
-import { alwaysOnHost, alwaysOnMove, carriedRevision, relayed } from '../model/alwaysOn.ts'
+import {
+  alwaysOnHost,
+  alwaysOnMove,
+  carriedRevision,
+  heartbeat,
+  heartbeatInput,
+  movedRule,
+  relayed,
+} from '../model/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/registry.ts'
 import { command, query, stream } from './define.ts'
@@ -22,8 +30,14 @@ export const alwaysOnContract = {
   open: command(z.void(), z.void(), admin),
   /** What moving each cluster would do. Changes nothing. Errors: as `attach`. */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
-  /** Adds one cluster there, with its passwords, stacks and logins, and moves its rules. @returns what did not work, as `node4: …` */
-  move: command(z.object({ connectionId: z.string().min(1) }), z.array(z.string()), admin),
+  /** On the host: digests of its secret URLs, so that a move can recognize them without reading them. */
+  urlDigests: query(
+    z.void(),
+    z.object({ channels: z.record(z.string(), z.string()), heartbeat: z.string().nullable() }),
+    admin,
+  ),
+  /** On the host: saves a rule under its id, with its state and runs. Errors: `connection.readOnly`, `engine.conflict` */
+  takeRule: command(movedRule, z.void(), admin),
   /** On the host: when the newest revision of each stack began. */
   newestRevisions: query(
     z.object({ swarmId: z.string() }),
@@ -46,4 +60,14 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
+}
+
+export const heartbeatContract = {
+  /** Null if none is set. */
+  get: query(z.void(), heartbeat.nullable(), admin),
+  /** Replaces the URL. The first request follows within a few seconds. */
+  set: command(heartbeatInput, heartbeat, admin),
+  remove: command(z.void(), z.void(), admin),
+  /** Sends one request now. Errors: `engine.notFound` if none is set, `alert.undelivered` */
+  test: command(z.void(), heartbeat, admin),
 }

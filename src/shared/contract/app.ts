@@ -42,7 +42,14 @@ export const appContract = {
       /** Whether it is this one. */
       here: z.boolean(),
       /** The machine where Swarmdeck runs as a service: this one (`here`), or the one that was chosen in the settings. */
-      alwaysOn: z.object({ name: z.string(), here: z.boolean() }).nullable(),
+      alwaysOn: z
+        .object({
+          name: z.string(),
+          here: z.boolean(),
+          /** Whether the chosen host responded to the last check. Absent before the first check. */
+          reachable: z.boolean().optional(),
+        })
+        .nullable(),
     }),
     { clusters: 'none', stacks: ofNoStack },
   ),

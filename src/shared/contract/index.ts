@@ -2,7 +2,7 @@
 import type { Access } from '../access.ts'
 import { actionsContract } from './actions.ts'
 import { alertsContract } from './alerts.ts'
-import { alwaysOnContract } from './alwaysOn.ts'
+import { alwaysOnContract, heartbeatContract } from './alwaysOn.ts'
 import { appContract } from './app.ts'
 import { appsContract } from './apps.ts'
 import { automationContract } from './automation.ts'
@@ -64,6 +64,7 @@ export const contract = {
   setup: setupContract,
   people: peopleContract,
   alwaysOn: alwaysOnContract,
+  heartbeat: heartbeatContract,
 } satisfies Contract
 
 export type AppContract = typeof contract

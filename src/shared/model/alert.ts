@@ -3,6 +3,9 @@ import { z } from 'zod'
 import { parts, type Part, type Parts } from '../stackParts.ts'
 import { healthReason } from './cluster.ts'
 
+/** The `connectionId` of alerts about Swarmdeck itself. They are sent once, and listed with every cluster. */
+export const NO_CLUSTER = ''
+
 export const alertRule = z.object({
   id: z.string().regex(/^\S{1,64}$/),
   name: z.string().trim().min(1, 'Enter a name.').max(100),
@@ -22,6 +25,8 @@ export const alertRule = z.object({
     z.object({ kind: z.literal('failed'), what: z.enum(['deploy', 'operation', 'automation']) }),
     /** The cluster was connected, and is no longer. */
     z.object({ kind: z.literal('away') }),
+    /** About Swarmdeck itself: its always-on host is unreachable, its heartbeat fails, or it was down before this start. */
+    z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime']) }),
   ]),
   /** So long it must last before anybody is told. */
   minutes: z.number().int().min(0).max(1440, 'Enter at most 1440 minutes.'),
@@ -85,7 +90,7 @@ const channelParts = {
 const commandLine = z.string().trim().min(1, 'Enter a command.').max(4000)
 
 export const channelDraft = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('webhook'), ...channelParts, target: webAddress }),
+  z.object({ kind: z.literal('webhook'), ...channelParts, target: webAddress, quiet: quietHours.nullish() }),
   z.object({ kind: z.literal('command'), ...channelParts, target: commandLine }),
 ])
 export type ChannelDraft = z.infer<typeof channelDraft>

@@ -1,6 +1,7 @@
 // The always-on host of a desktop: another machine where Swarmdeck runs as a service.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
+import { automationRule, automationRun } from './automation.ts'
 import { endpoint } from './connection.ts'
 import { stackRevision } from './stack.ts'
 
@@ -38,6 +39,18 @@ export const alwaysOnMove = z.object({
   registryLogins: z.array(z.string()),
   /** Destinations of backups that are added there for these rules, with their keys and passphrases. */
   destinations: z.array(z.string()),
+  /** Webhooks that are copied to the host. They stay here too. */
+  channels: z.array(z.string()),
+  /** Channels that cannot work on the host. */
+  localChannels: z.array(z.object({ name: z.string(), why: z.string() })),
+  /** Alert rules that are copied, because those channels or the moving rules depend on them. */
+  alertRules: z.array(z.string()),
+  /** Alert rules that were edited on the host, and keep the host's settings. */
+  keptAlertRules: z.array(z.string()),
+  /** False if, after the move, a rule that fails on the host reaches no channel. */
+  notifies: z.boolean(),
+  /** `hostHasOwn` and `local`: it stays here. */
+  heartbeat: z.enum(['none', 'moves', 'hostHasOwn', 'local']),
   /** Whether passwords go along. */
   passwords: z.boolean(),
   /** Logins that accept the key of the host afterwards, as in `root@10.20.0.11`. */
@@ -46,6 +59,29 @@ export const alwaysOnMove = z.object({
   obstacle: z.string().nullable(),
 })
 export type AlwaysOnMove = z.infer<typeof alwaysOnMove>
+
+/** A rule on its way to the host. Runs are part of its state: they record which commits were already tried. */
+export const movedRule = z.object({
+  rule: automationRule,
+  nextAt: z.iso.datetime().nullable(),
+  /** Oldest first. */
+  runs: z.array(automationRun),
+})
+export type MovedRule = z.infer<typeof movedRule>
+
+export const heartbeatInput = z.object({
+  url: z.url({ protocol: /^https?$/, error: 'Enter a URL that starts with https:// or http://.' }).max(2000),
+})
+
+export const heartbeat = z.object({
+  /** Only the host is shown, because the URL is a secret. */
+  host: z.string(),
+  /** `error` is null if the request succeeded. */
+  last: z.object({ at: z.iso.datetime(), error: z.string().nullable() }).nullable(),
+  /** Consecutive failed requests. */
+  failures: z.number().int(),
+})
+export type Heartbeat = z.infer<typeof heartbeat>
 
 /** A revision on its way to the host. It holds secrets, and goes from main to main only. */
 export const carriedRevision = z.object({

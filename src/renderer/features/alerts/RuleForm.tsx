@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { RulePreview } from './RulePreview.tsx'
-import { findingWords } from './ruleWords.ts'
+import { findingWords, selfLabels } from './ruleWords.ts'
 import { useRuleChange } from './useAlerts.ts'
 import form from '../../ui/DialogForm.module.css'
 
@@ -32,6 +32,7 @@ const kinds = [
   { value: 'automation', label: 'A rule of Automation or a backup failed' },
   { value: 'operation', label: 'Another operation failed' },
   { value: 'away', label: 'The cluster is out of reach' },
+  ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
 ]
 /** What the form calls a figure, and what a rule does. */
 const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
@@ -42,7 +43,7 @@ const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' |
   serviceMemory: { of: 'service', figure: 'memory' },
 }
 function choiceOf(when: AlertRule['when']): string {
-  if (when.kind === 'failed') return when.what
+  if (when.kind === 'failed' || when.kind === 'self') return when.what
   if (when.kind !== 'figure') return when.kind
   const { of, figure } = when
   return (
@@ -86,7 +87,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           ? { kind, findings }
           : kind === 'away'
             ? { kind }
-            : { kind: 'failed', what: kind },
+            : { kind: kind in selfLabels ? 'self' : 'failed', what: kind },
   }
   const read = alertRule.safeParse(draft)
   const preview = alertRule.safeParse({ ...draft, name: 'preview', channels: [] })
@@ -148,7 +149,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
         onChange={setMinutes}
         error={wrong('minutes')}
       />
-      {kind !== 'away' && (
+      {kind !== 'away' && !(kind in selfLabels) && (
         <TagsInput
           label="Only on"
           description="Names of nodes, services or stacks. Empty: on all."

@@ -42,8 +42,15 @@ const failedWords = {
   operation: 'another operation failed',
 } as const
 
+export const selfLabels = {
+  host: 'The always-on host is unreachable',
+  heartbeat: 'The heartbeat is failing',
+  downtime: 'Swarmdeck on a server starts after an outage',
+} as const
+
 function whatOf(when: AlertRule['when']): string {
   if (when.kind === 'away') return 'the cluster is out of reach'
+  if (when.kind === 'self') return selfLabels[when.what]
   if (when.kind === 'failed') return failedWords[when.what]
   if (when.kind === 'finding')
     return when.findings.map((finding) => findingWords[finding] ?? finding).join(', or ')

@@ -81,7 +81,7 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
             label: 'State',
             value:
               running === null ? (
-                <StatusWord status="bad">Out of reach</StatusWord>
+                <StatusWord status="bad">Unreachable</StatusWord>
               ) : (
                 <StatusWord status="ok">
                   Running for <RelativeTime at={running.since} />

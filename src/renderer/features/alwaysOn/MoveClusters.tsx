@@ -1,9 +1,12 @@
 // Takes clusters with their rules to the always-on host: first what that does to each, then one after the other.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useRef, useState } from 'react'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useOperations } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -11,10 +14,13 @@ import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { tellFailure } from '../connections/tellFailure.ts'
+import { operationStatus } from '../operations/operationStatus.ts'
+import { OperationSteps } from '../operations/OperationSteps.tsx'
+import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
 import classes from './AlwaysOn.module.css'
 
-type Outcome = { readonly state: 'moving' } | { readonly state: 'done'; readonly troubles: readonly string[] }
+type Outcome = { readonly operationId: string } | { readonly error: AppErrorData }
 
 interface MoveClustersProps {
   /** Its name. */
@@ -34,21 +40,30 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
   })
   const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map())
+  const [phase, setPhase] = useState<'choosing' | 'moving' | 'stopping' | 'done'>('choosing')
+  const [withHeartbeat, setWithHeartbeat] = useState(true)
+  const stop = useRef(new AbortController())
   const wanted = (plans.data ?? []).filter((each) => isOffered(each) && !left.has(each.connectionId))
-  const isMoving = [...outcomes.values()].some(({ state }) => state === 'moving')
-  const isDone = outcomes.size > 0 && !isMoving
 
   const move = async () => {
+    const { signal } = stop.current
     control.hold(true)
+    setPhase('moving')
     for (const { connectionId } of wanted) {
-      setOutcomes((before) => new Map(before).set(connectionId, { state: 'moving' }))
-      const troubles = await client.alwaysOn
-        .move({ connectionId })
-        .catch((error: unknown) => [errorData(error).message])
-      setOutcomes((before) => new Map(before).set(connectionId, { state: 'done', troubles }))
+      if (signal.aborted) break
+      const show = (outcome: Outcome) => setOutcomes((before) => new Map(before).set(connectionId, outcome))
+      try {
+        const action = { kind: 'alwaysOn.move', heartbeat: withHeartbeat } as const
+        const { id } = await client.actions.run({ connectionId, action })
+        show({ operationId: id })
+        await waitForEnd(client, id, signal)
+      } catch (error) {
+        show({ error: errorData(error) })
+      }
     }
+    setPhase('done')
     control.hold(false)
-    await cache.invalidateQueries({ queryKey: keys.audits })
+    await Promise.all([keys.audits, HEARTBEAT_KEY].map((queryKey) => cache.invalidateQueries({ queryKey })))
   }
   return (
     <div className={classes.content}>
@@ -65,9 +80,9 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
           <li key={plan.connectionId}>
             <Checkbox
               label={plan.name}
-              description={<Effects plan={plan} host={host} />}
+              description={!outcomes.has(plan.connectionId) && <Effects plan={plan} host={host} />}
               checked={isOffered(plan) && !left.has(plan.connectionId)}
-              disabled={!isOffered(plan) || outcomes.size > 0}
+              disabled={!isOffered(plan) || phase !== 'choosing'}
               onChange={({ currentTarget: { checked } }) => {
                 const next = new Set(left)
                 if (checked) next.delete(plan.connectionId)
@@ -79,19 +94,36 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
           </li>
         ))}
       </ul>
+      {phase === 'choosing' && wanted.length > 0 && (
+        <Notifications plans={wanted} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
+      )}
       <div className={classes.end}>
-        {!isDone && (
-          <Button variant="default" size="md" disabled={isMoving} onClick={control.close}>
-            Cancel
+        {phase === 'choosing' && (
+          <>
+            <Button variant="default" size="md" onClick={control.close}>
+              Cancel
+            </Button>
+            <Button size="md" disabled={wanted.length === 0} onClick={() => void move()}>
+              Move {formatPlural(wanted.length, 'cluster')}
+            </Button>
+          </>
+        )}
+        {(phase === 'moving' || phase === 'stopping') && (
+          <Button
+            variant="default"
+            size="md"
+            loading={phase === 'stopping'}
+            onClick={() => {
+              setPhase('stopping')
+              stop.current.abort()
+            }}
+          >
+            Stop
           </Button>
         )}
-        {isDone ? (
+        {phase === 'done' && (
           <Button size="md" onClick={control.close}>
             Done
-          </Button>
-        ) : (
-          <Button size="md" loading={isMoving} disabled={wanted.length === 0} onClick={() => void move()}>
-            Move {formatPlural(wanted.length, 'cluster')}
           </Button>
         )}
       </div>
@@ -99,9 +131,75 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
   )
 }
 
-const isOffered = ({ obstacle, isThere, rules, stacks, gitLogins, registryLogins }: AlwaysOnMove): boolean =>
-  obstacle === null &&
-  (!isThere || [rules, stacks, gitLogins, registryLogins].some(({ length }) => length > 0))
+/** Stops the operation if `signal` aborts, and still waits for its end. */
+async function waitForEnd(client: Client, operationId: string, signal: AbortSignal): Promise<void> {
+  const stop = () => void client.actions.detach({ operationId }).catch(tellFailure)
+  if (signal.aborted) stop()
+  signal.addEventListener('abort', stop)
+  try {
+    for await (const { reset, operations, removed } of client.actions.watch()) {
+      const operation = operations.find(({ id }) => id === operationId)
+      if (operation === undefined ? reset || removed.includes(operationId) : operation.state !== 'running')
+        return
+    }
+  } finally {
+    signal.removeEventListener('abort', stop)
+  }
+}
+
+const isOffered = (plan: AlwaysOnMove): boolean => {
+  const { obstacle, isThere, heartbeat, rules, stacks, gitLogins, registryLogins, channels } = plan
+  const lists = [rules, stacks, gitLogins, registryLogins, channels, plan.alertRules]
+  return obstacle === null && (!isThere || heartbeat === 'moves' || lists.some(({ length }) => length > 0))
+}
+
+interface NotificationsProps {
+  readonly plans: readonly AlwaysOnMove[]
+  readonly host: string
+  readonly heartbeat: boolean
+  readonly onHeartbeat: (moves: boolean) => void
+}
+
+/** Channels, alert rules and the heartbeat are shared by all clusters, so they are shown once. */
+function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsProps) {
+  const [first] = plans
+  if (first === undefined) return null
+  const merged = (key: 'channels' | 'alertRules' | 'keptAlertRules'): string =>
+    [...new Set(plans.flatMap((plan) => plan[key]))].join(', ')
+  const lines = [
+    merged('channels') &&
+      `Webhooks that are copied: ${merged('channels')}. They also stay here, so both machines report a cluster’s alerts while this computer is on.`,
+    merged('alertRules') && `Alert rules that are copied: ${merged('alertRules')}.`,
+    merged('keptAlertRules') && `${host} keeps its own settings for: ${merged('keptAlertRules')}.`,
+    ...first.localChannels.map(({ name, why }) => `Only on this computer: ${name} (${why}).`),
+    first.heartbeat === 'hostHasOwn' && `The heartbeat stays here, because ${host} has its own.`,
+    first.heartbeat === 'local' && 'The heartbeat stays here, because its URL leads to this computer.',
+    first.heartbeat === 'none' && `To learn when ${host} itself stops, set a heartbeat in its settings.`,
+  ].filter(Boolean)
+  return (
+    <section className={classes.notifications} aria-label="Notifications">
+      <strong>Notifications</strong>
+      {lines.length > 0 && <p className={classes.effects}>{lines.join('\n')}</p>}
+      {first.heartbeat === 'moves' && (
+        <Checkbox
+          label="Move the heartbeat"
+          description={`${host} sends it and this computer stops, so it fails when ${host} is down.`}
+          checked={heartbeat}
+          onChange={({ currentTarget }) => onHeartbeat(currentTarget.checked)}
+        />
+      )}
+      {plans.some(({ notifies }) => !notifies) && (
+        <div className={classes.trouble} role="alert">
+          <StatusGlyph status="warn" size={14} />
+          <span>
+            Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
+            Alerts page, here before the move or on {host} afterward.
+          </span>
+        </div>
+      )}
+    </section>
+  )
+}
 
 function Effects({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: string }) {
   const {
@@ -136,17 +234,25 @@ function Effects({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: s
 }
 
 function Result({ outcome }: { readonly outcome: Outcome | undefined }) {
+  const operations = useOperations()
   if (outcome === undefined) return null
-  if (outcome.state === 'moving') return <StatusWord status="busy">Moving</StatusWord>
-  if (outcome.troubles.length === 0) return <StatusWord status="ok">Moved</StatusWord>
+  if ('error' in outcome) return <ErrorNotice error={outcome.error} />
+  const operation = operations.find(({ id }) => id === outcome.operationId)
+  if (operation === undefined) return null
+  const { state, detail, error } = operation
   return (
-    <div className={classes.troubles}>
-      {outcome.troubles.map((trouble) => (
-        <div key={trouble} className={classes.trouble}>
-          <StatusGlyph status="warn" size={14} />
-          <span>{trouble}</span>
-        </div>
-      ))}
+    <div className={classes.result}>
+      <OperationSteps operation={operation} />
+      {state === 'failed' && error !== null ? (
+        <ErrorNotice error={error} />
+      ) : (
+        state !== 'running' && (
+          <div className={classes.trouble}>
+            <StatusGlyph status={operationStatus(operation).status} size={14} />
+            <span>{detail}</span>
+          </div>
+        )
+      )}
     </div>
   )
 }

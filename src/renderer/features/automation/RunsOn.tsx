@@ -27,13 +27,19 @@ export function RunsOn({ missed, children }: { readonly missed: number; readonly
           Runs on <b>{alwaysOn.name}</b>, always on
         </StatusWord>
       ) : (
-        <StatusWord status={alwaysOn === null ? 'warn' : 'idle'}>
+        <StatusWord status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
           These rules run only while {other ?? 'Swarmdeck'} is running on this machine.
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
-          {alwaysOn !== null && (
+          {alwaysOn?.reachable === true && (
             <>
               {' '}
-              Rules on <b>{alwaysOn.name}</b> always run.
+              Rules on <b>{alwaysOn.name}</b> run without it.
+            </>
+          )}
+          {alwaysOn?.reachable === false && (
+            <>
+              {' '}
+              <b>{alwaysOn.name}</b> is unreachable, so its rules may not be running.
             </>
           )}
         </StatusWord>

@@ -23,6 +23,8 @@ export function againOf({ action, target, state }: Operation): ActionInput | nul
       }
     case 'swarm.backup':
       return { kind: 'swarm.backup', node: target.id ?? action.node }
+    case 'alwaysOn.move':
+      return action
     default:
       return null
   }

@@ -13,6 +13,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { PageHead } from '../../ui/PageHead.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { AlwaysOnPanel } from '../alwaysOn/AlwaysOnPanel.tsx'
+import { HeartbeatPanel } from '../alwaysOn/HeartbeatPanel.tsx'
 import { useMayAttach } from '../alwaysOn/useMayAttach.ts'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
@@ -54,6 +55,7 @@ export function SettingsPage() {
         <Appearance />
         {desktop !== null && <DesktopPanel client={desktop.client} />}
         {useMayAttach() && <AlwaysOnPanel />}
+        {app?.role === 'admin' && <HeartbeatPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
         {app?.host === 'desktop' && <Panel title="People and tokens">Only you use this Swarmdeck.</Panel>}
         {isWhole && (

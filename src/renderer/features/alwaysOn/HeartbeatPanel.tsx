@@ -1,0 +1,142 @@
+// The URL that Swarmdeck requests every minute, and the result of the last request.
+import { Button, TextInput } from '@mantine/core'
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useState, type FormEvent } from 'react'
+import type { Heartbeat } from '../../../shared/model/alwaysOn.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/followStream.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { FactList } from '../../ui/FactList.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusWord } from '../../ui/StatusWord.tsx'
+import { tellFailure } from '../connections/tellFailure.ts'
+import classes from './AlwaysOn.module.css'
+
+export const HEARTBEAT_KEY = ['heartbeat'] as const
+const POLL_INTERVAL_MS = 5_000
+
+export function HeartbeatPanel() {
+  const client = useClient()
+  const cache = useQueryClient()
+  const [isEditing, setEditing] = useState(false)
+  const heartbeat = useQuery({
+    queryKey: HEARTBEAT_KEY,
+    queryFn: ({ signal }) => client.heartbeat.get(undefined, { signal }),
+    refetchInterval: POLL_INTERVAL_MS,
+  })
+  const onSettled = () => cache.invalidateQueries({ queryKey: HEARTBEAT_KEY })
+  const test = useMutation({
+    mutationFn: () => client.heartbeat.test(),
+    onError: (error) => {
+      // A failed request is shown as the last result.
+      if (errorData(error).code !== 'alert.undelivered') tellFailure(error)
+    },
+    onSettled,
+  })
+  const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: tellFailure, onSettled })
+  const { data } = heartbeat
+  return (
+    <Panel
+      title="Heartbeat"
+      action={
+        data !== undefined &&
+        !isEditing && (
+          <Button size="xs" variant="default" onClick={() => setEditing(true)}>
+            {data === null ? 'Set URL…' : 'Change URL…'}
+          </Button>
+        )
+      }
+    >
+      <div className={classes.content}>
+        <p>
+          While it runs rules, Swarmdeck requests a URL every minute. A monitor such as Healthchecks.io or
+          Uptime Kuma notifies you when the requests stop.
+        </p>
+        {heartbeat.isError && (
+          <ErrorNotice error={errorData(heartbeat.error)} onRetry={() => void heartbeat.refetch()} />
+        )}
+        {isEditing && <UrlForm onSaved={onSettled} onClose={() => setEditing(false)} />}
+        {data && !isEditing && (
+          <>
+            <FactList
+              facts={[
+                { label: 'Sent to', value: data.host },
+                { label: 'Last request', value: <LastResult heartbeat={data} /> },
+              ]}
+            />
+            <div className={classes.buttons}>
+              <Button variant="default" loading={test.isPending} onClick={() => test.mutate()}>
+                Send a test
+              </Button>
+              <Button
+                variant="subtle"
+                color="gray"
+                loading={remove.isPending}
+                onClick={() => remove.mutate()}
+              >
+                Remove heartbeat
+              </Button>
+            </div>
+          </>
+        )}
+      </div>
+    </Panel>
+  )
+}
+
+function LastResult({ heartbeat: { last, failures } }: { readonly heartbeat: Heartbeat }) {
+  if (last === null) return <StatusWord status="idle">Not sent yet</StatusWord>
+  const time = <RelativeTime at={last.at} suffix="ago" />
+  if (last.error === null) return <StatusWord status="ok">Succeeded {time}</StatusWord>
+  return (
+    <>
+      <StatusWord status="bad">
+        Failed {time}
+        {failures > 1 && `, ${failures} times in a row`}
+      </StatusWord>
+      <p>{last.error}</p>
+    </>
+  )
+}
+
+function UrlForm({
+  onSaved,
+  onClose,
+}: {
+  readonly onSaved: () => Promise<void>
+  readonly onClose: () => void
+}) {
+  const client = useClient()
+  const [url, setUrl] = useState('')
+  const save = useMutation({
+    mutationFn: () => client.heartbeat.set({ url: url.trim() }),
+    onSuccess: () => onSaved().then(onClose),
+  })
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    save.mutate()
+  }
+  return (
+    <form className={classes.content} onSubmit={submit} noValidate>
+      <TextInput
+        label="Heartbeat URL"
+        description="Stored like a password. Only its host is shown afterward."
+        placeholder="https://hc-ping.com/…"
+        autoComplete="off"
+        autoFocus
+        value={url}
+        onChange={(event) => setUrl(event.currentTarget.value)}
+        error={save.isError ? errorData(save.error).message : undefined}
+      />
+      <div className={classes.buttons}>
+        <Button type="submit" loading={save.isPending}>
+          Save heartbeat
+        </Button>
+        <Button variant="default" onClick={onClose}>
+          Cancel
+        </Button>
+      </div>
+    </form>
+  )
+}

@@ -1,0 +1,60 @@
+// What the move dialog and Automation say about notifications and about a host that is gone.
+import { screen } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
+import { expect, it, vi } from 'vitest'
+import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
+import { drawCluster } from '../../testCluster.tsx'
+import { RunsOn } from '../automation/RunsOn.tsx'
+import { MoveClusters } from './MoveClusters.tsx'
+
+const plan: AlwaysOnMove = {
+  connectionId: 'c1',
+  name: 'prod',
+  isThere: true,
+  rules: ['Nightly'],
+  staying: [],
+  stacks: [],
+  gitLogins: [],
+  registryLogins: [],
+  destinations: [],
+  channels: [],
+  localChannels: [{ name: 'Pager script', why: 'it runs a command on this computer' }],
+  alertRules: [],
+  keptAlertRules: [],
+  notifies: false,
+  heartbeat: 'moves',
+  passwords: false,
+  logins: [],
+  obstacle: null,
+}
+const control = { close: vi.fn(), setTitle: vi.fn(), hold: vi.fn() }
+
+it.each([true, false])('warns before a move unless somebody is notified: %s', async (notifies) => {
+  drawCluster(<MoveClusters host="server" control={control} />, {
+    answers: { 'alwaysOn.plan': () => [{ ...plan, notifies }] },
+  })
+  expect(await screen.findByRole('region', { name: 'Notifications' })).toHaveTextContent('Pager script')
+  expect(screen.queryAllByRole('alert')).toHaveLength(notifies ? 0 : 1)
+})
+
+it('keeps the heartbeat here on request', async () => {
+  const drawn = drawCluster(<MoveClusters host="server" control={control} />, {
+    answers: { 'alwaysOn.plan': () => [plan] },
+  })
+  await userEvent.click(await screen.findByRole('checkbox', { name: /Move the heartbeat/ }))
+  await userEvent.click(screen.getByRole('button', { name: 'Move 1 cluster' }))
+  await vi.waitFor(() =>
+    expect(drawn.inputsOf('actions.run')).toMatchObject([
+      { action: { kind: 'alwaysOn.move', heartbeat: false } },
+    ]),
+  )
+})
+
+it.each([true, false])('says whether the host is reachable: %s', async (reachable) => {
+  const alwaysOn = { name: 'server', here: false, reachable }
+  drawCluster(<RunsOn missed={0}>{null}</RunsOn>, {
+    answers: { 'app.background': () => ({ by: 'desktop', here: true, alwaysOn }) },
+  })
+  await screen.findByText('server')
+  expect(screen.queryAllByText(/unreachable/)).toHaveLength(reachable ? 0 : 1)
+})

@@ -1,0 +1,25 @@
+import { z } from 'zod'
+import { describeAction, on } from './describe.ts'
+
+/** Adds the cluster to the always-on host, and hands its rules over. */
+export const moveToHost = describeAction(
+  z.object({
+    kind: z.literal('alwaysOn.move'),
+    /** False keeps the heartbeat on this computer. */
+    heartbeat: z.boolean().default(true),
+    /** Only finishes a handover of rules that was interrupted. */
+    resume: z.boolean().default(false),
+  }),
+  {
+    role: 'admin',
+    isShared: true,
+    verb: () => 'Move the rules of',
+    words: ({ resume }) =>
+      on('cluster')(
+        'always-on host',
+        resume ? 'Finishing the move to the always-on host' : 'Moving to the always-on host',
+        resume ? 'finish the move' : 'move the cluster and its rules',
+      ),
+    commands: () => [],
+  },
+)
