@@ -15,7 +15,7 @@ test('a service is restarted by a rule', { tag: '@demo' }, async ({ cluster, doc
   await dialog.getByRole('button', { name: 'Next' }).click()
   const schedule = dialog.getByLabel('Schedule', { exact: true })
   await schedule.fill('whenever')
-  await expect(dialog).toContainText('This is no time that Swarmdeck understands.')
+  await expect(schedule).toHaveAttribute('aria-invalid', 'true')
   await expect(dialog.getByRole('button', { name: 'Create rule' })).toBeDisabled()
   await schedule.fill('weekdays at 8')
   await expect(dialog.getByRole('list', { name: 'Next times' }).getByRole('listitem')).toHaveCount(3)
@@ -23,12 +23,16 @@ test('a service is restarted by a rule', { tag: '@demo' }, async ({ cluster, doc
 
   const row = screen.main.getByRole('row', { name: /^Active Restart / })
   await expect(row).toContainText('weekdays at 08:00')
-  await screen.button('Details below the list').click()
+  await row.getByText(/^Restart /).click()
   await screen.button('Run now').click()
   const runs = screen.main.getByRole('region', { name: /^Runs of Restart / })
-  await expect(runs.getByText('Done')).toBeVisible({ timeout: 60_000 })
-  await runs.getByText('Done').click()
+  await expect(runs.getByText('Done', { exact: true })).toBeVisible({ timeout: 60_000 })
   await expect(runs).toContainText('Restarting')
+
+  await screen.button('Edit…').click()
+  await schedule.fill('daily at 5')
+  await dialog.getByRole('button', { name: 'Save' }).click()
+  await expect(row).toContainText('daily at 05:00')
 
   await screen.main.getByRole('switch', { name: 'Run “' }).click({ force: true })
   await expect(screen.main.getByRole('row', { name: /^Off Restart / })).toBeVisible()

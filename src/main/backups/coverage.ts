@@ -51,14 +51,16 @@ interface Parts {
   readonly clusters: Pick<Clusters, 'all' | 'picture' | 'setBackups' | 'onChange'>
   readonly book: Pick<DestinationBook, 'onChange'>
   readonly store: Pick<BackupStore, 'known'>
+  /** Limits it to the clusters whose backups are in `store`. */
+  readonly serves: (connection: { readonly demo: boolean }) => boolean
 }
 
 /** Looks again when services or copies change. @returns how to stop */
-export function tellCoverage({ clusters, book, store }: Parts): () => void {
+export function tellCoverage({ clusters, book, store, serves }: Parts): () => void {
   const told = new Map<string, readonly [services: unknown, copies: unknown]>()
   const look = (): void => {
     const copies = store.known()
-    for (const connection of clusters.all()) {
+    for (const connection of clusters.all().filter(serves)) {
       const { id } = connection
       const services = clusters.picture(id)?.services
       const [before, copiesBefore] = told.get(id) ?? []

@@ -1,7 +1,12 @@
 // Backups of volumes and databases, and where their copies are kept.
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { DatabaseSync } from 'node:sqlite'
 import { backUpData } from '../../shared/actions/backups.ts'
 import type { Action } from '../../shared/actions/index.ts'
-import type { Caller } from '../../shared/contract/index.ts'
+import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isAvailable } from '../../shared/model/backupReading.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -10,6 +15,7 @@ import type { Failure } from '../alerts/failures.ts'
 import type { Core } from '../live/core.ts'
 import { backupProblems, type BackupProblem } from './backedData.ts'
 import type { Copies, KeptCopy } from './copies.ts'
+import { passingDatabase } from '../store/database.ts'
 import type { Lease } from '../store/lease.ts'
 import { tellCoverage } from './coverage.ts'
 import { tidyCutOff } from './tidyCutOff.ts'
@@ -52,8 +58,72 @@ interface ScheduledRule {
   readonly failed: string | null
 }
 
-export function openBackups({ deps, store, clusters, openHost }: Core, { tools, rules }: Parts) {
-  const book = destinationBook(store.database)
+/** The only destination of the demo: a temporary folder. */
+export const DEMO_DESTINATION = 'Demo disk'
+
+/** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
+export function openBackups(core: Core, parts: Parts) {
+  const { deps, store, clusters } = core
+  // Without background work, as in tests, the demo stands for an ordinary cluster.
+  const isSeparate = ({ demo }: { readonly demo: boolean }): boolean =>
+    demo && deps.worksInBackground === true
+  const isDemo = (connectionId: string | undefined): boolean =>
+    connectionId !== undefined && isSeparate(clusters.connection(connectionId))
+  const real = openCatalog(core, parts, store.database, (connection) => !isSeparate(connection))
+  const openDemo = () => {
+    const database = passingDatabase()
+    const catalog = openCatalog(core, parts, database, isSeparate)
+    const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
+    const ready = catalog.destinations
+      .save({ name: DEMO_DESTINATION, place: { kind: 'folder', path } }, true, core.work.signal)
+      .catch((error: unknown) =>
+        deps.log('warn', 'The demo has no destination for backups', { error: String(error) }),
+      )
+    const close = async (): Promise<void> => {
+      await catalog.close()
+      await ready
+      await rm(path, { recursive: true, force: true }).catch(() => {})
+    }
+    return { ...catalog, ready, close }
+  }
+  let demo: ReturnType<typeof openDemo> | undefined
+  const catalogOf = (connectionId: string | undefined) =>
+    isDemo(connectionId) ? (demo ??= openDemo()) : real
+  const handlersOf = async (connectionId: string | undefined): Promise<Handlers['backups']> => {
+    const catalog = catalogOf(connectionId)
+    if (catalog === demo) await demo.ready
+    return catalog.handlers
+  }
+  const handlers: Handlers['backups'] = {
+    ...real.handlers,
+    async *read(input, context) {
+      yield* (await handlersOf(input.connectionId)).read(input, context)
+    },
+    newest: async (input, context) => (await handlersOf(input.connectionId)).newest(input, context),
+    previewRetention: async (input, context) =>
+      (await handlersOf(input.connectionId)).previewRetention(input, context),
+    acceptSize: async (input, context) => (await handlersOf(input.connectionId)).acceptSize(input, context),
+    destinations: async (input, context) =>
+      (await handlersOf(input?.connectionId)).destinations(input, context),
+  }
+  return {
+    tools: (connection: ActionTools['connection'], caller: Caller) =>
+      catalogOf(connection.id).tools(connection, caller),
+    handlers: { backups: handlers },
+    failures: (connectionId: string) => (isDemo(connectionId) ? demo : real)?.failures(connectionId) ?? [],
+    background: real.background,
+    cutOff: real.cutOff,
+    close: () => Promise.all([real.close(), demo?.close()]),
+  }
+}
+
+function openCatalog(
+  { deps, store, clusters, openHost }: Core,
+  { tools, rules }: Parts,
+  database: DatabaseSync,
+  serves: (connection: { readonly demo: boolean }) => boolean,
+) {
+  const book = destinationBook(database)
   const destinations = new Destinations({
     book,
     secrets: store.secrets,
@@ -80,9 +150,13 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
         backupsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
       ),
     rulesTo: (destination) =>
-      rules().flatMap((rule) =>
-        backupsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
-      ),
+      clusters
+        .all()
+        .filter(serves)
+        .flatMap(({ id }) => rules(id))
+        .flatMap((rule) =>
+          backupsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
+        ),
   })
   /** Those that hold backups of this cluster, or are to. Where a rule failed for it, that is told. */
   const destinationFailures = (connectionId: string, stored: readonly KeptCopy[]): Failure[] => {
@@ -153,11 +227,12 @@ export function openBackups({ deps, store, clusters, openHost }: Core, { tools, 
   const stops = [
     clusters.onChange(claimLegacy),
     book.onChange(claimLegacy),
-    tellCoverage({ clusters, book, store: copies }),
+    tellCoverage({ clusters, book, store: copies, serves }),
   ]
   return {
     tools: toolsOf,
-    handlers: { backups: handlers },
+    handlers,
+    destinations,
     failures,
     background,
     /** Takes what was cut off when an earlier program ended. */

@@ -33,8 +33,8 @@ export const backupsContract = {
    * Errors: `backup.notFound`, `connection.readOnly`, those of a destination.
    */
   acceptSize: command(onConnection.extend({ dataId: z.string().min(1).max(2000) }), z.void()),
-  /** For viewers and for tokens of some clusters, addresses and logins are replaced with `hidden`. */
-  destinations: query(z.object({}).optional(), z.array(destinationState), { clusters: 'none' }),
+  /** For viewers and for tokens of some clusters, addresses and logins are replaced with `hidden`. All clusters share the destinations, except that the demo has its own. */
+  destinations: query(onConnection.partial().optional(), z.array(destinationState), { clusters: 'none' }),
   /**
    * Writes, reads and removes a small file there, then saves it. Secrets that are left out stay.
    * Errors: `input.invalid` at the field that is wrong (also for a passphrase that opens no existing backup), `object.name`, `ssh.*`.

@@ -77,12 +77,15 @@ export function ActionForm(props: ActionFormProps) {
     afterRefusal,
     hasField = children !== undefined,
   } = props
-  const [changesFile, setChangesFile] = useState(true)
+  const later = useLater(connectionId, onClose)
+  const { isEditing } = later
+  const [changesFile, setChangesFile] = useState(
+    !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
+  )
   const [wanted, known] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
     [actions, keptAs, changesFile],
   )
-  const later = useLater(connectionId, onClose)
   const { kind } = later.read.typed
   const mayRepeatAll = actions.every(mayRepeat)
   const asked = typeof isAsked === 'boolean' ? isAsked : isAsked(mayRepeatAll && kind !== 'now')
@@ -97,7 +100,7 @@ export function ActionForm(props: ActionFormProps) {
   const blocked = useDialogBlock(connectionId, actions)
   // What asks for a name to be typed wants somebody there.
   const mayBeLater = mayRepeatAll && (preview?.typedName ?? null) === null
-  const isLater = mayBeLater && kind !== 'now'
+  const isLater = isEditing || (mayBeLater && kind !== 'now')
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
   // How many there will be is not known yet.
@@ -136,20 +139,29 @@ export function ActionForm(props: ActionFormProps) {
       changed={preview?.settings?.changed ?? []}
       consequences={isByLoad ? [] : (preview?.consequences ?? [])}
       commands={isByLoad ? [] : (preview?.commands ?? [])}
-      typedName={preview?.typedName ?? null}
-      note={isLater ? 'Change it later in Automation.' : (preview?.note ?? null)}
-      confirm={isLater ? 'Create rule' : (preview?.confirm ?? props.confirm)}
+      typedName={isEditing ? null : (preview?.typedName ?? null)}
+      note={
+        isEditing
+          ? 'Nothing changes until you save the rule.'
+          : isLater
+            ? 'Change it later in Automation.'
+            : (preview?.note ?? null)
+      }
+      confirm={isEditing ? 'Apply' : isLater ? 'Create rule' : (preview?.confirm ?? props.confirm)}
       destructive={!isLater && (preview?.destructive ?? false)}
       busy={run.busy || later.busy}
-      blocked={blocked}
+      blocked={isEditing ? null : blocked}
       waiting={
-        held ||
-        isComing ||
-        preview === null ||
-        error !== null ||
-        (isLater ? later.read.when === null : consent.isMissing)
+        // A rule stays editable while its cluster is unreachable, so editing does not wait for the preview.
+        isEditing
+          ? held || settling || !asked
+          : held ||
+            isComing ||
+            preview === null ||
+            error !== null ||
+            (isLater ? later.read.when === null : consent.isMissing)
       }
-      coming={asked && !held && isComing && (settling || error === null)}
+      coming={asked && !held && (isEditing ? settling : isComing && (settling || error === null))}
       error={refusal}
       {...(run.errorTitle === undefined ? {} : { errorTitle: run.errorTitle })}
       errorAction={
@@ -165,7 +177,7 @@ export function ActionForm(props: ActionFormProps) {
     >
       {!isFieldsFirst && content}
       <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
-      {mayBeLater && (preview !== null || !asked) && (
+      {mayBeLater && !isEditing && (preview !== null || !asked) && (
         <WhenChoice
           read={later.read}
           scaled={

@@ -34,7 +34,7 @@ export function useBackAt(connectionId: string): BackAt {
         label="Scale back at"
         placeholder="never, or as in 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
-        description={isRead && text !== '' && next !== undefined && `on ${formatDay(next)}`}
+        description={isRead && text !== '' && next !== undefined && `on ${formatDay(next)} (${here})`}
         value={typed}
         onChange={(event) => setTyped(event.currentTarget.value)}
         error={error !== null && `${error.message} ${error.hint}`}

@@ -2,28 +2,27 @@
 import { Button, Menu, Switch } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { Link, useNavigate } from 'react-router'
+import { Link, useSearchParams } from 'react-router'
 import { address } from '../../api/addresses.ts'
-import type { Client } from '../../../shared/contract/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterStore, useConnectionId } from '../../api/cluster.ts'
 import { useLatest } from '../../api/useLatest.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { openDialog } from '../../ui/openDialog.tsx'
-import type { RowReason } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
+import { CronjobProposals } from './CronjobProposals.tsx'
 import { openRule } from './EditRule.tsx'
-import { NewRule } from './NewRule.tsx'
+import { openNewRule } from './NewRule.tsx'
 import { Proposals } from './Proposals.tsx'
 import { RunsOn } from './RunsOn.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RulePane } from './RulePane.tsx'
+import { reasonOf } from './ruleProblems.tsx'
 import classes from '../services/ServicesPage.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
@@ -31,38 +30,39 @@ const none: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
 const nameOf = ({ name }: RuleRow): string => name
 const byState = { column: 'state', descending: false } as const
-function reasonOf({ on, last, problem, connectionId, actions: [action] }: RuleRow): RowReason | null {
-  if (!on) return null
-  if (last?.outcome !== 'failed') {
-    if (problem !== null) return { status: 'warn', text: problem.text }
-    return last?.outcome === 'missed' ? { status: 'warn', text: `Missed: ${last.detail}` } : null
-  }
-  if (action?.kind !== 'stack.deployNewest') return { status: 'bad', text: last.detail }
-  const plan = <Link to={address.newestPlan(connectionId, action.stack, true)}>See the plan</Link>
-  return {
-    status: 'bad',
-    text: (
-      <>
-        {last.detail} {plan}
-      </>
-    ),
-  }
-}
 
-const ruleMenu = (client: Client): RowMenu<RuleRow> => ({
+const ruleMenu = (showRuns: (id: string) => void): RowMenu<RuleRow> => ({
   label: ({ name }) => `Actions on ${name}`,
-  items: (rule) => (
+  items: (rule) => <RuleMenuItems rule={rule} onShowRuns={() => showRuns(rule.id)} />,
+})
+
+function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly onShowRuns: () => void }) {
+  const client = useClient()
+  const store = useClusterStore()
+  const blocked = useRoleBlock()
+  const [action] = rule.actions
+  const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, tellFailure)
+  return (
     <>
+      <Menu.Item onClick={onShowRuns}>Show runs</Menu.Item>
       {rule.when.kind !== 'load' && (
-        <Menu.Item onClick={() => void client.automation.run({ id: rule.id }).catch(tellFailure)}>
+        <Menu.Item disabled={blocked !== null} onClick={() => void run()}>
           Run now
         </Menu.Item>
       )}
-      {!rule.fromLabels && <Menu.Item onClick={() => openRule(rule)}>Edit…</Menu.Item>}
-      {rule.fromLabels && <Menu.Label>Change the labels of the service</Menu.Label>}
+      {rule.fromLabels && action?.kind === 'service.scale' ? (
+        <Menu.Item component={Link} to={address.service(rule.connectionId, action.service)}>
+          Change the labels of {action.service}
+        </Menu.Item>
+      ) : (
+        <Menu.Item disabled={blocked !== null} onClick={() => openRule(rule, store.get())}>
+          Edit…
+        </Menu.Item>
+      )}
+      {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
     </>
-  ),
-})
+  )
+}
 
 export function AutomationPage() {
   const client = useClient()
@@ -74,17 +74,29 @@ export function AutomationPage() {
   const alerts = useAlertRules().data?.rules
   const columns = useMemo(() => ruleColumns(alerts ?? []), [alerts])
   const rows = value?.rules ?? none
-  const navigate = useNavigate()
-  const menu = useMemo(() => ruleMenu(client), [client])
   const blocked = useRoleBlock()
   const beyond = useStacksBlock()
-  const open = (rule: RuleRow) => {
-    const [action] = rule.actions
-    // Its labels are changed there.
-    if (rule.fromLabels && action?.kind === 'service.scale')
-      void navigate(address.service(connectionId, action.service))
-    else openRule(rule)
-  }
+  const [params, setParams] = useSearchParams()
+  const shownId = params.get('rule')
+  const showRuns = useCallback(
+    (id: string | null) => {
+      if (id === shownId) return
+      setParams(
+        (current) => {
+          const next = new URLSearchParams(current)
+          if (id === null) next.delete('rule')
+          else next.set('rule', id)
+          return next
+        },
+        { replace: true },
+      )
+    },
+    [shownId, setParams],
+  )
+  const menu = useMemo(() => ruleMenu(showRuns), [showRuns])
+  const followedStacks = rows.flatMap(({ when, actions: [action] }) =>
+    when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
+  )
   const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(tellFailure)
   const labels = (
     <Switch
@@ -100,11 +112,7 @@ export function AutomationPage() {
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
-        onClick={() =>
-          openDialog('New rule', ({ close, setTitle }) => (
-            <NewRule picture={store.get()} onTitle={setTitle} onClose={close} />
-          ))
-        }
+        onClick={() => openNewRule({ picture: store.get(), followedStacks })}
       >
         New rule
       </Button>
@@ -124,14 +132,18 @@ export function AutomationPage() {
         defaultSort={byState}
         reason={reasonOf}
         reasonColumn="name"
-        onOpen={open}
+        onOpen={({ id }) => showRuns(id)}
         pane={RulePane}
         menu={menu}
         paneBelow
+        paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
         note={
-          <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
-            {labels}
-          </RunsOn>
+          <>
+            <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
+              {labels}
+            </RunsOn>
+            <CronjobProposals rules={rows} />
+          </>
         }
         create={create}
         loading={value === null && error === null ? 'Reading the rules' : null}

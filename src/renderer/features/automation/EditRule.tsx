@@ -1,142 +1,418 @@
-// Edits a rule's name and trigger, and the settings of its backups. For any other change of its actions, add a new rule.
-import { Button, Group, SegmentedControl, Select, Text, TextInput } from '@mantine/core'
+// The rule editor. Its draft is sent in one request on Save, and survives the dialogs of its actions.
+import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '@mantine/core'
+import { useWindowEvent } from '@mantine/hooks'
+import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
 import { useMutation } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
-import { commandLine, inWords } from '../../../shared/actions/index.ts'
-import type { AutomationDraft, AutomationState } from '../../../shared/model/automation.ts'
+import { useEffect, useEffectEvent, useRef, useState, type FormEvent } from 'react'
+import { commandLine, type Action } from '../../../shared/actions/index.ts'
+import {
+  automationRule,
+  type AutomationDraft,
+  type AutomationState,
+} from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import type { ClusterPicture } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { ActionDialog } from '../actions/useAct.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
-import { useWhen } from './useWhen.ts'
+import { ActionPicker } from './ActionPicker.tsx'
+import { stacksOf } from './ruleChoices.ts'
+import { applyDialog, errorsOf, toSteps, type RuleStep } from './ruleSteps.ts'
+import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
+import { ApplyToRule } from './useLater.tsx'
+import { FirstWhen, useWhen, type WhenTyped } from './useWhen.ts'
 import { useWhenKinds, WhenFields } from './WhenFields.tsx'
+import classes from './Automation.module.css'
 import form from '../../ui/DialogForm.module.css'
 
-export const openRule = (rule: AutomationState): void =>
-  openDialog(rule.name, (control) => <EditRule rule={rule} control={control} />)
+/** A saved rule, or the start of a new one. */
+export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
+  Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt'>>
 
-const overlaps = [
+export const RULE_DIALOG_WIDTH = 600
+
+export const openRule = (rule: EditedRule, picture: ClusterPicture): void =>
+  openDialog(
+    rule.id === undefined ? 'New rule' : 'Edit rule',
+    (control) => (
+      <FirstWhen value="schedule">
+        <EditRule rule={rule} picture={picture} control={control} />
+      </FirstWhen>
+    ),
+    RULE_DIALOG_WIDTH,
+  )
+
+const OVERLAPS = [
   { value: 'skip', label: 'Skip this run' },
-  { value: 'wait', label: 'Run as soon as it is done' },
+  { value: 'wait', label: 'Run as soon as it has finished' },
 ] as const
 
-function EditRule({ rule, control }: { readonly rule: AutomationState; readonly control: DialogControl }) {
-  const { close: onClose } = control
+/** Triggers that work with exactly one action of one kind. */
+const SPECIAL_TRIGGERS = [
+  {
+    value: 'load',
+    label: 'By load',
+    kind: 'service.scale',
+    error: 'A rule by load scales one service and does nothing else.',
+  },
+  {
+    value: 'commit',
+    label: 'On new commits',
+    kind: 'stack.deployNewest',
+    error: 'A rule for new commits deploys one stack and does nothing else.',
+  },
+] as const
+
+type Screen =
+  { readonly kind: 'rule' } | { readonly kind: 'add' } | { readonly kind: 'step'; readonly step: RuleStep }
+
+const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
+
+interface EditRuleProps {
+  readonly rule: EditedRule
+  readonly picture: ClusterPicture
+  readonly control: DialogControl
+}
+
+export function EditRule({ rule, picture, control }: EditRuleProps) {
   const client = useClient()
+  const connectionId = picture.connection.id
   const [name, setName] = useState(rule.name)
   const [overlap, setOverlap] = useState(rule.overlap)
-  const [isSure, setSure] = useState(false)
-  const [actions, setActions] = useState(rule.actions)
-  const [editedIndex, setEditedIndex] = useState<number | null>(null)
+  const [steps, setSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
+  const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
+  const [isSubmitted, setSubmitted] = useState(false)
+  const [isRemoving, setRemoving] = useState(false)
   const read = useWhen(rule.when)
+  const [initialTrigger] = useState(read.typed)
+  const trigger = read.typed.kind
+  const actions = steps.flatMap((step) => step.actions)
+  // A new rule answers every alert, also one that starts during a run.
+  const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
+
   const save = useMutation({
-    mutationFn: (to: Partial<Pick<AutomationDraft, 'name' | 'when' | 'overlap'>>) =>
-      client.automation.change({ id: rule.id, to }),
-    onSuccess: onClose,
+    mutationFn: async (when: AutomationDraft['when']) => {
+      const draft = { name, when, overlap: chosenOverlap, actions }
+      if (rule.id === undefined) {
+        await client.automation.add({ ...draft, connectionId, on: true })
+        return
+      }
+      // Unchanged fields are left out, so that what changed elsewhere in the meantime is kept.
+      const to = {
+        ...(name !== rule.name && { name }),
+        ...(!isSame(when, rule.when) && { when }),
+        ...(chosenOverlap !== rule.overlap && { overlap: chosenOverlap }),
+        ...(!isSame(actions, rule.actions) && { actions }),
+      }
+      if (Object.keys(to).length > 0) await client.automation.change({ id: rule.id, to })
+    },
+    onSuccess: control.close,
   })
   const remove = useMutation({
-    mutationFn: () => client.automation.remove({ id: rule.id }),
-    onSuccess: onClose,
+    mutationFn: (id: string) => client.automation.remove({ id }),
+    onSuccess: control.close,
   })
-  const [action] = rule.actions
-  // Load and commits belong to what these rules do.
-  const whenKinds = useWhenKinds()
-  const hasChoice = rule.when.kind === 'schedule' || rule.when.kind === 'alert'
-  const error = save.error ?? remove.error
-  const isReady = name.trim() !== '' && read.when !== null
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (isReady && read.when !== null) save.mutate({ name, when: read.when, overlap })
+  const changeSteps = (next: readonly RuleStep[]) => {
+    setSteps(next)
+    save.reset()
   }
-  const edited = editedIndex === null ? undefined : actions[editedIndex]
-  if (edited?.kind === 'backup.create')
+
+  const formRef = useRef<HTMLFormElement>(null)
+  const focusNext = useRef<string | null>(null)
+  const back = (focus: string) => {
+    focusNext.current = focus
+    setScreen({ kind: 'rule' })
+  }
+  const leaveScreen = () =>
+    back(screen.kind === 'step' ? `[data-settings="${screen.step.key}"], [data-add]` : '[data-add]')
+  useEffect(() => {
+    if (focusNext.current === null) return
+    formRef.current?.querySelector<HTMLElement>(focusNext.current)?.focus()
+    focusNext.current = null
+  })
+  const isDirty =
+    name !== rule.name ||
+    overlap !== rule.overlap ||
+    !isSame(read.typed, initialTrigger) ||
+    !isSame(actions, rule.actions)
+  // Escape or a click outside must not discard the draft.
+  const isHeld = isDirty || screen.kind !== 'rule'
+  const mainTitle = rule.id === undefined ? 'New rule' : 'Edit rule'
+  const title =
+    screen.kind === 'rule'
+      ? mainTitle
+      : screen.kind === 'add'
+        ? 'Add an action'
+        : titleOf(screen.step, picture)
+  const updateDialog = useEffectEvent((held: boolean, text: string) => {
+    control.hold(held)
+    control.setTitle(text)
+  })
+  useEffect(() => updateDialog(isHeld, title), [isHeld, title])
+  useWindowEvent(
+    'keydown',
+    ({ key, target }) => {
+      const closesDropdown = target instanceof Element && target.hasAttribute('data-mantine-stop-propagation')
+      if (key === 'Escape' && screen.kind !== 'rule' && !closesDropdown) leaveScreen()
+    },
+    true,
+  )
+
+  if (screen.kind === 'add')
     return (
-      <BackUpDialog
-        connectionId={rule.connectionId}
-        wanted={{ kind: 'sources', sources: edited.sources }}
-        control={{ ...control, close: () => setEditedIndex(null) }}
-        editing={{
-          rule,
-          action: edited,
-          onSave: async (changed) => {
-            const next = actions.map((each) => (each === edited ? changed : each))
-            await client.automation.change({ id: rule.id, to: { actions: next } })
-            setActions(next)
-          },
+      <ActionPicker
+        picture={picture}
+        isForExistingRule
+        onCancel={leaveScreen}
+        onPick={(choice, target) => {
+          const [step] = toSteps([choice.create(target)])
+          if (step === undefined) return
+          if (summaryOf(step.template) !== null) return setScreen({ kind: 'step', step })
+          changeSteps([...steps, step])
+          back(`[data-step="${step.key}"] input, [data-add]`)
         }}
       />
     )
+  if (screen.kind === 'step') {
+    const { step } = screen
+    return (
+      <StepDialog
+        rule={rule}
+        step={step}
+        picture={picture}
+        trigger={trigger}
+        onCancel={leaveScreen}
+        onApply={(edited) => {
+          const index = steps.indexOf(step)
+          changeSteps(steps.toSpliced(index === -1 ? steps.length : index, 1, ...applyDialog(step, edited)))
+          leaveScreen()
+        }}
+      />
+    )
+  }
+
+  const [first] = actions
+  const fitting = SPECIAL_TRIGGERS.filter(({ kind }) => actions.length === 1 && first?.kind === kind)
+  const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger)
+  const refusal = save.error === null ? null : errorData(save.error)
+  const [refusedField, refusedIndex] = refusal?.field?.replace(/^to\./, '').split('.') ?? []
+  const refusalText = refusal === null ? undefined : `${refusal.message} ${refusal.hint}`
+  const refusedAction = refusedField === 'actions' ? actions[Number(refusedIndex)] : undefined
+  const nameError = automationRule.shape.name.safeParse(name).error?.issues[0]?.message
+  const listError =
+    steps.length === 0
+      ? 'Add at least one action.'
+      : special !== undefined && actions.length > 0 && !fitting.includes(special)
+        ? special.error
+        : undefined
+  const stepErrors = steps.map(errorsOf)
+  const hasValidSteps = stepErrors.every((errors) => Object.keys(errors).length === 0)
+  const isAtField = ['name', 'when', 'actions'].includes(refusedField ?? '')
+  const otherError = remove.error === null ? (isAtField ? null : refusal) : errorData(remove.error)
+  const actionsError =
+    listError ?? (refusedField === 'actions' && refusedAction === undefined ? refusalText : undefined)
+  // The schedule is parsed after a pause in typing.
+  const isParsing = trigger === 'schedule' && read.when === null && read.error === null
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    setSubmitted(true)
+    if (read.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
+      save.mutate(read.when)
+    else
+      requestAnimationFrame(() =>
+        formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus(),
+      )
+  }
   return (
-    <form className={form.form} onSubmit={submit} noValidate>
+    <form className={form.form} onSubmit={submit} noValidate ref={formRef}>
       <TextInput
         label="Name"
         value={name}
         onChange={(event) => setName(event.currentTarget.value)}
-        error={name.trim() === '' && 'Enter a name.'}
+        error={nameError ?? (refusedField === 'name' && refusalText)}
+        data-autofocus
       />
-      {hasChoice && (
-        <SegmentedControl
-          aria-label="When it runs"
-          fullWidth
-          value={read.typed.kind}
-          onChange={(kind) => read.change({ kind })}
-          data={whenKinds.filter(({ value }) => value !== 'now')}
-        />
-      )}
+      <div className={classes.steps} role="group" aria-label="Actions">
+        {steps.map((step, index) => {
+          const stepTitle = titleOf(step, picture)
+          return (
+            <div
+              key={step.key}
+              className={classes.step}
+              role="group"
+              aria-label={stepTitle}
+              data-step={step.key}
+            >
+              <div className={classes.stepHead}>
+                <b>{steps.length > 1 ? `${index + 1}. ${stepTitle}` : stepTitle}</b>
+                {index > 0 && (
+                  <ActionIcon
+                    size="sm"
+                    aria-label={`Move up: ${stepTitle}`}
+                    onClick={() => {
+                      changeSteps(steps.toSpliced(index, 1).toSpliced(index - 1, 0, step))
+                      focusNext.current = `[data-step="${step.key}"] button`
+                    }}
+                  >
+                    <IconArrowUp size={15} stroke={1.6} aria-hidden />
+                  </ActionIcon>
+                )}
+                <ActionIcon
+                  size="sm"
+                  aria-label={`Remove action: ${stepTitle}`}
+                  onClick={() => {
+                    changeSteps(steps.toSpliced(index, 1))
+                    focusNext.current = '[data-add]'
+                  }}
+                >
+                  <IconTrash size={15} stroke={1.6} aria-hidden />
+                </ActionIcon>
+              </div>
+              <StepFields
+                step={step}
+                picture={picture}
+                errors={isSubmitted ? (stepErrors[index] ?? {}) : {}}
+                isByLoad={trigger === 'load'}
+                onChange={(changed) => changeSteps(steps.with(index, changed))}
+                onOpenDialog={() => setScreen({ kind: 'step', step })}
+              />
+              {refusedAction !== undefined && step.actions.includes(refusedAction) && (
+                <Input.Error role="alert">{refusalText}</Input.Error>
+              )}
+            </div>
+          )
+        })}
+        {actionsError !== undefined && <Input.Error role="alert">{actionsError}</Input.Error>}
+        <Button
+          variant="subtle"
+          leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
+          onClick={() => setScreen({ kind: 'add' })}
+          data-add
+        >
+          Add action…
+        </Button>
+      </div>
+      <TriggerChoice
+        value={trigger}
+        special={SPECIAL_TRIGGERS.filter((each) => each === special || fitting.includes(each))}
+        onChange={(kind) => {
+          read.change({ kind })
+          save.reset()
+        }}
+      />
       <WhenFields
         read={read}
-        scaled={
-          action?.kind === 'service.scale'
-            ? { connectionId: rule.connectionId, service: action.service }
-            : null
-        }
+        isSubmitted={isSubmitted}
+        scaled={first?.kind === 'service.scale' ? { connectionId, service: first.service } : null}
       />
-      {hasChoice && (
+      {refusedField === 'when' && <Input.Error role="alert">{refusalText}</Input.Error>}
+      {special === undefined && (
         <Select
-          label="If the last run still goes on"
-          data={[...overlaps]}
-          value={overlap}
+          label="If the previous run is still running"
+          data={[...OVERLAPS]}
+          value={chosenOverlap}
           allowDeselect={false}
           onChange={(value) => setOverlap(value ?? 'skip')}
         />
       )}
-      {actions.map(
-        (each, index) =>
-          each.kind === 'backup.create' && (
-            // Actions have no id, and their order never changes here.
-            // oxlint-disable-next-line react/no-array-index-key
-            <Group key={index} justify="space-between" wrap="nowrap">
-              <Text size="sm">
-                {inWords(each).title} to {each.destination}
-              </Text>
-              <Button variant="default" flex="none" onClick={() => setEditedIndex(index)}>
-                Edit backup…
-              </Button>
-            </Group>
-          ),
-      )}
-      {rule.when.kind !== 'load' && <CommandLine commands={rule.actions.flatMap(commandLine)} />}
-      {error !== null && <ErrorNotice error={errorData(error)} />}
-      <div className={form.foot}>
+      {trigger !== 'load' && hasValidSteps && <CommandLine commands={actions.flatMap(commandLine)} folded />}
+      {otherError !== null && <ErrorNotice error={otherError} />}
+      <div className={`${form.foot} ${classes.foot}`}>
         <span className={form.note}>
-          <Button
-            variant="subtle"
-            color="red"
-            loading={remove.isPending}
-            onClick={() => (isSure ? remove.mutate() : setSure(true))}
-          >
-            {isSure ? 'Remove it and its history' : 'Remove rule'}
-          </Button>
+          {rule.id !== undefined && (
+            <Button
+              variant="subtle"
+              color="red"
+              loading={remove.isPending}
+              onClick={() => (isRemoving ? remove.mutate(rule.id ?? '') : setRemoving(true))}
+            >
+              {isRemoving ? 'Remove it and its history' : 'Remove rule'}
+            </Button>
+          )}
         </span>
-        <Button variant="default" size="md" onClick={onClose}>
+        <Button variant="default" size="md" onClick={control.close}>
           Cancel
         </Button>
-        <Button type="submit" size="md" disabled={!isReady} loading={save.isPending}>
-          Save
+        <Button type="submit" size="md" disabled={isParsing} loading={save.isPending}>
+          {rule.id === undefined ? 'Create rule' : 'Save'}
         </Button>
       </div>
     </form>
+  )
+}
+
+interface TriggerChoiceProps {
+  readonly value: WhenTyped['kind']
+  readonly special: ReadonlyArray<(typeof SPECIAL_TRIGGERS)[number]>
+  readonly onChange: (kind: WhenTyped['kind']) => void
+}
+
+function TriggerChoice({ value, special, onChange }: TriggerChoiceProps) {
+  const kinds = [...useWhenKinds().filter((each) => each.value !== 'now'), ...special]
+  return (
+    <SegmentedControl
+      aria-label="When it runs"
+      fullWidth
+      value={value}
+      onChange={onChange}
+      data={kinds.map((each) => ({ value: each.value, label: each.label }))}
+    />
+  )
+}
+
+interface StepDialogProps {
+  readonly rule: EditedRule
+  readonly step: RuleStep
+  readonly picture: ClusterPicture
+  readonly trigger: WhenTyped['kind']
+  readonly onApply: (actions: readonly Action[]) => void
+  readonly onCancel: () => void
+}
+
+const ignore = (): void => {}
+
+/** The action's own dialog, which returns the changed actions instead of running them. */
+function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDialogProps) {
+  const connectionId = picture.connection.id
+  // An image rule that follows its service ignores the stored image, so the dialog shows the current one.
+  const [first = step.template, ...others] = step.actions.map((action) => {
+    if (action.kind !== 'service.image' || action.newest === undefined) return action
+    const current = picture.services.find(({ name }) => name === action.service)
+    return { ...action, image: current?.image ?? action.image }
+  })
+  const ref = useRef<HTMLDivElement>(null)
+  // The modal moves the focus only when it opens.
+  useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
+  return (
+    <div ref={ref}>
+      {first.kind === 'backup.create' ? (
+        <BackUpDialog
+          connectionId={connectionId}
+          wanted={{ kind: 'sources', sources: first.sources }}
+          control={{ close: onCancel, setTitle: ignore, hold: ignore }}
+          editing={{
+            // A rule that is not saved yet owns no backups, and no saved rule has this id.
+            rule: { id: rule.id ?? 'new', nextAt: rule.nextAt ?? null },
+            action: first,
+            stacks: stacksOf(picture),
+            onApply: (action) => onApply([action]),
+          }}
+        />
+      ) : (
+        <FirstWhen value={trigger === 'alert' ? 'alert' : 'schedule'}>
+          <ApplyToRule value={onApply}>
+            <ActionDialog
+              connectionId={connectionId}
+              actions={first.kind === 'service.exec' ? [first] : [first, ...others]}
+              onTitle={ignore}
+              onClose={onCancel}
+            />
+          </ApplyToRule>
+        </FirstWhen>
+      )}
+    </div>
   )
 }

@@ -4,7 +4,6 @@ import { notifications } from '@mantine/notifications'
 import { IconArrowsDiagonal, IconDeviceFloppy, IconTag, IconTrash } from '@tabler/icons-react'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import { allNodes } from '../../../shared/actions/images.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -14,7 +13,9 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
-import { NewRule } from './NewRule.tsx'
+import { openRule } from './EditRule.tsx'
+import { openNewRule } from './NewRule.tsx'
+import { freeSpaceOnAllNodes, SCALE_BY_LOAD } from './ruleChoices.ts'
 import { FirstWhen, here } from './useWhen.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
@@ -31,8 +32,8 @@ export function Proposals() {
   const isWhole = useStacksBlock() === null
   const nightly = useQuery(scheduleQuery(client, 'daily at 02:00', here)).data
   const destinations = useQuery({
-    queryKey: ['backupDestinations'],
-    queryFn: ({ signal }) => client.backups.destinations({}, { signal }),
+    queryKey: ['backupDestinations', connectionId],
+    queryFn: ({ signal }) => client.backups.destinations({ connectionId }, { signal }),
     retry: false,
     enabled: isWhole,
   }).data
@@ -77,27 +78,20 @@ export function Proposals() {
       </FirstWhen>
     ))
   }
-  const scale = () =>
-    openDialog('Scale a service by its load', ({ close, setTitle }) => (
-      <NewRule
-        picture={store.get()}
-        begin="Scale a service"
-        first="load"
-        onTitle={setTitle}
-        onClose={close}
-      />
-    ))
+  const scale = () => openNewRule({ picture: store.get(), initial: SCALE_BY_LOAD })
   const [destination] = destinations ?? []
   return (
     <div className={classes.proposals}>
       {isWhole &&
-        proposal(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space', 'when a disk fills', () =>
-          add.mutate({
-            name: 'Free space on full nodes',
-            when: { kind: 'alert', rule: 'disk' },
-            actions: [{ kind: 'image.prune', nodes: [allNodes] }],
-            overlap: 'wait',
-          }),
+        proposal(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
+          openRule(
+            {
+              name: 'Free space on full nodes',
+              when: { kind: 'alert', rule: 'disk' },
+              actions: [freeSpaceOnAllNodes()],
+            },
+            store.get(),
+          ),
         )}
       {proposal(
         <IconTag size={15} stroke={1.6} aria-hidden />,
@@ -115,7 +109,7 @@ export function Proposals() {
         : proposal(
             <IconDeviceFloppy size={15} stroke={1.6} aria-hidden />,
             'Back up all data',
-            'daily at 02:00',
+            `daily at 02:00 (${here})`,
             () => {
               if (nightly === undefined) return
               const { next: _, ...schedule } = nightly

@@ -1,26 +1,31 @@
-// Below the list of rules: the runs of the marked one, each with the end of its log.
+// The runs of one rule, each with its trigger, result, exit code and output.
 import { Button } from '@mantine/core'
+import { IconChevronRight } from '@tabler/icons-react'
 import { useCallback } from 'react'
 import { commandLine } from '../../../shared/actions/index.ts'
 import type { AutomationRun } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useClusterStore } from '../../api/cluster.ts'
 import { useLatest } from '../../api/useLatest.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatSeconds } from '../../ui/format.ts'
+import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import type { Status } from '../../ui/status.ts'
+import type { StatusAndWord } from '../../ui/status.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
+import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { openRule } from './EditRule.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
-import { stateOf } from './whenWords.ts'
+import { ProblemNotice } from './ruleProblems.tsx'
+import { formatDay, stateOf } from './whenWords.ts'
 import classes from './Automation.module.css'
 
-const outcomes: Readonly<
-  Record<AutomationRun['outcome'], { readonly status: Status; readonly word: string }>
-> = {
+const OUTCOMES: Readonly<Record<AutomationRun['outcome'], StatusAndWord>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
@@ -30,7 +35,15 @@ const outcomes: Readonly<
 
 export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
   const client = useClient()
-  const runs = useRuns(rule.connectionId, rule.id)
+  const store = useClusterStore()
+  const blocked = useRoleBlock()
+  const { connectionId, id } = rule
+  const { value, error } = useLatest(
+    useCallback(
+      (signal) => client.automation.watch({ connectionId, runsOf: id }, { signal }),
+      [client, connectionId, id],
+    ),
+  )
   const isByLoad = rule.when.kind === 'load'
   const isRunning = rule.last?.outcome === 'running'
   return (
@@ -39,53 +52,86 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
       label={`Runs of ${rule.name}`}
       status={stateOf(rule)}
       name={rule.name}
-      facts={`made by ${rule.by}`}
+      facts={rule.fromLabels ? 'from the labels of the service' : `owned by ${rule.changedBy ?? rule.by}`}
       actions={
         <>
           {!isByLoad && (
-            <Button
-              variant="default"
-              disabled={isRunning}
-              onClick={() => void client.automation.run({ id: rule.id }).catch(tellFailure)}
-            >
-              Run now
-            </Button>
+            <DisabledReason reason={blocked ?? (isRunning ? 'The rule is running' : null)}>
+              <Button variant="default" onClick={() => void client.automation.run({ id }).catch(tellFailure)}>
+                Run now
+              </Button>
+            </DisabledReason>
           )}
           {!rule.fromLabels && (
-            <Button variant="default" onClick={() => openRule(rule)}>
-              Edit…
-            </Button>
+            <DisabledReason reason={blocked}>
+              <Button variant="default" onClick={() => openRule(rule, store.get())}>
+                Edit…
+              </Button>
+            </DisabledReason>
           )}
         </>
       }
     >
       <div className={classes.runs}>
-        {runs?.length === 0 && <p className={classes.place}>It has not run yet.</p>}
-        {runs?.map((run) => (
-          <details key={run.id}>
-            <summary>
-              <StatusWord status={outcomes[run.outcome].status}>{outcomes[run.outcome].word}</StatusWord>
-              <RelativeTime at={run.beganAt} suffix="ago" />
-              <span title={run.detail}>{run.detail === '' ? run.why : `${run.detail} (${run.why})`}</span>
-              <span>{durationOf(run)}</span>
-            </summary>
-            {run.log.length > 0 && <pre className={classes.log}>{run.log.join('\n')}</pre>}
-          </details>
-        ))}
+        <ProblemNotice rule={rule} />
+        {error !== null && <ErrorNotice error={error} title="The runs could not be read." />}
+        {value === null && error === null && <LoadingRows label="Reading the runs" rows={3} />}
+        {value?.runs.length === 0 && (
+          <p className={classes.noRuns}>
+            <b>No runs yet.</b> {describeFirstRun(rule)}
+          </p>
+        )}
+        <div>
+          {value?.runs.map((run, index) => (
+            <Run key={run.id} run={run} isNewest={index === 0} />
+          ))}
+        </div>
         {!isByLoad && <CommandLine commands={rule.actions.flatMap(commandLine)} />}
       </div>
     </PaneFrame>
   )
 }
 
-const durationOf = ({ beganAt, endedAt }: AutomationRun): string =>
-  endedAt === null ? '' : formatSeconds((Date.parse(endedAt) - Date.parse(beganAt)) / 1000)
+function describeFirstRun({ on, when, nextAt }: RuleRow): string {
+  if (!on) return 'The rule is off.'
+  if (when.kind === 'alert') return 'The rule runs when its alert starts.'
+  if (when.kind === 'commit') return 'The rule runs on the next commit that changes the stack.'
+  if (when.kind === 'load') return 'The rule runs when the load needs more or fewer replicas.'
+  return nextAt === null ? '' : `The first run is on ${formatDay(nextAt, when.timeZone)} (${when.timeZone}).`
+}
 
-function useRuns(connectionId: string, runsOf: string): readonly AutomationRun[] | undefined {
-  const client = useClient()
-  const open = useCallback(
-    (signal: AbortSignal) => client.automation.watch({ connectionId, runsOf }, { signal }),
-    [client, connectionId, runsOf],
+function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest: boolean }) {
+  const { outcome, beganAt, endedAt, detail, why, exitCode, log } = run
+  return (
+    <details open={isNewest}>
+      <summary>
+        <IconChevronRight size={14} stroke={1.6} aria-hidden />
+        <StatusWord status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusWord>
+        <RelativeTime at={beganAt} suffix="ago" />
+        <span>{detail === '' ? why : detail}</span>
+        <span>{exitCode !== undefined && `exit code ${exitCode}`}</span>
+        <span>{endedAt !== null && formatSeconds((Date.parse(endedAt) - Date.parse(beganAt)) / 1000)}</span>
+      </summary>
+      <dl className={classes.run}>
+        <dt>Trigger</dt>
+        <dd>{why}</dd>
+        {detail !== '' && (
+          <>
+            <dt>{outcome === 'done' ? 'Result' : 'Reason'}</dt>
+            <dd>{detail}</dd>
+          </>
+        )}
+        <dt>Output</dt>
+        <dd>
+          {log.length > 0 ? (
+            <pre>{log.join('\n')}</pre>
+          ) : outcome === 'running' ? (
+            'Shown when the run has finished'
+          ) : (
+            'None'
+          )}
+        </dd>
+      </dl>
+    </details>
   )
-  return useLatest(open).value?.runs
 }

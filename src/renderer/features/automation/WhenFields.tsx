@@ -1,12 +1,13 @@
 // When something runs: in plain words with the next times, or once an alert begins.
 import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
+import { useMemo } from 'react'
 import { byLoad } from '../../../shared/model/automation.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
 import { searched } from '../../ui/searched.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { formatDay, inTime } from './whenWords.ts'
 import { LoadPreview, type Scaled } from './LoadPreview.tsx'
-import type { WhenRead } from './useWhen.ts'
+import { here, type WhenRead } from './useWhen.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
@@ -26,6 +27,8 @@ interface WhenChoiceProps {
   readonly read: WhenRead
   /** The one service that it scales, whose load may decide. */
   readonly scaled?: Scaled | null
+  /** Marks a missing value as an error. */
+  readonly isSubmitted?: boolean
 }
 
 /** At once, or by a rule: stands in the dialog of each action that may run by itself. */
@@ -45,40 +48,74 @@ export function WhenChoice({ read, scaled = null }: WhenChoiceProps) {
   )
 }
 
-export function WhenFields({ read, scaled = null }: WhenChoiceProps) {
+export function WhenFields({ read, scaled = null, isSubmitted = false }: WhenChoiceProps) {
   const { typed, change, next, error } = read
   const now = useNow()
-  if (typed.kind === 'alert') return <AlertSelect read={read} />
+  if (typed.kind === 'alert') return <AlertSelect read={read} isSubmitted={isSubmitted} />
   if (typed.kind === 'load') return <LoadFields read={read} scaled={scaled} />
   if (typed.kind === 'commit') return <p>Runs when new commits change files of the stack.</p>
   if (typed.kind === 'now') return null
   return (
     <div className={classes.when}>
-      <TextInput
-        label="Schedule"
-        data-autofocus
-        value={typed.text}
-        onChange={(event) => change({ text: event.currentTarget.value })}
-        error={error === null ? undefined : `${error.message} ${error.hint}`}
-        spellCheck={false}
-        autoComplete="off"
-      />
+      <div className={classes.schedule}>
+        <TextInput
+          label="Schedule"
+          data-autofocus
+          value={typed.text}
+          onChange={(event) => change({ text: event.currentTarget.value })}
+          error={error === null ? undefined : `${error.message} ${error.hint}`}
+          spellCheck={false}
+          autoComplete="off"
+        />
+        <TimeZoneSelect value={typed.timeZone} onChange={(timeZone) => change({ timeZone })} />
+      </div>
       {error === null && (
         <ol className={classes.next} aria-label="Next times" aria-live="polite">
           {next.map((at) => (
             <li key={at}>
-              <time dateTime={at}>{formatDay(at)}</time>
+              <time dateTime={at}>{formatDay(at, typed.timeZone)}</time>
               <span>{inTime(at, now)}</span>
             </li>
           ))}
         </ol>
       )}
       <Checkbox
-        label="If Swarmdeck was not running then, run once afterwards"
+        label="Catch up once if Swarmdeck was not running at that time"
         checked={typed.catchUp}
         onChange={(event) => change({ catchUp: event.currentTarget.checked })}
       />
     </div>
+  )
+}
+
+interface TimeZoneSelectProps {
+  readonly value: string
+  readonly onChange: (timeZone: string) => void
+}
+
+function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
+  // The runtime's list omits UTC and aliases such as Asia/Kolkata, which a rule may use.
+  const zones = useMemo(
+    () => [...new Set([here, 'UTC', value, ...Intl.supportedValuesOf('timeZone')])],
+    [value],
+  )
+  return (
+    <Select
+      label="Time zone"
+      data={zones}
+      value={value}
+      allowDeselect={false}
+      onChange={(zone) => onChange(zone ?? value)}
+      comboboxProps={{ keepMounted: false }}
+      onFocus={(event) => event.currentTarget.select()}
+      filter={({ search, limit }) =>
+        zones
+          .filter((zone) => zone.toLowerCase().includes(search.trim().toLowerCase().replaceAll(' ', '_')))
+          .slice(0, limit)
+          .map((zone) => ({ value: zone, label: zone }))
+      }
+      {...searched}
+    />
   )
 }
 
@@ -89,6 +126,7 @@ const figures = [
 
 function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) {
   const { load } = typed
+  const issues = byLoad.safeParse({ ...load, kind: 'load' }).error?.issues ?? []
   const number = (key: 'target' | 'min' | 'max', label: string) => (
     <NumberInput
       label={label}
@@ -96,32 +134,31 @@ function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) 
       onChange={(value) => change({ load: { ...load, [key]: Number(value) } })}
       allowDecimal={false}
       allowNegative={false}
-      error={when === null && !byLoad.shape[key].safeParse(load[key]).success}
+      error={issues.find(({ path }) => path[0] === key)?.message}
     />
   )
   return (
     <div className={classes.load}>
       <Select
-        label="Keep"
+        label="Metric"
         data={[...figures]}
         value={load.figure}
         allowDeselect={false}
         onChange={(figure) => change({ load: { ...load, figure: figure ?? 'cpu' } })}
       />
-      {number('target', 'around, in %')}
-      {number('min', 'with at least')}
-      {number('max', 'at most')}
+      {number('target', 'Target (%)')}
+      {number('min', 'Min replicas')}
+      {number('max', 'Max replicas')}
       <p>
-        {load.min > load.max
-          ? 'The least number of replicas is above the most.'
-          : 'Percent of what a task may use: its limit, else all of its node. More replicas start at once, fewer remain only after 5 minutes.'}
+        The target is a percentage of a task’s limit, or of its node if it has no limit. The service scales up
+        at once, and scales down after the load has stayed low for 5 minutes.
       </p>
       {scaled && when?.kind === 'load' && <LoadPreview {...scaled} when={when} />}
     </div>
   )
 }
 
-function AlertSelect({ read: { typed, change } }: { readonly read: WhenRead }) {
+function AlertSelect({ read: { typed, change }, isSubmitted }: WhenChoiceProps) {
   const rules = useAlertRules()
   const choices = (rules.data?.rules ?? []).map(({ id, name, on }) => ({
     value: id,
@@ -134,6 +171,7 @@ function AlertSelect({ read: { typed, change } }: { readonly read: WhenRead }) {
       placeholder="Choose an alert"
       data={choices}
       value={typed.alertRule}
+      error={isSubmitted === true && typed.alertRule === null && 'Choose an alert.'}
       onChange={(alertRule) => change({ alertRule })}
       {...searched}
     />

@@ -23,7 +23,7 @@ const kindWords = {
 } as const
 
 /** What needs a look first. */
-const states = ['Failed', 'Running', 'Active', 'Off']
+const states = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
 
 export const ruleFacets: readonly Facet<RuleRow>[] = [
   { id: 'state', label: 'State', kind: 'joined', of: (rule) => stateOf(rule).word, order: states },
@@ -66,10 +66,10 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   {
     id: 'when',
     label: 'When',
-    width: 200,
+    width: 280,
     sortBy: ({ when }) => whenInWords(when, alerts),
     text: ({ when }) => whenInWords(when, alerts),
-    cell: ({ when }) => whenInWords(when, alerts),
+    cell: ({ when }) => <span title={whenInWords(when, alerts)}>{whenInWords(when, alerts)}</span>,
   },
   {
     id: 'last',
@@ -99,7 +99,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
     cell: (rule) => {
       const { on, when, nextAt, last } = rule
       if (on && last?.outcome === 'failed' && when.kind !== 'load') return <RunAgain rule={rule} />
-      if (nextAt !== null) return <NextTime at={nextAt} />
+      if (nextAt !== null) return <NextTime at={nextAt} rule={rule} />
       return on && when.kind !== 'schedule' ? nextWords[when.kind] : <Dash label="no time is set" />
     },
   },
@@ -112,16 +112,20 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   },
 ]
 
-function NextTime({ at }: { readonly at: string }) {
+const formatNext = (at: string, { when }: RuleRow): string =>
+  when.kind === 'schedule' ? `${formatDay(at, when.timeZone)} (${when.timeZone})` : formatDay(at)
+
+function NextTime({ at, rule }: { readonly at: string; readonly rule: RuleRow }) {
   const now = useNow()
   return (
-    <time dateTime={at} title={formatDay(at)}>
+    <time dateTime={at} title={formatNext(at, rule)}>
       {inTime(at, now)}
     </time>
   )
 }
 
-function RunAgain({ rule: { id, nextAt } }: { readonly rule: RuleRow }) {
+function RunAgain({ rule }: { readonly rule: RuleRow }) {
+  const { id, nextAt } = rule
   const client = useClient()
   const blocked = useRoleBlock()
   return (
@@ -129,7 +133,7 @@ function RunAgain({ rule: { id, nextAt } }: { readonly rule: RuleRow }) {
       size="xs"
       variant="default"
       disabled={blocked !== null}
-      title={blocked ?? (nextAt === null ? undefined : `Next run: ${formatDay(nextAt)}`)}
+      title={blocked ?? (nextAt === null ? undefined : `Next run: ${formatNext(nextAt, rule)}`)}
       onClick={() => void client.automation.run({ id }).catch(tellFailure)}
     >
       Run again
@@ -139,11 +143,12 @@ function RunAgain({ rule: { id, nextAt } }: { readonly rule: RuleRow }) {
 
 function OnSwitch({ rule: { id, name, on, fromLabels } }: { readonly rule: RuleRow }) {
   const client = useClient()
+  const blocked = useRoleBlock()
   return (
     <Switch
       className={classes.switch ?? ''}
       checked={on}
-      disabled={fromLabels}
+      disabled={fromLabels || blocked !== null}
       aria-label={`Run “${name}” by itself`}
       onChange={(event) => {
         client.automation.change({ id, to: { on: event.currentTarget.checked } }).catch(tellFailure)

@@ -1,7 +1,8 @@
 // Makes a rule of what the dialog of an action asks for.
 import { notifications } from '@mantine/notifications'
 import { useMutation } from '@tanstack/react-query'
-import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { createContext, useContext } from 'react'
+import { action, type Action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -9,7 +10,15 @@ import { errorData } from '../../api/followStream.ts'
 import { withoutFrom } from '../actions/withoutFrom.ts'
 import { useWhen, type WhenRead } from './useWhen.ts'
 
+/** Set by the rule editor: an action's dialog then returns its actions instead of running them or creating a rule. */
+export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
+
+/** Replaces the name that an action's dialog proposes for a new rule. */
+export const RuleName = createContext<string | null>(null)
+
 export interface Later {
+  /** Whether the dialog edits the actions of a rule. */
+  readonly isEditing: boolean
   readonly read: WhenRead
   readonly busy: boolean
   readonly error: AppErrorData | null
@@ -20,29 +29,35 @@ export interface Later {
 export function useLater(connectionId: string, onSaved: () => void): Later {
   const client = useClient()
   const read = useWhen()
+  const apply = useContext(ApplyToRule)
+  const ruleName = useContext(RuleName)
   const add = useMutation({
     mutationFn: (draft: Parameters<typeof client.automation.add>[0]) => client.automation.add(draft),
     onSuccess: ({ name }) => {
       onSaved()
       notifications.show({
-        title: `“${name}” runs by itself from now on`,
+        title: `Created the rule “${name}”`,
         // Notices stand outside of the router.
         message: <a href={`#${address.automation(connectionId)}`}>Open Automation</a>,
       })
     },
   })
   return {
+    isEditing: apply !== null,
     read,
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
-      if (read.when === null) return
       // It is to hold for whatever is there by then.
       const wanted = withoutFrom(actions).map((each) => action.parse(each))
+      if (apply !== null) return apply(wanted)
       const { when } = read
+      if (when === null) return
       const [first] = actions
       const isByLoad = when.kind === 'load' && first.kind === 'service.scale'
-      const title = isByLoad ? `Scale ${first.service} between ${when.min} and ${when.max}` : name
+      const title = isByLoad
+        ? `Scale ${first.service} between ${when.min} and ${when.max}`
+        : (ruleName ?? name)
       // Each alert that begins is answered.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
       add.mutate({ connectionId, name: title, on: true, when, actions: wanted, overlap })

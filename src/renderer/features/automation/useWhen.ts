@@ -12,6 +12,7 @@ export interface WhenTyped {
   /** `now`: at once, and no rule. */
   readonly kind: 'now' | AutomationRule['when']['kind']
   readonly text: string
+  readonly timeZone: string
   readonly catchUp: boolean
   /** Id of the alert's rule. */
   readonly alertRule: string | null
@@ -37,38 +38,37 @@ export const FirstWhen = createContext<WhenTyped['kind']>('now')
 
 export function useWhen(before?: AutomationRule['when']): WhenRead {
   const client = useClient()
-  const timeZone = before?.kind === 'schedule' ? before.timeZone : here
   const first = useContext(FirstWhen)
   const [typed, setTyped] = useState<WhenTyped>({
     kind: before?.kind ?? first,
     text: before?.kind === 'schedule' ? before.words : 'daily at 03:00',
+    timeZone: before?.kind === 'schedule' ? before.timeZone : here,
     catchUp: before?.kind !== 'schedule' || before.catchUp,
     alertRule: before?.kind === 'alert' ? before.rule : null,
     load: before?.kind === 'load' ? before : { figure: 'cpu', target: 60, min: 2, max: 10 },
   })
+  const { timeZone } = typed
   const [text] = useDebouncedValue(typed.text, typingMs)
   const read = useQuery({ ...scheduleQuery(client, text, timeZone), enabled: typed.kind === 'schedule' })
   const isRead = typed.kind === 'schedule' && text === typed.text && read.data !== undefined
   const { next = [], ...schedule } = read.data ?? {}
   const load = byLoad.safeParse({ ...typed.load, kind: 'load' })
+  const readWhen = (): WhenRead['when'] => {
+    const saved = before?.kind === typed.kind ? before : undefined
+    if (typed.kind === 'load') return load.data ?? null
+    if (typed.kind === 'commit') return { ...saved, kind: 'commit' }
+    if (typed.kind === 'alert')
+      return typed.alertRule === null ? null : { ...saved, kind: 'alert', rule: typed.alertRule }
+    const { catchUp } = typed
+    // A saved schedule is not parsed again, so editing other fields cannot change its times.
+    if (saved?.kind === 'schedule' && typed.text === saved.words && timeZone === saved.timeZone)
+      return { ...saved, catchUp }
+    return isRead && 'cron' in schedule ? { ...saved, kind: 'schedule', ...schedule, catchUp } : null
+  }
   return {
     typed,
     change: (part) => setTyped((now) => ({ ...now, ...part })),
-    when:
-      typed.kind === 'load'
-        ? (load.data ?? null)
-        : typed.kind === 'commit'
-          ? { kind: 'commit' }
-          : typed.kind === 'alert' && typed.alertRule !== null
-            ? { kind: 'alert', rule: typed.alertRule }
-            : isRead && 'cron' in schedule
-              ? {
-                  kind: 'schedule',
-                  ...schedule,
-                  catchUp: typed.catchUp,
-                  once: before?.kind === 'schedule' && before.once === true,
-                }
-              : null,
+    when: readWhen(),
     next: typed.kind === 'schedule' ? next : [],
     error: typed.kind === 'schedule' && read.error !== null ? errorData(read.error) : null,
   }

@@ -1,17 +1,21 @@
 // When a rule runs, in words.
 import type { AlertRule } from '../../../shared/model/alert.ts'
-import type { AutomationRule, AutomationState } from '../../../shared/model/automation.ts'
+import type { AutomationRule, AutomationState, Schedule } from '../../../shared/model/automation.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
-const dayFormat = new Intl.DateTimeFormat('en-GB', {
+const DAY_FORMAT = {
   weekday: 'short',
   day: 'numeric',
   month: 'long',
   hour: '2-digit',
   minute: '2-digit',
-})
-/** As in `Thu 24 December, 08:00`, by the clock of this computer. */
-export const formatDay = (iso: string): string => dayFormat.format(new Date(iso)).replace(' at ', ', ')
+} as const
+
+/** As in `Thu 24 December, 08:00`. The default time zone is this computer's. */
+export const formatDay = (iso: string, timeZone?: string): string =>
+  new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
+
+export const formatSchedule = ({ words, timeZone }: Schedule): string => `${words} (${timeZone})`
 
 const minuteMs = 60_000
 
@@ -25,15 +29,24 @@ export function inTime(iso: string, now: number): string {
 
 export const whenInWords = (when: AutomationRule['when'], alerts: readonly AlertRule[]): string =>
   when.kind === 'schedule'
-    ? `${when.once === true ? 'once, ' : ''}${when.once === true ? when.words.replace(/^daily /, '') : when.words}`
+    ? when.once === true
+      ? `once, ${formatSchedule(when).replace(/^daily /, '')}`
+      : formatSchedule(when)
     : when.kind === 'commit'
       ? 'new commits'
       : when.kind === 'load'
-        ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target} %`
-        : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'a rule that is gone'}`
+        ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target}%`
+        : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'deleted alert rule'}`
 
-export function stateOf({ on, last }: AutomationState): StatusAndWord {
+/** Whether the rule was turned off because its owner's token is no longer valid. */
+export const lostItsOwner = ({ on, problem }: AutomationState): boolean =>
+  !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
+
+export function stateOf(rule: AutomationState): StatusAndWord {
+  const { on, last, problem } = rule
   if (last?.outcome === 'running') return { status: 'busy', word: 'Running' }
+  if (lostItsOwner(rule)) return { status: 'warn', word: 'Blocked' }
   if (!on) return { status: 'idle', word: 'Off' }
-  return last?.outcome === 'failed' ? { status: 'bad', word: 'Failed' } : { status: 'ok', word: 'Active' }
+  if (last?.outcome === 'failed') return { status: 'bad', word: 'Failed' }
+  return problem === null ? { status: 'ok', word: 'Active' } : { status: 'warn', word: 'Blocked' }
 }

@@ -116,14 +116,16 @@ it("edits a rule's action, previews its deletions and keeps its other fields", a
     testEveryDays: 3,
     meanwhile: 'pause',
   }
-  const onSave = vi.fn(async () => {})
-  const { inputsOf } = open('now', { editing: { rule: { id: 'nightly', nextAt: null }, action, onSave } })
+  const onApply = vi.fn()
+  const { inputsOf } = open('now', {
+    editing: { rule: { id: 'nightly', nextAt: null }, action, stacks: [], onApply },
+  })
   await userEvent.type(await screen.findByLabelText('Backups of this rule to keep'), '0')
   await screen.findByText('The next run deletes 1 older backup.')
   expect(inputsOf('backups.previewRetention').at(-1)).toMatchObject({
     ruleId: 'nightly',
     action: { keep: { copies: 300 } },
   })
-  await press('Save')
-  await waitFor(() => expect(onSave).toHaveBeenCalledWith({ ...action, keep: { copies: 300, days: 90 } }))
+  await press('Apply')
+  await waitFor(() => expect(onApply).toHaveBeenCalledWith({ ...action, keep: { copies: 300, days: 90 } }))
 })

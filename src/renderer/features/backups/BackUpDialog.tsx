@@ -1,6 +1,6 @@
 // Backs up now or on a schedule, or edits the backup of a rule: the destination, retention, and what happens to services meanwhile.
 import { Button, Checkbox, MultiSelect, NumberInput, Select } from '@mantine/core'
-import { useMutation, useQuery } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
 import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
@@ -9,13 +9,15 @@ import { isAvailable, type BackedData } from '../../../shared/model/backupReadin
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
+import { searched } from '../../ui/searched.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceName } from './backupWords.ts'
 import { DestinationForm } from './DestinationForm.tsx'
-import { useBackups } from './useBackups.ts'
+import { useBackups, useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type WantedData =
@@ -37,7 +39,9 @@ export interface BackUpDialogProps {
 interface EditedRule {
   readonly rule: Pick<AutomationState, 'id' | 'nextAt'>
   readonly action: BackupAction
-  readonly onSave: (action: BackupAction) => Promise<void>
+  /** The stacks that the backup can be limited to. */
+  readonly stacks: readonly string[]
+  readonly onApply: (action: BackupAction) => void
 }
 
 type Meanwhile = BackupAction['meanwhile']
@@ -72,7 +76,8 @@ const sourceLabel = (source: DataSource): string =>
 export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
   const { reading, error, again } = useBackups(connectionId)
-  const [chosen, setChosen] = useState<string | null>(initial?.destination ?? null)
+  const demoBlock = useDemoBlock(connectionId)
+  const [chosen, setChosen] = useState<string | null>(initial?.destination || null)
   const [isAdding, setAdding] = useState(false)
   const [sources, setSources] = useState<readonly DataSource[]>(initial?.sources ?? [])
   const [copies, setCopies] = useState<string | number>(initial?.keep?.copies ?? 7)
@@ -80,6 +85,10 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   const [meanwhile, setMeanwhile] = useState<Meanwhile>(initial?.meanwhile ?? 'run')
   const [deletesOlder, setDeletesOlder] = useState(false)
   const [testsRestore, setTestsRestore] = useState(initial?.testEveryDays !== 0)
+  const [testEveryDays, setTestEveryDays] = useState<string | number>(
+    initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS,
+  )
+  const [stack, setStack] = useState(initial?.stack)
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
   const found = useMemo(() => {
@@ -104,7 +113,9 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     [copies, days],
   )
   const hasRetention = isRule || deletesOlder
-  const isValid = destination !== '' && (keep !== undefined || !hasRetention)
+  const testInterval = !testsRestore ? 0 : isCount(testEveryDays, 1, 365) ? testEveryDays : undefined
+  const isValid =
+    destination !== '' && (keep !== undefined || !hasRetention) && (testInterval !== undefined || !isRule)
   const backup = useMemo(
     (): BackupAction => ({
       kind: 'backup.create',
@@ -121,15 +132,15 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     () => [deletesOlder && !isRule ? { ...backup, keep } : backup],
     [backup, deletesOlder, isRule, keep],
   )
-  const testEveryDays = initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS
-  const ruleAction = { ...initial, ...backup, keep, testEveryDays: testsRestore ? testEveryDays : 0 }
-  if (reading === null)
+  const ruleAction = { ...initial, ...backup, ...(editing && { stack }), keep, testEveryDays: testInterval }
+  // A rule stays editable while its cluster is unreachable.
+  if (reading === null && (editing === undefined || error === null))
     return error === null ? (
       <LoadingRows label="Looking for data and destinations" rows={3} />
     ) : (
       <ErrorNotice error={error} title="The data could not be read." onRetry={again} />
     )
-  if (isAdding || (destinations.length === 0 && chosen === null))
+  if (isAdding || (destinations.length === 0 && !chosen))
     return (
       <div className={classes.form}>
         <p className={classes.intro}>Choose where to keep backups first.</p>
@@ -145,10 +156,10 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
       </div>
     )
   if (!isFound) return <LoadingRows label="Looking for data" rows={3} />
-  if (wanted.kind !== 'sources' && found.length === 0) {
+  if (reading !== null && wanted.kind !== 'sources' && found.length === 0) {
     const unsupported = reading.unsupported
-      .filter(({ stack, service }) =>
-        wanted.kind === 'stack' ? stack === wanted.name : wanted.names.includes(service),
+      .filter((mount) =>
+        wanted.kind === 'stack' ? mount.stack === wanted.name : wanted.names.includes(mount.service),
       )
       .map(({ service, target }) => `${service} at ${target}`)
     const unread = reading.nodes.flatMap(({ hostname, error: failure }) => (failure === null ? [] : hostname))
@@ -177,7 +188,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   const choices = new Map(
     [
       ...(initial?.sources ?? []),
-      ...reading.data.flatMap(({ state, source }) => (state === 'unused' ? [] : source)),
+      ...(reading?.data ?? []).flatMap(({ state, source }) => (state === 'unused' ? [] : source)),
     ].map((source) => [sourceLabel(source), source]),
   )
   const fields = (
@@ -188,10 +199,20 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           data={[...choices.keys()]}
           value={sources.map(sourceLabel)}
           onChange={(labels) => setSources(labels.flatMap((label) => choices.get(label) ?? []))}
-          placeholder={
-            sources.length > 0 ? '' : `All data${initial.stack ? ` of stack ${initial.stack}` : ''}`
-          }
+          placeholder={sources.length > 0 ? '' : 'All data'}
           searchable
+        />
+      )}
+      {editing !== undefined && sources.length === 0 && (
+        <Select
+          label="Stack"
+          placeholder="All stacks"
+          data={[...new Set([...editing.stacks, ...(stack === undefined ? [] : [stack])])]}
+          value={stack ?? null}
+          onChange={(value) => setStack(value ?? undefined)}
+          clearable
+          clearButtonProps={{ 'aria-label': 'Back up all stacks' }}
+          {...searched}
         />
       )}
       <div className={classes.beside}>
@@ -203,9 +224,11 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           allowDeselect={false}
           autoFocus
         />
-        <Button variant="default" onClick={() => setAdding(true)}>
-          New destination…
-        </Button>
+        <DisabledReason reason={demoBlock}>
+          <Button variant="default" onClick={() => setAdding(true)}>
+            New destination…
+          </Button>
+        </DisabledReason>
       </div>
       {hasSource('volume') && (
         <Select
@@ -249,10 +272,23 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
       )}
       {isRule && hasSource('database') && (
         <Checkbox
-          label={`Test a restore of databases ${testEveryDays === 7 ? 'weekly' : testEveryDays === 1 ? 'daily' : `every ${testEveryDays} days`}`}
+          label="Test a restore of databases"
           checked={testsRestore}
           onChange={(event) => setTestsRestore(event.currentTarget.checked)}
         />
+      )}
+      {isRule && testsRestore && (hasSource('database') || testInterval === undefined) && (
+        <div className={classes.pair}>
+          <NumberInput
+            label="Days between tests"
+            value={testEveryDays}
+            onChange={setTestEveryDays}
+            min={1}
+            max={365}
+            clampBehavior="none"
+            error={testInterval === undefined && 'Enter 1 to 365.'}
+          />
+        </div>
       )}
     </div>
   )
@@ -293,13 +329,12 @@ interface RuleFormProps {
 
 function RuleForm({
   connectionId,
-  edited: { rule, action, onSave },
+  edited: { rule, action, onApply },
   isValid,
   onClose,
   fields,
 }: RuleFormProps) {
   const client = useClient()
-  const save = useMutation({ mutationFn: () => onSave(action), onSuccess: onClose })
   const input = { connectionId, ruleId: rule.id, nextAt: rule.nextAt, action }
   const { data, error, isPending } = useQuery({
     queryKey: ['backupRetention', input],
@@ -320,12 +355,11 @@ function RuleForm({
   return (
     <ConfirmForm
       onClose={onClose}
-      onConfirm={() => save.mutate()}
-      confirm="Save"
+      onConfirm={() => onApply(action)}
+      confirm="Apply"
+      note="Nothing changes until you save the rule."
       consequences={deletions === undefined ? [] : [deletions]}
-      busy={save.isPending}
       waiting={!isValid || isPending}
-      error={save.error === null ? null : errorData(save.error)}
       fields={fields}
       hasField
     >

@@ -126,7 +126,7 @@ export function BackupsPage() {
             <Button
               variant="default"
               leftSection={<IconMapPin size={14} stroke={1.6} aria-hidden />}
-              onClick={() => openDestinations(again)}
+              onClick={() => openDestinations(connectionId, again)}
             >
               Destinations…
             </Button>
@@ -145,7 +145,9 @@ export function BackupsPage() {
             title="No backups yet."
             action={
               hasDestination ? undefined : (
-                <Button onClick={() => openDestinations(again, true)}>Choose where to keep them…</Button>
+                <Button onClick={() => openDestinations(connectionId, again, true)}>
+                  Choose where to keep them…
+                </Button>
               )
             }
           >
@@ -159,7 +161,7 @@ export function BackupsPage() {
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
-        <Summary reading={reading} onChoose={() => openDestinations(again, true)} />
+        <Summary reading={reading} onChoose={() => openDestinations(connectionId, again, true)} />
       )}
     </div>
   )

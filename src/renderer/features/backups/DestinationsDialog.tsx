@@ -17,30 +17,38 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { placeWords } from './backupWords.ts'
 import { DestinationForm } from './DestinationForm.tsx'
+import { useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 const destinationsKey = ['backupDestinations'] as const
 
 /** @param onChanged after each change @param isFirst begins with the form of a new one */
-export function openDestinations(onChanged: () => void, isFirst = false): void {
+export function openDestinations(connectionId: string, onChanged: () => void, isFirst = false): void {
   openDialog(
     isFirst ? 'Where to keep backups' : 'Destinations',
-    ({ close }) => <Destinations onChanged={onChanged} onClose={close} isFirst={isFirst} />,
+    ({ close }) => (
+      <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} isFirst={isFirst} />
+    ),
     600,
   )
 }
 
 interface DestinationsProps {
+  readonly connectionId: string
   readonly onChanged: () => void
   readonly onClose: () => void
   readonly isFirst: boolean
 }
 
-function Destinations({ onChanged, onClose, isFirst }: DestinationsProps) {
+function Destinations({ connectionId, onChanged, onClose, isFirst }: DestinationsProps) {
   const client = useClient()
   const queryClient = useQueryClient()
-  const list = useQuery({ queryKey: destinationsKey, queryFn: () => client.backups.destinations({}) })
-  const blocked = useProgramBlock()
+  const list = useQuery({
+    queryKey: [...destinationsKey, connectionId],
+    queryFn: () => client.backups.destinations({ connectionId }),
+  })
+  const demoBlock = useDemoBlock(connectionId)
+  const blocked = useProgramBlock() ?? demoBlock
   const [edited, setEdited] = useState<DestinationState | 'new' | null>(
     isFirst && blocked === null ? 'new' : null,
   )

@@ -16,6 +16,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { FirstWhen } from '../automation/useWhen.ts'
+import { formatSchedule } from '../automation/whenWords.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { stateWords } from '../backups/backupWords.ts'
 import { useBackups } from '../backups/useBackups.ts'
@@ -75,7 +76,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
       {state !== null && <StatusWord status={state.status}>{state.word}</StatusWord>}
       {rule && (
         <Anchor component={Link} to={address.automation(connectionId)} size="sm">
-          {rule.when.kind === 'schedule' ? `Runs ${rule.when.words}` : rule.name}
+          {rule.when.kind === 'schedule' ? `Runs ${formatSchedule(rule.when)}` : rule.name}
         </Anchor>
       )}
     </div>

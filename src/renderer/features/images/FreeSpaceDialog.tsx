@@ -1,7 +1,7 @@
 // What goes from each node to free space, what stays and why: chosen here, and checked again on each node before it is cleaned.
-import { Checkbox, NumberInput } from '@mantine/core'
+import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { allNodes, volumesWord } from '../../../shared/actions/images.ts'
 import {
   planNodes,
@@ -30,6 +30,7 @@ import { useLater } from '../automation/useLater.tsx'
 import { WhenChoice } from '../automation/WhenFields.tsx'
 import { readingWords } from '../nodes/nodeWords.ts'
 import classes from './FreeSpace.module.css'
+import { SpaceChoices } from './SpaceChoices.tsx'
 import { useImages } from './useImages.ts'
 
 export interface FreeSpaceDialogProps {
@@ -37,7 +38,7 @@ export interface FreeSpaceDialogProps {
   readonly control: DialogControl
 }
 
-type FreeSpace = Extract<ActionInput, { readonly kind: 'image.prune' }>
+type FreeSpace = ActionOf<'image.prune'>
 
 interface Disk {
   readonly used: number
@@ -62,7 +63,11 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const bytes = sum(chosen.map((plan) => plan.bytes))
   const commands = useMemo(() => spaceCommands(chosen), [chosen])
   const isAny = chosen.some(({ goes }) => goes.length > 0)
-  const title = `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
+  const later = useLater(connectionId, control.close)
+  const isLater = !wish.volumes && later.read.typed.kind !== 'now'
+  const isAll = left.size === 0
+  const ruleName = `Free space on ${isAll ? 'all nodes' : formatPlural(chosen.length, 'node')}`
+  const title = isLater ? ruleName : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
@@ -77,8 +82,6 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
     typedName,
   })
   const run = useRunActions(connectionId, control.close)
-  const later = useLater(connectionId, control.close)
-  const isLater = !wish.volumes && later.read.typed.kind !== 'now'
   const blocked = useDialogBlock(connectionId, [action('')])
   const change = (part: Partial<SpaceWish>): void => setWish((before) => ({ ...before, ...part }))
   const shown = plans.find(({ nodeId }) => nodeId === looked) ?? plans[0]
@@ -87,14 +90,16 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
     <ConfirmForm
       onClose={control.close}
       onConfirm={(typed) => {
-        const isAll = left.size === 0
-        const where = isAll ? 'all nodes' : formatPlural(chosen.length, 'node')
         const rule = { ...action(''), ...(isAll ? { nodes: [allNodes] } : {}) }
-        if (isLater) later.save(`Free space on ${where}`, [rule])
+        if (isLater) later.save(ruleName, [rule])
         else run.run([action(typed.trim())])
       }}
-      intro="No running task needs any of this. An image that is needed again is pulled again."
-      commands={commands}
+      intro={
+        isLater
+          ? 'Each run removes the selected kinds of things. The list shows what a run would remove right now.'
+          : 'No running task needs any of this. An image that is needed again is pulled again.'
+      }
+      commands={isLater ? commandLine(action('')) : commands}
       foldCommands
       confirm={isLater ? 'Create rule' : `Free ${formatBytes(bytes)}`}
       destructive={!isLater}
@@ -119,7 +124,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
         error === null && <LoadingRows label={readingWords(reading?.nodes ?? [])} rows={6} />
       ) : (
         <>
-          <Ticks reading={reading} wish={wish} onChange={change} />
+          <Ticks reading={reading} wish={wish} isRule={isLater} onChange={change} />
           <div className={classes.panes}>
             <NodeList
               plans={plans}
@@ -169,11 +174,12 @@ function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
 interface TicksProps {
   readonly reading: ImagesReading
   readonly wish: SpaceWish
+  readonly isRule: boolean
   readonly onChange: (part: Partial<SpaceWish>) => void
 }
 
-/** Each with what it alone would free. What there is none of has no tick. */
-function Ticks({ reading, wish, onChange }: TicksProps) {
+/** The choices, each with the space that it alone would free. */
+function Ticks({ reading, wish, isRule, onChange }: TicksProps) {
   const every = useMemo(() => {
     const all: SpaceWish = {
       images: 'unused',
@@ -201,60 +207,9 @@ function Ticks({ reading, wish, onChange }: TicksProps) {
       volumes: of('volume'),
     }
   }, [reading, wish.keepHours])
-  const tick = (
-    key: keyof typeof every,
-    label: string,
-    isTicked: boolean,
-    part: (checked: boolean) => Partial<SpaceWish>,
-  ) => {
-    const items = every[key]
-    const size = sum(items.map(({ bytes }) => bytes))
-    return (
-      (items.length > 0 || key === 'images') && (
-        <Checkbox
-          key={key}
-          checked={isTicked}
-          onChange={(event) => onChange(part(event.currentTarget.checked))}
-          label={
-            <>
-              {label} <span className={classes.faint}>{size > 0 ? formatBytes(size) : items.length}</span>
-            </>
-          }
-        />
-      )
-    )
-  }
   return (
     <div className={classes.ticks}>
-      <div className={classes.tickRow} role="group" aria-label="What goes">
-        {tick('images', 'Unused images', wish.images === 'unused', (on) => ({
-          images: on ? 'unused' : 'none',
-        }))}
-        {tick('uncertain', 'Images of unknown use or origin', wish.uncertain, (uncertain) => ({ uncertain }))}
-        {tick('buildCache', 'Build cache over a day old', wish.buildCache, (buildCache) => ({ buildCache }))}
-        {tick('containers', 'Ended containers of tasks', wish.containers, (containers) => ({ containers }))}
-        {tick('stopped', 'Other stopped containers', wish.stopped, (stopped) => ({ stopped }))}
-        {tick('networks', 'Unused networks', wish.networks, (networks) => ({ networks }))}
-        {tick('volumes', 'Unused volumes', wish.volumes, (volumes) => ({ volumes }))}
-      </div>
-      <div className={classes.keep}>
-        <span>
-          Always kept: the present and the previous version of each service, and what was used in the last
-        </span>
-        <NumberInput
-          aria-label="Hours"
-          size="xs"
-          className={classes.hours ?? ''}
-          min={0}
-          max={8760}
-          allowDecimal={false}
-          suffix=" h"
-          value={wish.keepHours}
-          onChange={(value) => {
-            if (typeof value === 'number') onChange({ keepHours: value })
-          }}
-        />
-      </div>
+      <SpaceChoices value={wish} found={every} isRule={isRule} onChange={onChange} />
     </div>
   )
 }

@@ -21,7 +21,7 @@ import { useHiddenColumns } from './useHiddenColumns.ts'
 import { useInUse } from './useInUse.ts'
 import { useRowSelection } from './useRowSelection.ts'
 import { useTableModel } from './useTableModel.ts'
-import { useTablePane } from './useTablePane.ts'
+import { useTablePane, type PaneControl } from './useTablePane.ts'
 import { useTableState } from './useTableState.ts'
 import classes from './DataTable.module.css'
 
@@ -72,6 +72,7 @@ export interface DataTableProps<Row extends object> {
   readonly pane?: (props: PaneProps<Row>) => ReactNode
   /** In other windows space opens it below the rows; arrows change the row, Escape closes it. */
   readonly paneBelow?: boolean
+  readonly paneControl?: PaneControl
   /** What can be done with one row, as a menu at its end. */
   readonly menu?: RowMenu<Row>
   /** The actions on the ticked rows; left out: no ticks. */
@@ -115,7 +116,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
 
   const Pane = props.pane
   const [ref, width, height] = useSize()
-  const pane = useTablePane({ ids, hasPane: Pane !== undefined, width })
+  const pane = useTablePane({ ids, hasPane: Pane !== undefined, width, control: props.paneControl })
   const { isBeside, close } = pane
   const inPane = byId.get(pane.id ?? '')
 
@@ -266,7 +267,10 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   onToggleAll={selection.toggleAll}
                   href={href}
                   onOpen={open}
-                  opensOnClick={(href !== undefined || onOpen !== undefined) && inPane === undefined}
+                  opensOnClick={
+                    (href !== undefined || onOpen !== undefined) &&
+                    (inPane === undefined || props.paneControl !== undefined)
+                  }
                   onPane={props.paneBelow === true && !pane.canBeBeside ? pane.showBelow : null}
                   paneId={inPane === undefined ? (props.current ?? null) : pane.id}
                   onActive={pane.mark}

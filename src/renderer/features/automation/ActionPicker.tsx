@@ -1,0 +1,111 @@
+// Chooses what a new rule, or a new action of a rule, does and to which service, node or stack.
+import { Button, Select } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useMemo, useState, type FormEvent } from 'react'
+import { Link } from 'react-router'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import type { ClusterPicture } from '../../api/cluster.ts'
+import { errorData } from '../../api/followStream.ts'
+import { searched } from '../../ui/searched.ts'
+import { revisionsQuery } from '../stacks/editor/startingSource.ts'
+import { isBranch } from '../stacks/FollowBranch.tsx'
+import { ruleChoices, type RuleChoice } from './ruleChoices.ts'
+import form from '../../ui/DialogForm.module.css'
+
+interface ActionPickerProps {
+  readonly picture: ClusterPicture
+  /** The label of the choice that is selected first. */
+  readonly initial?: string | undefined
+  /** Leaves out choices that need a trigger of their own. */
+  readonly isForExistingRule?: boolean
+  /** Stacks that already have a rule for new commits. */
+  readonly followedStacks?: readonly string[]
+  readonly onPick: (choice: RuleChoice, target: string) => void
+  readonly onCancel: () => void
+}
+
+export function ActionPicker(props: ActionPickerProps) {
+  const { picture, initial, isForExistingRule = false, followedStacks, onPick, onCancel } = props
+  const connectionId = picture.connection.id
+  const choices = useMemo(
+    () => ruleChoices(picture).filter(({ trigger }) => !isForExistingRule || trigger !== 'load'),
+    [picture, isForExistingRule],
+  )
+  const [label, setLabel] = useState(initial ?? null)
+  const [target, setTarget] = useState<string | null>(null)
+  const choice = choices.find((each) => each.label === label)
+  const isStack = choice?.trigger === 'commit'
+  const revisions = useQuery({
+    ...revisionsQuery(useClient(), connectionId, target ?? ''),
+    enabled: isStack && target !== null,
+  })
+  const findStackError = (): string | null => {
+    if (!isStack || target === null) return null
+    if (revisions.error !== null) return errorData(revisions.error).message
+    if (revisions.data === undefined) return null
+    const place = revisions.data[0]?.git
+    if (!place) return `${target} was not deployed from Git with this Swarmdeck.`
+    if (!isBranch(place)) return `${target} was deployed from a commit, so it has no branch to follow.`
+    return followedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
+  }
+  const stackError = findStackError()
+  const isReady =
+    choice !== undefined &&
+    (choice.targets === undefined || target !== null) &&
+    (!isStack || (revisions.data !== undefined && stackError === null))
+  const submit = (event: FormEvent) => {
+    event.preventDefault()
+    if (isReady) onPick(choice, target ?? '')
+  }
+  const groups = [...Map.groupBy(choices, ({ group }) => group)].map(([group, items]) => ({
+    group,
+    items: items.map((each) => each.label),
+  }))
+  const targets = choice?.targets
+  return (
+    <form className={form.form} onSubmit={submit}>
+      <Select
+        label="What it does"
+        placeholder="Choose an action"
+        data-autofocus
+        autoFocus={isForExistingRule}
+        data={groups}
+        maxDropdownHeight={340}
+        value={label}
+        allowDeselect={false}
+        onChange={(next) => {
+          setLabel(next)
+          setTarget(null)
+        }}
+        {...searched}
+      />
+      {targets !== undefined && (
+        <Select
+          key={label}
+          label={targets.label}
+          data={[...targets.options]}
+          value={target}
+          onChange={setTarget}
+          error={targets.options.length === 0 ? targets.whenEmpty : stackError}
+          {...searched}
+        />
+      )}
+      <div className={form.foot}>
+        <span className={form.note}>
+          {isStack && !isForExistingRule && (
+            <Link to={address.stackFromGit(connectionId, { url: '', ref: '', path: '' })} onClick={onCancel}>
+              Deploy a new stack from Git
+            </Link>
+          )}
+        </span>
+        <Button variant="default" size="md" onClick={onCancel}>
+          Cancel
+        </Button>
+        <Button type="submit" size="md" disabled={!isReady}>
+          Next
+        </Button>
+      </div>
+    </form>
+  )
+}

@@ -1,0 +1,234 @@
+// The fields of one step of a rule. Settings that have a dialog are summarized here and edited there.
+import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
+import { allNodes } from '../../../shared/actions/images.ts'
+import { inWords, type Action } from '../../../shared/actions/index.ts'
+import { runsToCompletion } from '../../../shared/model/service.ts'
+import type { ClusterPicture } from '../../api/cluster.ts'
+import { formatList, formatPlural } from '../../ui/format.ts'
+import { searched } from '../../ui/searched.ts'
+import type { FieldErrors } from '../actions/readAction.ts'
+import { SpaceChoices } from '../images/SpaceChoices.tsx'
+import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
+import {
+  allowsManyTargets,
+  normalizeNodes,
+  targetOfAction,
+  withSettings,
+  withTargets,
+  type RuleStep,
+} from './ruleSteps.ts'
+import classes from './Automation.module.css'
+
+const TITLES: Partial<Record<Action['kind'], string>> = {
+  'service.scale': 'Scale',
+  'service.image': 'Update image',
+  'service.restart': 'Restart',
+  'service.exec': 'Run a command',
+  'stack.deployNewest': 'Deploy from Git',
+  'backup.create': 'Back up',
+  'backup.test': 'Test a backup',
+  'image.prune': 'Free space',
+  'image.pull': 'Pull an image',
+  'node.drain': 'Drain',
+  'node.availability': 'Set availability',
+  'cluster.rebalance': 'Rebalance',
+}
+
+const IMAGE_POLICIES = {
+  build: 'To the newest build of the current tag',
+  patch: 'To the newest patch version',
+  minor: 'To the newest minor version',
+} as const
+
+export function titleOf({ template, actions }: RuleStep, { services }: ClusterPicture): string {
+  const runsJob = (action: Action): boolean =>
+    services.some((service) => service.name === targetOfAction(action) && runsToCompletion(service))
+  if (template.kind === 'service.restart' && actions.length > 0 && actions.every(runsJob)) return 'Run a job'
+  return (
+    TITLES[template.kind] ??
+    inWords(template)
+      .title.replace(/^Rotating/, 'Rotate')
+      .replace(/^Testing/, 'Test')
+  )
+}
+
+/** Null if the action has no dialog for its settings. */
+export function summaryOf(action: Action): string | null {
+  if (action.kind === 'service.scale') return `To ${formatPlural(action.replicas, 'replica')}`
+  if (action.kind === 'service.image')
+    return action.newest === undefined ? `To ${action.image}` : IMAGE_POLICIES[action.newest]
+  if (action.kind === 'service.exec') return [action.command].flat().join(' ')
+  if (action.kind !== 'backup.create') return null
+  const kept = formatPlural(action.keep?.copies ?? 7, 'backup')
+  return `${inWords(action).target.name} to ${action.destination}, keeping ${kept}`.replace(/^all/, 'All')
+}
+
+interface StepFieldsProps {
+  readonly step: RuleStep
+  readonly picture: ClusterPicture
+  readonly errors: FieldErrors
+  /** The load sets the replicas, and the rule scales one service. */
+  readonly isByLoad: boolean
+  readonly onChange: (step: RuleStep) => void
+  readonly onOpenDialog: () => void
+}
+
+export function StepFields(props: StepFieldsProps) {
+  const { step, isByLoad, onOpenDialog } = props
+  const summary = isByLoad && step.template.kind === 'service.scale' ? null : summaryOf(step.template)
+  return (
+    <>
+      {targetOfAction(step.template) !== null && <TargetField {...props} />}
+      <InlineSettings {...props} />
+      {summary !== null && (
+        <div className={classes.summary} data-kind={step.template.kind}>
+          <span title={summary}>{summary}</span>
+          <Button
+            size="xs"
+            variant="default"
+            disabled={step.actions.length === 0}
+            onClick={onOpenDialog}
+            data-settings={step.key}
+          >
+            Change…
+          </Button>
+        </div>
+      )}
+    </>
+  )
+}
+
+interface Option {
+  readonly value: string
+  readonly label: string
+}
+
+/** A rule may name a node by its host name, or something that no longer exists. Both must stay selectable. */
+function including(options: readonly Option[], selected: readonly string[]): Option[] {
+  const known = new Set(options.map(({ value }) => value))
+  const others = selected.filter((value) => !known.has(value))
+  return [
+    ...others.map((value) => ({ value, label: value })),
+    ...options.filter(({ label }) => !others.includes(label)),
+  ]
+}
+
+const serviceOptions = (services: ClusterPicture['services']): Option[] =>
+  services.map(({ name }) => ({ value: name, label: name }))
+
+function TargetField({ step, picture, errors, isByLoad, onChange }: StepFieldsProps) {
+  const { template } = step
+  const isService = 'service' in template
+  const selected = step.actions.flatMap((action) => targetOfAction(action) ?? [])
+  const options = isService
+    ? serviceOptions(picture.services.filter((each) => template.kind !== 'service.scale' || isScalable(each)))
+    : nodeOptions(picture)
+  const exists = (target: string): boolean =>
+    isService
+      ? picture.services.some(({ id, name }) => target === id || target === name)
+      : picture.nodes.some(({ id, hostname }) => target === id || target === hostname)
+  const missing = picture.synced ? selected.filter((target) => !exists(target)) : []
+  const noun = isService ? 'Service' : 'Node'
+  const common = {
+    data: including(options, selected),
+    error: errors['target'] ?? (missing.length > 0 && `Not found in this cluster: ${formatList(missing)}.`),
+    ...searched,
+  }
+  const change = (targets: readonly string[]) => onChange(withTargets(step, targets, picture.services))
+  return allowsManyTargets(template) && !(isByLoad && selected.length <= 1) ? (
+    <MultiSelect label={`${noun}s`} value={selected} onChange={change} hidePickedOptions {...common} />
+  ) : (
+    <Select
+      label={noun}
+      value={selected[0] ?? null}
+      allowDeselect={false}
+      onChange={(target) => change(target === null ? [] : [target])}
+      {...common}
+    />
+  )
+}
+
+function InlineSettings({ step, picture, errors, onChange }: StepFieldsProps) {
+  const { template: action } = step
+  const set = (change: Readonly<Record<string, unknown>>) => onChange(withSettings(step, change))
+  const text = (field: string, label: string, value: string, description?: string) => (
+    <TextInput
+      label={label}
+      description={description}
+      value={value}
+      onChange={(event) => set({ [field]: event.currentTarget.value })}
+      error={errors[field]}
+      autoComplete="off"
+      spellCheck={false}
+    />
+  )
+  const select = (field: string, label: string, value: string, data: readonly string[]) => (
+    <Select
+      label={label}
+      data={[...new Set([...data, value])]}
+      value={value}
+      allowDeselect={false}
+      onChange={(next) => set({ [field]: next })}
+      error={errors[field]}
+    />
+  )
+  const nodes = (selected: string[]) => (
+    <MultiSelect
+      label="Nodes"
+      data={including([{ value: allNodes, label: 'All nodes' }, ...nodeOptions(picture)], selected)}
+      value={selected}
+      onChange={(next) => set({ nodes: normalizeNodes(next) })}
+      error={errors['nodes']}
+      hidePickedOptions
+      {...searched}
+    />
+  )
+  if (action.kind === 'image.prune')
+    return (
+      <>
+        {nodes(action.nodes)}
+        <SpaceChoices value={action} isRule onChange={set} />
+        {errors['kinds'] !== undefined && <Input.Error role="alert">{errors['kinds']}</Input.Error>}
+      </>
+    )
+  if (action.kind === 'image.pull')
+    return (
+      <>
+        {text('image', 'Image', action.image)}
+        {nodes(action.nodes)}
+      </>
+    )
+  if (action.kind === 'cluster.rebalance')
+    return (
+      <MultiSelect
+        label="Services"
+        data={including(serviceOptions(picture.services.filter(isScalable)), action.services)}
+        value={action.services}
+        onChange={(services) => set({ services })}
+        error={errors['services']}
+        hidePickedOptions
+        {...searched}
+      />
+    )
+  if (action.kind === 'node.drain')
+    return (
+      <Checkbox
+        label="Start a second task first for services that run only there"
+        checked={action.scaleUpFirst}
+        onChange={(event) => set({ scaleUpFirst: event.currentTarget.checked })}
+      />
+    )
+  if (action.kind === 'backup.test')
+    return (
+      <>
+        {text('name', 'Volume or database', action.name)}
+        {text('destination', 'Destination', action.destination)}
+        {text('copy', 'Backup', action.copy, 'Enter newest, or the path of a backup’s manifest.')}
+      </>
+    )
+  if (action.kind === 'node.availability')
+    return select('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
+  if (action.kind === 'stack.deployNewest') return select('stack', 'Stack', action.stack, stacksOf(picture))
+  if (action.kind === 'swarm.rotateToken') return select('role', 'Token', action.role, ['worker', 'manager'])
+  return action.kind === 'cluster.testOverlay' ? text('image', 'Image', action.image) : null
+}

@@ -1,0 +1,73 @@
+// What keeps a rule from its work, and what the user can do about it, chosen by the problem's code.
+import { Button } from '@mantine/core'
+import { Link } from 'react-router'
+import type { AutomationState, RuleProblem } from '../../../shared/model/automation.ts'
+import { address } from '../../api/addresses.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import type { RowReason } from '../../ui/table/column.ts'
+import { useRoleBlock } from '../actions/useBlocked.ts'
+import { tellFailure } from '../connections/tellFailure.ts'
+import { lostItsOwner } from './whenWords.ts'
+
+const TAKE_OVER = 'Check what the rule does. If you turn it on, you become its owner.'
+
+const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
+  clusterUnreachable: 'The rule continues when the cluster is reachable again.',
+  previousRun: 'The rule runs when the previous run has finished.',
+  jobStalled: 'Check the tasks of the job and the nodes that it may run on.',
+  serviceMissing: 'Edit the rule and choose another service, or remove the rule.',
+  serviceUnsettled: 'The rule continues when the tasks of the service are running.',
+  alertRuleMissing: 'Edit the rule and choose another alert.',
+  noCapacity: 'Add a node, or lower the reservations of the service.',
+  staleData: 'The rule changes nothing until current data is available.',
+  repository: 'Check the address, the branch and the credentials of the repository.',
+  tokenRevoked: TAKE_OVER,
+  tokenExpired: TAKE_OVER,
+}
+
+/** The second line of a rule's row. */
+export function reasonOf(rule: AutomationState): RowReason | null {
+  const { on, last, problem, connectionId } = rule
+  if (problem !== null && (lostItsOwner(rule) || (on && last?.outcome !== 'failed')))
+    return { status: 'warn', text: problem.text }
+  if (!on) return null
+  if (last?.outcome === 'missed') return { status: 'warn', text: `Missed: ${last.detail}` }
+  if (last?.outcome !== 'failed') return null
+  const [action] = rule.actions
+  if (action?.kind !== 'stack.deployNewest') return { status: 'bad', text: last.detail }
+  return {
+    status: 'bad',
+    text: (
+      <>
+        {last.detail} <Link to={address.newestPlan(connectionId, action.stack, true)}>See the plan</Link>
+      </>
+    ),
+  }
+}
+
+export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
+  const client = useClient()
+  const blocked = useRoleBlock()
+  const { id, on, problem } = rule
+  const isOrphaned = lostItsOwner(rule)
+  if (problem === null || !(on || isOrphaned)) return null
+  const turnOn = (
+    <DisabledReason reason={blocked}>
+      <Button
+        size="xs"
+        variant="default"
+        onClick={() => void client.automation.change({ id, to: { on: true } }).catch(tellFailure)}
+      >
+        Take over and turn on
+      </Button>
+    </DisabledReason>
+  )
+  return (
+    <AttentionNotice tone="warn" title={problem.text} actions={isOrphaned ? turnOn : undefined}>
+      Started <RelativeTime at={problem.since} suffix="ago" />. {REMEDIES[problem.code]}
+    </AttentionNotice>
+  )
+}

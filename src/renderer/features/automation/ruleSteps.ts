@@ -1,0 +1,114 @@
+// The rule editor shows consecutive actions that differ only in their service or node as one step.
+import { allNodes } from '../../../shared/actions/images.ts'
+import type { Action } from '../../../shared/actions/index.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { readAction, type FieldErrors } from '../actions/readAction.ts'
+
+export interface RuleStep {
+  readonly key: number
+  /** Holds the settings, also while no service or node is selected. */
+  readonly template: Action
+  /** May be invalid while the user types. */
+  readonly actions: readonly Action[]
+}
+
+let lastKey = 0
+
+/** Fields that describe one service or node, and must not be copied to another. */
+const TARGET_FIELDS = new Set(['service', 'node', 'from', 'together', 'except', 'lastImage'])
+
+/** The service or node of an action that has exactly one. */
+export const targetOfAction = (action: Action): string | null =>
+  'service' in action
+    ? action.service
+    : action.kind === 'node.drain' || action.kind === 'node.availability'
+      ? action.node
+      : null
+
+/** A fixed image belongs to one service. */
+export const allowsManyTargets = (action: Action): boolean =>
+  targetOfAction(action) !== null && (action.kind !== 'service.image' || action.newest !== undefined)
+
+const settingsOf = (action: Action): string =>
+  JSON.stringify(
+    Object.entries(action)
+      .filter(([key, value]) => value !== undefined && key !== 'image' && !TARGET_FIELDS.has(key))
+      .toSorted(([a], [b]) => a.localeCompare(b)),
+  )
+
+export function toSteps(actions: readonly Action[]): RuleStep[] {
+  const steps: Array<RuleStep & { actions: Action[] }> = []
+  for (const action of actions) {
+    const last = steps.at(-1)
+    const fits =
+      last !== undefined &&
+      allowsManyTargets(action) &&
+      settingsOf(last.template) === settingsOf(action) &&
+      !last.actions.some((each) => targetOfAction(each) === targetOfAction(action))
+    if (fits) last.actions.push(action)
+    else steps.push({ key: ++lastKey, template: action, actions: [action] })
+  }
+  return steps
+}
+
+export function withTargets(
+  step: RuleStep,
+  targets: readonly string[],
+  services: ReadonlyArray<Pick<Service, 'name' | 'image'>>,
+): RuleStep {
+  const { template } = step
+  const create = (target: string): Action => {
+    if (template.kind === 'service.image') {
+      const { from: _, except: __, lastImage: ___, ...settings } = template
+      const current = services.find(({ name }) => name === target)?.image.replace(/@.*$/, '')
+      const image = template.newest === undefined ? template.image : (current ?? template.image)
+      return { ...settings, service: target, image }
+    }
+    if ('service' in template) return { ...template, service: target }
+    return 'node' in template ? { ...template, node: target } : template
+  }
+  const actions = targets.map((target) => {
+    const action = step.actions.find((each) => targetOfAction(each) === target) ?? create(target)
+    // No task may move to a node that the same step drains next.
+    return action.kind === 'node.drain'
+      ? { ...action, together: targets.filter((each) => each !== target) }
+      : action
+  })
+  return { ...step, actions }
+}
+
+/** Changes the settings of every action in the step. */
+export const withSettings = (step: RuleStep, change: Readonly<Record<string, unknown>>): RuleStep => ({
+  ...step,
+  template: { ...step.template, ...change },
+  actions: step.actions.map((action) => ({ ...action, ...change })),
+})
+
+/** Takes the result of an action's dialog. A dialog that edits one action changes the settings of the whole step. */
+export function applyDialog(step: RuleStep, edited: readonly Action[]): RuleStep[] {
+  const [first] = edited
+  const actions =
+    first === undefined || !('service' in first) || edited.length === step.actions.length
+      ? edited
+      : step.actions.map((action) => ({ ...first, service: targetOfAction(action) ?? first.service }))
+  return toSteps(actions).map((each, index) => (index === 0 ? { ...each, key: step.key } : each))
+}
+
+/** `target` is the step's list of services or nodes. */
+export function errorsOf({ template, actions }: RuleStep): FieldErrors {
+  if (actions.length === 0) return { target: `Choose a ${'service' in template ? 'service' : 'node'}.` }
+  if ('nodes' in template && template.nodes.length === 0) return { nodes: 'Choose a node.' }
+  if (template.kind === 'cluster.rebalance' && template.services.length === 0)
+    return { services: 'Choose a service.' }
+  if (template.kind === 'image.prune' && removesNothing(template)) return { kinds: 'Choose what to remove.' }
+  const [invalid] = actions.map(readAction).filter((read) => 'errors' in read)
+  return invalid?.errors ?? {}
+}
+
+const removesNothing = (prune: Extract<Action, { kind: 'image.prune' }>): boolean =>
+  prune.images === 'none' &&
+  ![prune.buildCache, prune.containers, prune.stopped, prune.networks, prune.volumes].includes(true)
+
+/** Selecting "All nodes" replaces the other nodes, and selecting a node replaces "All nodes". */
+export const normalizeNodes = (selected: readonly string[]): string[] =>
+  selected.at(-1) === allNodes ? [allNodes] : selected.filter((node) => node !== allNodes)

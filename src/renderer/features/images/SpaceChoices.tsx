@@ -1,0 +1,82 @@
+// The kinds of things that "Free space" removes, shared by its dialog and the rule editor.
+import { Checkbox, NumberInput } from '@mantine/core'
+import type { SpaceItem, SpaceWish } from '../../../shared/freeSpace.ts'
+import { formatBytes } from '../../ui/format.ts'
+import classes from './FreeSpace.module.css'
+
+const KINDS = [
+  ['images', 'Unused images'],
+  ['uncertain', 'Images of unknown use or origin'],
+  ['buildCache', 'Build cache over a day old'],
+  ['containers', 'Ended containers of tasks'],
+  ['stopped', 'Other stopped containers'],
+  ['networks', 'Unused networks'],
+  ['volumes', 'Unused volumes'],
+] as const
+
+type Kind = (typeof KINDS)[number][0]
+
+interface SpaceChoicesProps {
+  readonly value: SpaceWish
+  /** The items of each kind that could be removed right now. */
+  readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
+  /** A rule lists kinds that have no items yet, because later runs remove those too. */
+  readonly isRule: boolean
+  readonly onChange: (change: Partial<SpaceWish>) => void
+}
+
+export function SpaceChoices({ value, found, isRule, onChange }: SpaceChoicesProps) {
+  const isOffered = (kind: Kind): boolean =>
+    // Only a rule made through the API can remove volumes. The choice is shown then, so that it can be turned off.
+    isRule ? kind !== 'volumes' || value.volumes : kind === 'images' || (found?.[kind].length ?? 0) > 0
+  const amountOf = (items: readonly SpaceItem[]): string | number => {
+    const bytes = items.reduce((sum, item) => sum + item.bytes, 0)
+    return bytes > 0 ? formatBytes(bytes) : items.length
+  }
+  return (
+    <>
+      <div className={classes.tickRow} role="group" aria-label="What to remove">
+        {KINDS.filter(([kind]) => isOffered(kind)).map(([kind, label]) => (
+          <Checkbox
+            key={kind}
+            checked={kind === 'images' ? value.images !== 'none' : value[kind]}
+            onChange={({ currentTarget: { checked } }) =>
+              onChange(kind === 'images' ? { images: checked ? 'unused' : 'none' } : { [kind]: checked })
+            }
+            label={
+              <>
+                {label} {found && <span className={classes.faint}>{amountOf(found[kind])}</span>}
+              </>
+            }
+          />
+        ))}
+        {isRule && value.images !== 'none' && (
+          <Checkbox
+            label="Only untagged images"
+            checked={value.images === 'untagged'}
+            onChange={(event) => onChange({ images: event.currentTarget.checked ? 'untagged' : 'unused' })}
+          />
+        )}
+      </div>
+      <div className={classes.keep}>
+        <span>
+          Always kept: {isRule && !value.volumes && 'volumes, '}the current and previous version of each
+          service, and anything used in the last
+        </span>
+        <NumberInput
+          aria-label="Hours"
+          size="xs"
+          className={classes.hours ?? ''}
+          min={0}
+          max={8760}
+          allowDecimal={false}
+          suffix=" h"
+          value={value.keepHours}
+          onChange={(hours) => {
+            if (typeof hours === 'number') onChange({ keepHours: hours })
+          }}
+        />
+      </div>
+    </>
+  )
+}
