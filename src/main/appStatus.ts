@@ -4,7 +4,7 @@ import type { Log } from './deps.ts'
 import type { RunningWork, WorkTracker } from './runningWork.ts'
 
 export interface AppStatus {
-  /** Everything that quitting would interrupt. */
+  /** Everything that quitting would interrupt. The demo does not count. */
   readonly runningWork: readonly RunningWork[]
   /** Automation rules, Git following and other unattended work that stops when this process exits. The demo does not count. */
   readonly enabledRules: number
@@ -19,7 +19,12 @@ type Counts = Omit<AppStatus, 'runningWork'>
 /** The counts are polled because another process on the same data folder can change them. */
 const POLL_INTERVAL_MS = 3_000
 
-export function watchStatus(work: WorkTracker, readCounts: () => Counts, log: Log) {
+export function watchStatus(
+  work: WorkTracker,
+  readCounts: () => Counts,
+  log: Log,
+  isIgnored: (work: RunningWork) => boolean = () => false,
+) {
   const listeners = new Set<() => void>()
   let counts: Counts = { enabledRules: 0, monitoredClusters: 0, openAlerts: 0 }
   let notified = counts
@@ -55,7 +60,7 @@ export function watchStatus(work: WorkTracker, readCounts: () => Counts, log: Lo
   return {
     status: (): AppStatus => {
       refresh()
-      return { runningWork: work.list(), ...counts }
+      return { runningWork: work.list().filter((each) => !isIgnored(each)), ...counts }
     },
     onStatusChange: (listener: () => void): (() => void) => {
       listeners.add(listener)
