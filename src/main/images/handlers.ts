@@ -32,6 +32,6 @@ const isDemo = ({ nodes }: ClusterState): boolean =>
 
 const ofDemo: NewerTagParts = {
   book: { of: () => null, keep: () => {} },
-  registry: demoRegistry,
+  registry: { ...demoRegistry, builtAt: async () => null },
   login: async () => null,
 }

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { NewerTag } from '../../shared/model/image.ts'
 import type { Login } from '../registries/dockerLogins.ts'
-import { newestVersion, newestWithin } from './newestVersion.ts'
+import { newestVersions, newestWithin } from './newestVersion.ts'
 import { newerTags, type NewerTagBook } from './newerTags.ts'
 import { registryReader, type RegistryReader } from './registryReader.ts'
 
@@ -18,7 +18,7 @@ describe('the newest version', () => {
     ['2.9.10', ['2.9.9', '3.0.0', '4.1.0'], '4.1.0', 'major'],
     ['16', ['17', '18', '20240101'], '18', 'major'],
   ])('after %s of %j is %s', (tag, tags, found, step) => {
-    expect(newestVersion(tag, tags)).toEqual({ tag: found, step })
+    expect(newestVersions(tag, tags)[0]).toEqual({ tag: found, step })
   })
 
   it.each([
@@ -31,9 +31,41 @@ describe('the newest version', () => {
   })
 
   it('is none after the newest, nor after what is no version', () => {
-    expect(newestVersion('7.7.7', ['7.7.6', '7.7.7'])).toBeNull()
+    expect(newestVersions('7.7.7', ['7.7.6', '7.7.7'])).toEqual([])
     for (const tag of ['latest', 'bookworm', '20240101', 'a81c7e0'])
-      expect(newestVersion(tag, ['1.0', '9.0'])).toBeNull()
+      expect(newestVersions(tag, ['1.0', '9.0'])).toEqual([])
+  })
+
+  it.each([
+    ['pgvector/pgvector', '0.8.0-pg17', '0.8.1-pg13 0.8.1-pg17 0.8.1-pg18', '0.8.1-pg17'],
+    ['timescale/timescaledb', '2.17.2-pg17', '2.17.3-pg14', '2.17.2-pg17'],
+    [
+      'library/wordpress',
+      '6.8.1-php8.3-apache',
+      '6.8.2-php8.1-apache 6.8.2-php8.3-apache',
+      '6.8.2-php8.3-apache',
+    ],
+    ['library/postgres', '17.6-alpine3.22', '17.11-alpine3.21 17.10-alpine3.22', '17.10-alpine3.22'],
+    ['library/postgres', '17.6-alpine3.22', '17.11-alpine3.22 17.11-alpine3.23', '17.11-alpine3.23'],
+    ['library/postgres', '17.6', '17.11 18.1', '17.11'],
+    ['library/postgres', '9.5', '9.6', '9.5'],
+    ['library/nginx', '1.27', '1.28', '1.27'],
+    ['linuxserver/sonarr', '4.0.14-ls290', '4.0.14-ls99 4.0.14-ls295', '4.0.14-ls295'],
+    ['bitnami/redis', '7.4.1-debian-12-r4', '7.4.2-debian-12-r0 7.4.3-debian-13-r0', '7.4.2-debian-12-r0'],
+    ['shop/web', '1.2.3-22.04', '1.2.4-22.04 1.2.5-24.04', '1.2.4-22.04'],
+  ])('a patch of %s:%s among %s is %s', (path, tag, tags, found) => {
+    expect(newestWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
+  })
+
+  it('of PostGIS is a minor version while both major versions stay', () => {
+    const tags = ['16-3.5', '16-4.0', '17-3.5', '16-3.6-alpine']
+    expect(newestVersions('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
+    expect(newestWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
+  })
+
+  it('is not a year after a small number', () => {
+    expect(newestVersions('10.11.8', ['2021.12.16'])).toEqual([])
+    expect(newestVersions('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
   })
 })
 
@@ -53,8 +85,10 @@ describe('looking up', () => {
       asked.push(`${host}/${path}`)
       if (host === 'private.test' && own === null)
         throw new AppError('registry.refused', 'private.test wants a login.')
-      return ['1.1', '1.2']
+      return path === 'torrent' ? ['6.0.0', '14.3.9', '20.04.1'] : ['1.1', '1.2']
     },
+    builtAt: async (_, tag) =>
+      Date.parse({ '5.1.0': '2025-12-01', '6.0.0': '2025-11-01' }[tag] ?? '2021-01-01'),
     digest: async () => 'sha256:new',
   }
   const look = async (...images: string[]): Promise<NewerTag[]> => {
@@ -84,6 +118,11 @@ describe('looking up', () => {
     expect(asked).toHaveLength(2)
   })
 
+  it('does not offer an old image with a high number as a new major version', async () => {
+    const found = await look('shop.test/torrent:5.1.0', 'shop.test/torrent:6.0.0')
+    expect(found.map(({ tag }) => tag)).toEqual(['6.0.0', null])
+  })
+
   it('says which registry wants a login, and asks again as soon as there is one', async () => {
     const [refused] = await look('private.test/api:1.0')
     expect(refused).toMatchObject({ tag: null, error: { code: 'registry.refused' } })
@@ -102,6 +141,7 @@ it('tries a registry again within minutes after a failure that may pass', async 
   const look = async (): Promise<NewerTag | undefined> => {
     const registry: RegistryReader = {
       tags: async () => ['1.1'],
+      builtAt: async () => null,
       digest: async () => {
         if (!isOnline) throw new AppError('registry.unreachable', 'shop.test did not answer.')
         return 'sha256:new'
@@ -158,6 +198,38 @@ describe('a registry', () => {
       url: 'https://auth.test/token?service=reg&scope=repository%3Ashop%2Fweb%3Apull',
       authorization: `Basic ${Buffer.from('ada:p:w').toString('base64')}`,
     })
+  })
+
+  const paged = (pages: number) =>
+    answering((url, authorization) => {
+      if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
+      if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
+      const page = Number(url.searchParams.get('last')) + 1
+      const link = `</v2/shop/web/tags/list?last=${page}>; rel="next"`
+      return Response.json({ tags: [`1.${page}`] }, { headers: page < pages ? { link } : {} })
+    })
+
+  it('is read to the end of a long tag list with one token', async () => {
+    expect((await paged(40).tags(of, null, never)).at(-1)).toBe('1.40')
+    expect(sent.filter(({ url }) => url.includes('auth.test'))).toHaveLength(1)
+  })
+
+  it('gives an error instead of a partial tag list', async () => {
+    await expect(paged(Infinity).tags(of, null, never)).rejects.toMatchObject({
+      code: 'registry.unreachable',
+    })
+  })
+
+  it('gives the build date of a multi-platform image', async () => {
+    const documents: Record<string, unknown> = {
+      'manifests/1.0': { manifests: [{ digest: 'sha256:a' }] },
+      'manifests/sha256:a': { config: { digest: 'sha256:b' } },
+      'blobs/sha256:b': { created: '2021-12-16T10:00:00.123456789Z' },
+    }
+    const reader = answering(({ pathname }) =>
+      Response.json(documents[pathname.replace('/v2/shop/web/', '')]),
+    )
+    expect(await reader.builtAt(of, '1.0', null, never)).toBe(Date.parse('2021-12-16T10:00:00.123Z'))
   })
 
   it('gives a token for an identity token, which some registries have instead of a password', async () => {

@@ -8,11 +8,15 @@ import { toAppError } from '../engine/toAppError.ts'
 import { jsonOf } from '../jsonOf.ts'
 import { inStore } from '../store/database.ts'
 import { parseImage } from './imageReference.ts'
-import { looksLikeVersion, newestVersion } from './newestVersion.ts'
+import { looksLikeVersion, newestVersions } from './newestVersion.ts'
 import type { RegistryReader } from './registryReader.ts'
 
 /** With whether a login was known: one that is saved later is a reason to look again. */
-const kept = newerTag.extend({ hadLogin: z.boolean() })
+const kept = newerTag.extend({
+  hadLogin: z.boolean(),
+  /** Missing in entries of earlier releases, whose `tag` was offered without a check of its build date. */
+  isChecked: z.boolean().optional(),
+})
 type Kept = z.infer<typeof kept>
 
 export interface NewerTagBook {
@@ -47,6 +51,9 @@ const dayMs = 24 * 3_600_000
 const restMs = 10 * 60_000
 /** So many registries are asked at once. */
 const together = 4
+/** An older version that is still maintained is often rebuilt after the newest one. */
+const MAX_BUILD_AGE_GAP_MS = 365 * dayMs
+const MAX_MAJOR_CHECKS = 3
 
 /** Yields what is known, at once and after each answer. Images without a tag are left out. */
 export async function* newerTags(
@@ -84,6 +91,7 @@ export async function* newerTags(
       lookedUpAt: new Date(now()).toISOString(),
       error: null,
       hadLogin: own !== null,
+      isChecked: true,
     }
     try {
       const digest = await registry.digest(of, tag ?? '', own, signal)
@@ -93,7 +101,13 @@ export async function* newerTags(
         const key = `${host}/${path}`
         const list = lists.get(key) ?? registry.tags(of, own, signal)
         lists.set(key, list)
-        answer = { ...answer, ...newestVersion(tag ?? '', await list) }
+        const offers = newestVersions(tag ?? '', await list, path)
+        // Build dates only refine the offer, so a failed request does not hide it.
+        const builtAt = (each: string) => registry.builtAt(of, each, own, signal).catch(() => null)
+        const before = book.of(image)
+        const offeredBefore = before?.isChecked === true ? before.tag : null
+        answer = { ...answer, ...(await pickOffer(tag ?? '', offers, offeredBefore, builtAt)) }
+        signal.throwIfAborted()
       }
     } catch (error) {
       if (signal.aborted) return
@@ -110,4 +124,23 @@ export async function* newerTags(
     if (signal.aborted) return
     yield [...found.values()]
   }
+}
+
+/**
+ * Some repositories keep old images under high numbers, so a new major version must not be much older than the current one.
+ * @param offeredBefore is not checked again, because reading a build date counts as a pull on Docker Hub
+ */
+async function pickOffer<Offer extends { readonly tag: string; readonly step: NewerTag['step'] }>(
+  current: string,
+  offers: readonly Offer[],
+  offeredBefore: string | null,
+  builtAt: (tag: string) => Promise<number | null>,
+): Promise<Offer | undefined> {
+  let currentBuild: Promise<number | null> | undefined
+  for (const offer of offers.slice(0, MAX_MAJOR_CHECKS)) {
+    if (offer.step !== 'major' || offer.tag === offeredBefore) return offer
+    const [was, is] = await Promise.all([(currentBuild ??= builtAt(current)), builtAt(offer.tag)])
+    if (was === null || is === null || is > was - MAX_BUILD_AGE_GAP_MS) return offer
+  }
+  return undefined
 }

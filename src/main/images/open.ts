@@ -1,5 +1,6 @@
 // Images: built, on the nodes, and newer ones in their registries.
 import { join } from 'node:path'
+import { withoutDigest } from '../../shared/words.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Core } from '../live/core.ts'
 import { decodedLogin } from '../registries/registryLogin.ts'
@@ -16,6 +17,15 @@ import { looksLikeVersion, newestWithin } from './newestVersion.ts'
 import { registryReader } from './registryReader.ts'
 import { watchImageUses } from './watchImageUses.ts'
 
+interface NewestImageOptions {
+  /** Images whose tags are skipped, with or without a digest. */
+  readonly except?: readonly string[] | undefined
+  /** A preview is repeated every few seconds, so it may reuse a recent tag list. */
+  readonly isPreview?: boolean
+}
+
+const PREVIEW_TAGS_TTL_MS = 60_000
+
 declare module '../actions/accepted.ts' {
   interface ActionTools {
     readonly imageUses: ImageUses
@@ -28,7 +38,7 @@ declare module '../actions/accepted.ts' {
       image: string,
       step: 'patch' | 'minor',
       signal: AbortSignal,
-      except?: readonly string[],
+      options?: NewestImageOptions,
     ): Promise<string>
   }
 }
@@ -43,6 +53,7 @@ export function openImages(
   const uses = imageUses(store.database)
   let registry: Promise<ImageRegistry> | null = null
   const reader = registryReader(deps.fetch)
+  const previewTags = new Map<string, string[]>()
   return {
     contexts,
     tools: {
@@ -53,15 +64,22 @@ export function openImages(
         image: string,
         step: 'patch' | 'minor',
         signal: AbortSignal,
-        except: readonly string[] = [],
+        { except = [], isPreview = false }: NewestImageOptions = {},
       ) => {
         const { registry: host, path, tag } = parseImage(image)
         if (tag === null || !looksLikeVersion(tag)) return image
         const login = decodedLogin(await logins(image))
         const withTag = (other: string): string => image.replace(/:[^:/]+$/, `:${other}`)
-        const tags = await reader.tags({ registry: host, path }, login, signal)
-        const left = tags.filter((each) => !except.includes(withTag(each)))
-        return withTag(newestWithin(tag, left, step))
+        const key = `${host}/${path}`
+        const recent = isPreview ? previewTags.get(key) : undefined
+        const tags = recent ?? (await reader.tags({ registry: host, path }, login, signal))
+        if (isPreview && recent === undefined) {
+          previewTags.set(key, tags)
+          setTimeout(() => previewTags.delete(key), PREVIEW_TAGS_TTL_MS).unref()
+        }
+        const skipped = new Set(except.map(withoutDigest))
+        const left = tags.filter((each) => !skipped.has(withTag(each)))
+        return withTag(newestWithin(tag, left, step, path))
       },
     },
     handlers: {

@@ -11,18 +11,23 @@ export interface Repository {
   readonly path: string
 }
 
-/** Errors of both: `registry.refused`, `registry.unreachable`, `timeout`. None holds a password or token. */
+/** Errors of all: `registry.refused`, `registry.unreachable`, `timeout`. None holds a password or token. */
 export interface RegistryReader {
+  /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
   tags(of: Repository, login: Login | null, signal: AbortSignal): Promise<string[]>
   /** Null where the registry does not say. */
   digest(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<string | null>
+  /** When the image was built, in milliseconds; null if it does not say. Counts as a pull on Docker Hub. */
+  builtAt(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<number | null>
 }
 
 const patienceMs = 20_000
-/** A repository with more than that is built by a machine: its versions are not read further. */
-const mostPages = 10
+const MAX_TAG_PAGES = 1000
 const tagList = z.object({ tags: z.array(z.string()).nullish() })
 const tokenAnswer = z.object({ token: z.string().nullish(), access_token: z.string().nullish() })
+const reference = z.object({ digest: z.string().regex(/^\w+:\w+$/) })
+const manifest = z.object({ config: reference.optional(), manifests: z.array(reference).optional() })
+const imageConfig = z.object({ created: z.string().nullish() })
 const manifests = [
   'application/vnd.oci.image.index.v1+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
@@ -32,57 +37,80 @@ const manifests = [
 
 /** Only HTTPS: a login never travels in the clear. @param fetching for tests */
 export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
-  const ask = async (
-    { registry, path }: Repository,
-    url: URL,
-    init: { readonly method: 'GET' | 'HEAD'; readonly headers?: Readonly<Record<string, string>> },
-    login: Login | null,
-    signal: AbortSignal,
-  ): Promise<Response> => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
-    const send = (to: URL, init: RequestInit): Promise<Response> => fetching(to, { ...init, signal: limit })
-    try {
-      const first = await send(url, { ...init, headers: { ...init.headers } })
-      const challenge = first.headers.get('www-authenticate') ?? ''
-      const answer =
-        first.status === 401 && challenge !== ''
-          ? await send(url, {
-              ...init,
-              headers: { ...init.headers, authorization: await authorization(challenge, path, login, send) },
-            })
-          : first
-      if (answer.ok) return answer
-      if ([401, 403].includes(answer.status) || (answer.status === 404 && login === null))
-        throw refused(registry, login)
-      throw new AppError('registry.unreachable', `${registry} answers with HTTP status ${answer.status}.`)
-    } catch (error) {
-      signal.throwIfAborted()
-      if (error instanceof AppError) throw error
-      if (limit.aborted)
-        throw new AppError('timeout', `${registry} did not answer within ${patienceMs / 1000} s.`)
-      throw new AppError('registry.unreachable', `${registry} cannot be reached from this machine.`, {
-        cause: error,
-      })
+  /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
+  const openSession = ({ registry, path }: Repository, login: Login | null, signal: AbortSignal) => {
+    let granted: string | null = null
+    return async (url: URL, method: 'GET' | 'HEAD', accept?: string): Promise<Response> => {
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+      const send = (to: URL, init: RequestInit): Promise<Response> => fetching(to, { ...init, signal: limit })
+      const request = (): Promise<Response> =>
+        send(url, {
+          method,
+          headers: {
+            ...(accept !== undefined && { accept }),
+            ...(granted !== null && { authorization: granted }),
+          },
+        })
+      try {
+        let answer = await request()
+        const challenge = answer.headers.get('www-authenticate') ?? ''
+        if (answer.status === 401 && challenge !== '') {
+          granted = await authorization(challenge, path, login, send)
+          answer = await request()
+        }
+        if (answer.ok) return answer
+        if ([401, 403].includes(answer.status) || (answer.status === 404 && login === null))
+          throw refused(registry, login)
+        throw new AppError('registry.unreachable', `${registry} answers with HTTP status ${answer.status}.`)
+      } catch (error) {
+        signal.throwIfAborted()
+        if (error instanceof AppError) throw error
+        if (limit.aborted)
+          throw new AppError('timeout', `${registry} did not answer within ${patienceMs / 1000} s.`)
+        throw new AppError('registry.unreachable', `${registry} cannot be reached from this machine.`, {
+          cause: error,
+        })
+      }
     }
   }
   return {
     tags: async (of, login, signal) => {
+      const ask = openSession(of, login, signal)
       const found: string[] = []
-      let url: URL | null = new URL(`${addressOf(of)}/tags/list?n=1000`)
-      for (let page = 0; url !== null && page < mostPages; page++) {
-        const answer: Response = await ask(of, url, { method: 'GET' }, login, signal)
-        found.push(...(tagList.parse(await answer.json()).tags ?? []))
+      let url = new URL(`${addressOf(of)}/tags/list?n=1000`)
+      for (let page = 0; page < MAX_TAG_PAGES; page++) {
+        const answer = await ask(url, 'GET')
+        for (const tag of tagList.parse(await answer.json()).tags ?? []) found.push(tag)
         const next = /<([^>]+)>;\s*rel="?next"?/.exec(answer.headers.get('link') ?? '')?.[1]
-        const following: URL | null = next === undefined ? null : new URL(next, url)
+        if (next === undefined) return found
+        const following = new URL(next, url)
         // A page elsewhere would get the login, too.
-        url = following !== null && following.origin === url.origin ? following : null
+        if (following.origin !== url.origin || following.href === url.href) break
+        url = following
       }
-      return found
+      throw new AppError(
+        'registry.unreachable',
+        `The tag list of ${of.registry}/${of.path} could not be read past ${found.length} tags, so the newest version is unknown.`,
+        { hint: 'Look up the newest tag in the registry, and enter it yourself.' },
+      )
     },
     digest: async (of, tag, login, signal) => {
       const url = new URL(`${addressOf(of)}/manifests/${encodeURIComponent(tag)}`)
-      const answer = await ask(of, url, { method: 'HEAD', headers: { accept: manifests } }, login, signal)
+      const answer = await openSession(of, login, signal)(url, 'HEAD', manifests)
       return answer.headers.get('docker-content-digest')
+    },
+    builtAt: async (of, tag, login, signal) => {
+      const ask = openSession(of, login, signal)
+      const read = async (path: string): Promise<unknown> =>
+        (await ask(new URL(`${addressOf(of)}/${path}`), 'GET', manifests)).json()
+      const top = manifest.parse(await read(`manifests/${encodeURIComponent(tag)}`))
+      const [platform] = top.manifests ?? []
+      const { config } =
+        platform === undefined ? top : manifest.parse(await read(`manifests/${platform.digest}`))
+      if (config === undefined) return null
+      const builtAt = Date.parse(imageConfig.parse(await read(`blobs/${config.digest}`)).created ?? '')
+      // Reproducible builds claim a date in 1970 or 1980.
+      return builtAt > Date.UTC(2013, 0) ? builtAt : null
     },
   }
 }
