@@ -106,6 +106,7 @@ function program(): Automation {
     alertRules: () => alerts.settings().rules,
     tokens: () => [],
     audit: () => {},
+    imageOf: () => 'web:0.9',
     newestAlertId: () => alerts.newestId(),
     commits: async () => {
       if (news instanceof Error) throw news
@@ -434,16 +435,10 @@ it('what holds a secret, or makes sense only once, is no rule', () => {
   ).toThrow('cannot run automatically')
 })
 
-it('a version that was rolled back is passed over by the next run', async () => {
-  const automation = program()
-  const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0.0', newest: 'patch' })
-  const id = due(automation, { ...nightly, actions: [update] })
-  automation.check(new Date())
-  end({
-    state: 'rolledBack',
-    action: action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0.2' }),
-  })
-  await eventually(() => expect(outcomes()).toEqual(['failed']))
-  automation.runNow(id)
-  expect(begun.at(-1)).toEqual({ ...update, except: ['web:1.0.2'] })
+it('an image rule saves the image that its service has, and keeps it over an edit', () => {
+  const { rules } = program()
+  const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0' })
+  const { id } = rules.add({ ...nightly, actions: [update] }, caller)
+  rules.change(id, { actions: [restart, update] }, caller)
+  expect(rules.get(id).rule.actions).toEqual([restart, { ...update, lastImage: 'web:0.9' }])
 })

@@ -32,6 +32,8 @@ export interface AutomationDeps {
   /** The alerts of one alert rule that were raised after `mark`, oldest first. */
   readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertMark) => readonly RaisedAlert[]
   readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>
+  /** Undefined if the cluster is not connected or has no such service. */
+  readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
   /** The undeployed commits on a stack's branch, newest first, and the time of its last deploy from Git. */
   readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews>

@@ -20,6 +20,7 @@ import type { AutomationDeps } from './deps.ts'
 import { findService } from './findService.ts'
 import { actionsAfterMove, type DataMove } from './followMove.ts'
 import { automationHandlers, recordRuleChange } from './handlers.ts'
+import { imageRuleTools } from './imageRuns.ts'
 import { jobRuns } from './jobRuns.ts'
 import { labelledIn } from './labelledIn.ts'
 import { measureLoad } from './measureLoad.ts'
@@ -80,6 +81,10 @@ export function openAutomation(
         nodeId: link?.kind === 'node' ? link.id : null,
       })),
     alertRules: () => alerts.settings().rules,
+    imageOf: (connectionId, name) => {
+      const picture = clusters.picture(connectionId)
+      return isLive(picture) ? findService(picture, name)?.image : undefined
+    },
     newestAlertId: () => alerts.newestId(),
     commits,
     track: ({ name, connectionId }, run) =>
@@ -96,7 +101,11 @@ export function openAutomation(
   assignLegacyOwners(automationDeps)
   const automation = new Automation(automationDeps)
   return {
-    tools: (connection: ActionTools['connection'], caller: Caller): Pick<ActionTools, 'followMove'> => ({
+    tools: (
+      connection: ActionTools['connection'],
+      caller: Caller,
+    ): Pick<ActionTools, 'followMove' | 'imageRule'> => ({
+      ...imageRuleTools(book, caller),
       followMove: (move) =>
         book.rules(connection.id).flatMap(({ rule, nextAt }) => {
           const actions = actionsAfterMove(rule.actions, move)

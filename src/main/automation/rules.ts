@@ -14,6 +14,7 @@ import type { AutomationDraft, AutomationRule } from '../../shared/model/automat
 import { ignoringPastAlerts } from './alertTrigger.ts'
 import type { KeptRule } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
+import { withImageMemory } from './imageRuns.ts'
 import { nextOf } from './readSchedule.ts'
 
 export class Rules {
@@ -44,6 +45,8 @@ export class Rules {
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = ignoringPastAlerts(this.#deps, {
       ...draft,
+      // A rule that moves here brings its memory along.
+      ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
       when,
       id,
       by: caller.user,
@@ -63,6 +66,7 @@ export class Rules {
     const when =
       to.when === undefined || isDeepStrictEqual(to.when, rule.when) ? rule.when : this.#resolveAlert(to.when)
     const next = { ...rule, ...to, when, changedBy: caller.user, tokenId: caller.access?.id ?? null }
+    if (to.actions !== undefined) next.actions = this.#withImageMemory(next, rule.actions)
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
     if (hasSameTrigger) book.save(next, nextAt)
@@ -90,6 +94,10 @@ export class Rules {
       hint: `Use one of these ids: ${ids.join(', ')}. GET /api/alerts/rules lists them with their names.`,
       details: { ids },
     })
+  }
+
+  #withImageMemory({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
+    return withImageMemory(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
   }
 }
 

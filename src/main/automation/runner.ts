@@ -6,7 +6,6 @@ import { commandResults, storedResults, type Operation } from '../../shared/mode
 import { counted, listed } from '../actions/consequence.ts'
 import type { Outcome, Reason } from './automationBook.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { recordImageRun } from './imageRuns.ts'
 
 const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
@@ -161,7 +160,7 @@ export class Runner {
     { id, connectionId, actions }: AutomationRule,
     cancelled: AbortSignal,
   ): Promise<RunReport> {
-    const { book, run, isUnderWay, caller } = this.#deps
+    const { run, isUnderWay, caller } = this.#deps
     const signal = AbortSignal.any([this.#closing.signal, cancelled])
     const report: RunReport = { lines: [], operations: [], failures: [] }
     for (const action of actions) {
@@ -172,7 +171,6 @@ export class Runner {
           continue
         }
         const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)
-        recordImageRun(book, id, action, operation)
         const { state, title, detail, error, log } = operation
         report.operations.push(operation)
         report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))

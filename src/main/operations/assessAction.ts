@@ -94,6 +94,8 @@ const isNodeAction = (action: Action): action is NodeAction =>
 
 async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
   const { engine, state, signal } = context
+  // A rule submits its image change through `guardData`, once it knows that something changes.
+  if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
   const known =
     state?.services.get(action.service) ??
     [...(state?.services.values() ?? [])].find(({ name }) => name === action.service)

@@ -21,6 +21,7 @@ interface Change {
   readonly image?: {
     readonly into: (spec: RawSpec) => RawSpec
     readonly login: string | undefined
+    readonly check: (before: RawSpec) => void
     readonly warningsOn: (before: RawService) => readonly string[]
   } | null
 }
@@ -33,7 +34,14 @@ export async function changeWithFile(asked: Asked, wish: Wish, change: Change): 
   const { before, warnings } = await changeService(
     asked.engine,
     wish.service,
-    { registryAuth: image?.login, apply: ({ Spec: spec }) => sent(spec) },
+    {
+      registryAuth: image?.login,
+      apply: ({ Spec: spec }) => {
+        const changed = sent(spec)
+        image?.check(spec)
+        return changed
+      },
+    },
     asked.signal,
   )
   const after = sent(before.Spec)

@@ -1,6 +1,6 @@
 // Keeps an update from giving a database an image that cannot be trusted with its files. Pure.
 import { z } from 'zod'
-import { engines, majorInWords, majorOf, noVersion } from '../../shared/databaseEngines.ts'
+import { majorInWords, majorOf, noVersion } from '../../shared/databaseEngines.ts'
 import { databaseIn } from '../../shared/databaseRecord.ts'
 import { databaseKindOf } from '../../shared/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'

@@ -1,14 +1,19 @@
 // Update a service to another image.
 import type { ActionOf } from '../../shared/actions/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { Consequence } from '../../shared/model/operation.ts'
+import { isJob } from '../../shared/model/service.ts'
+import type { Accepted } from '../actions/accepted.ts'
 import type { Engine } from '../engine/engine.ts'
 import { withoutDigest } from '../../shared/words.ts'
 import { parseImage } from '../images/imageReference.ts'
-import { resolveImage, type ResolvedImage } from '../images/resolveImage.ts'
+import { resolveImage, unresolved, type ResolvedImage } from '../images/resolveImage.ts'
 import { ownLoginOf } from '../registries/ownLogin.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { movedMeanwhile } from './changeService.ts'
 import { changeWithFile, previewWithFile } from './changeWithFile.ts'
 import { stepFor } from './databaseVersion.ts'
+import { findReasonToSkip, observeService } from './imageRule.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../live/rawService.ts'
 import { defineAction, type Asked, type PreviewBody } from '../actions/define.ts'
 import { consequence } from '../actions/consequence.ts'
@@ -20,7 +25,13 @@ import { familiarImage } from '../images/imageReference.ts'
 
 export type ImageAction = ActionOf<'service.image'>
 
+/** The engine itself waits far longer for a registry that is silent. */
+const LOOKUP_TIMEOUT_MS = 45_000
+
 export interface ChosenImage {
+  readonly resolved: ResolvedImage
+  /** Errors: `image.unresolved` if the update would stop tasks for an image that the nodes cannot pull. */
+  readonly check: (before: RawSpec) => void
   /** The spec with this image, its digest and platforms. */
   readonly into: (spec: RawSpec) => RawSpec
   /** To send along; undefined: the service keeps the one it has. */
@@ -37,8 +48,15 @@ export async function chosenImage(
 ): Promise<ChosenImage> {
   // Known here, it helps to look the image up; it goes along only where that is asked for.
   const known = await logins(asked)
-  const resolved = await resolveImage(engine, asked, known ?? undefined, signal)
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
+  const resolved = await resolveImage(engine, asked, known ?? undefined, limit).catch((error: unknown) => {
+    if (signal.aborted || !limit.aborted) throw error
+    const reason = `The registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
+    return unresolved(familiarImage(asked), 'unreachable', reason)
+  })
   return {
+    resolved,
+    check: (before) => refuseUnpullable(before, resolved),
     into: (spec) => withImage(spec, resolved),
     login: withRegistryAuth && resolved.isLoginRefused !== true ? (known ?? undefined) : undefined,
     warningsOn: (before) => [
@@ -52,6 +70,26 @@ export async function chosenImage(
       ...(resolved.warning === null ? [] : [resolved.warning]),
     ],
   }
+}
+
+/**
+ * Like the Docker CLI, a manual update continues after a failed lookup: the image may exist only on the nodes, or only the
+ * service may have the credentials. That does not apply if the current digest shows that the service pulls from this registry.
+ */
+function refuseUnpullable(before: RawSpec, { image, failure }: ResolvedImage): void {
+  const current = imageOf(before)
+  const [from, to] = [parseImage(current), parseImage(image)]
+  if (failure === undefined || from.digest === null || to.digest !== null) return
+  const isRegistryDown = failure.kind === 'unreachable' && from.registry === to.registry
+  const isTagDeleted = failure.kind === 'missing' && familiarImage(withoutDigest(current)) === image
+  if (!isRegistryDown && !isTagDeleted) return
+  throw new AppError(
+    'image.unresolved',
+    `${before.Name} was not updated, because ${image} could not be looked up: ${failure.reason}`,
+    {
+      hint: `Try again when the registry has the image. If the nodes already have it, run: docker service update --no-resolve-image --image ${image} ${before.Name}`,
+    },
+  )
 }
 
 /** The spec with another image; everything else as it was. */
@@ -74,9 +112,9 @@ export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewB
   if (action.from !== undefined && action.from !== now)
     throw movedMeanwhile(`The image of ${name}`, action.from, now)
   const asked = familiarImage(action.image)
-  const facts = specFacts(scene.raw.Spec)
+  const isSameTag = asked === familiarImage(withoutDigest(now))
   return {
-    title: `Update ${name} to ${withoutDigest(asked)}?`,
+    title: `Update ${name} to ${isSameTag ? 'the newest build of ' : ''}${withoutDigest(asked)}?`,
     intro: '',
     consequences: [
       consequence(
@@ -84,7 +122,7 @@ export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewB
         `Now it runs ${withoutDigest(now)}.`,
         'The tag is looked up once, so that every node runs the same image.',
       ),
-      ...replacement(scene, facts.update),
+      ...describeRestart(action, scene, isSameTag),
       ...(action.withRegistryAuth
         ? [
             consequence(
@@ -111,6 +149,36 @@ export function imagePreview(action: ImageAction, scene: ServiceScene): PreviewB
   }
 }
 
+/** The preview does not look up the digest: it is repeated every few seconds, and Docker Hub counts each lookup as a pull. */
+function describeRestart(action: ImageAction, scene: ServiceScene, isSameTag: boolean): Consequence[] {
+  const current = imageOf(scene.raw.Spec)
+  const restart = replacement(scene, specFacts(scene.raw.Spec).update)
+  const [first, ...rest] = restart
+  if (first === undefined || (!isSameTag && familiarImage(action.image) !== current)) return restart
+  if (parseImage(current).digest === null) {
+    const detail = 'Run this once now to record it. Until then, a rule cannot detect a new build of this tag.'
+    return [consequence('warn', 'The service was deployed without a digest.', detail), ...restart]
+  }
+  // Docker starts a job again after any update, even one that changes nothing.
+  if (first.tone === 'idle' || (isJob(scene.service) && !skipsSameImage(action))) return restart
+  const ifChanged = (text: string): string =>
+    `With a new image, ${text.charAt(0).toLowerCase()}${text.slice(1)}`
+  return [
+    consequence(
+      'idle',
+      'Nothing restarts if the image is unchanged.',
+      `${ifChanged(first.text)} ${first.detail}`.trim(),
+    ),
+    ...rest.map((each) =>
+      each.tone === 'ok' ? each : consequence(each.tone, ifChanged(each.text), each.detail),
+    ),
+  ]
+}
+
+/** A manual update that names an image is always sent, as by the Docker CLI. So are new credentials. */
+const skipsSameImage = ({ newest, withRegistryAuth }: ImageAction): boolean =>
+  newest !== undefined && !withRegistryAuth
+
 /** Errors: `engine.conflict` where the image is another than `from`. */
 function reimaged(spec: RawSpec, { image: asked, from }: ImageAction): RawSpec {
   const now = imageOf(spec)
@@ -120,44 +188,98 @@ function reimaged(spec: RawSpec, { image: asked, from }: ImageAction): RawSpec {
 }
 
 export const image = defineAction<'service.image'>({
-  preview: async (later, asked) => {
-    const wish = await presentWish(later, asked)
+  preview: async (requested, asked) => {
+    const { Spec: spec } = await readService(asked.engine, requested.service, asked.signal)
+    const action = await withTargetImage(requested, spec, asked, true)
     return previewWithFile(
       asked,
-      wish,
-      (spec) => reimaged(spec, wish),
-      (scene) => imagePreview(wish, scene),
+      action,
+      (each) => reimaged(each, action),
+      (scene) => imagePreview({ ...action, newest: requested.newest }, scene),
     )
   },
   /**
    * Changes ContainerSpec.Image, and Placement.Platforms as the docker CLI does. The login that the service has is kept for
    * images of its registry, unless this machine's is asked for and there is one.
    */
-  run: async (later, asked) => {
+  run: async (requested, asked) => {
     const { engine, tools, signal } = asked
-    const wish = await presentWish(later, asked)
-    return changeWithFile(asked, wish, {
-      apply: (spec) => reimaged(spec, wish),
-      image: await chosenImage(engine, wish, tools.logins, signal),
-      undo: (before, after) => imageBefore(before, after, wish),
-      done: (before) => ({ ...wish, service: before.Name, from: imageOf(before) }),
-    })
+    // A service that is not there should say so before a registry is asked.
+    const service = await readService(engine, requested.service, signal)
+    if (tools.caller.ruleId !== undefined) return runAsRule(requested, service, asked)
+    const action = await withTargetImage(requested, service.Spec, asked)
+    const chosen = await chosenImage(engine, action, tools.logins, signal)
+    const { image: resolved, failure } = chosen.resolved
+    if (skipsSameImage(requested) && failure === undefined && resolved === imageOf(service.Spec))
+      return unchanged(action, service, `${service.Spec.Name} already runs the newest image`)
+    return send(action, chosen, asked)
   },
 })
 
-/** With the image that is the newest by now, where that is asked for. @throws AppError `engine.notFound` */
-async function presentWish(wish: ImageAction, { engine, tools, signal }: Asked): Promise<ImageAction> {
-  // A service that is not there should say so before a registry is asked.
-  const { Spec: spec } = await readService(engine, wish.service, signal)
-  if (wish.newest === undefined) return wish
-  if (wish.newest === 'build') return { ...wish, image: withoutDigest(imageOf(spec)), newest: undefined }
-  const image = await tools.newestImage(
-    withoutDigest(imageOf(spec)),
-    stepFor(spec, wish.newest),
-    signal,
-    wish.except,
-  )
-  return { ...wish, image, newest: undefined, except: undefined }
+async function runAsRule(requested: ImageAction, service: RawService, asked: Asked): Promise<Accepted> {
+  const { engine, tools, signal } = asked
+  const { ID: id, Spec: spec } = service
+  const current = imageOf(spec)
+  const observed = observeService(requested, service, tools.imageRule)
+  const action = await withTargetImage(observed, spec, asked)
+  const chosen = await chosenImage(engine, action, tools.logins, signal)
+  const reason = await findReasonToSkip(observed, service, chosen.resolved, asked)
+  if (reason !== null) return unchanged(action, service, reason)
+
+  await tools.guardData?.([{ id, name: spec.Name, before: spec, after: spec, restarts: true }])
+  // `from` refuses the update if a release arrived while the registry was being read.
+  const accepted = await send({ ...action, service: id, from: action.from ?? current }, chosen, asked)
+  const { image: sent } = chosen.resolved
+  // Saved now, so that the next run also notices a rollback that happens while Swarmdeck is not running.
+  tools.imageRule?.remember(requested.service, { lastImage: sent })
+  return {
+    ...accepted,
+    ended: (state, detail) => {
+      if (state === 'rolledBack' || state === 'paused' || state === 'failed')
+        tools.imageRule?.remember(requested.service, {
+          rejected: sent,
+          ...(state === 'rolledBack' && { lastImage: current }),
+        })
+      accepted.ended?.(state, detail)
+    },
+  }
+}
+
+const send = (action: ImageAction, chosen: ChosenImage, asked: Asked): Promise<Accepted> =>
+  changeWithFile(asked, action, {
+    apply: (spec) => reimaged(spec, action),
+    image: chosen,
+    undo: (before, after) => imageBefore(before, after, action),
+    done: (before) => ({ ...action, service: before.Name, from: imageOf(before) }),
+  })
+
+const unchanged = (action: ImageAction, { ID: id, Spec: spec }: RawService, detail: string): Accepted => ({
+  target: { kind: 'service', id, name: spec.Name },
+  follow: { kind: 'nothing', detail },
+  warnings: [],
+  undo: null,
+  action: { ...action, service: spec.Name },
+  commands: [],
+})
+
+/** Replaces `newest` with the image that it stands for now, and drops a rule's memory. */
+async function withTargetImage(
+  requested: ImageAction,
+  spec: RawSpec,
+  { tools, signal }: Asked,
+  isPreview = false,
+): Promise<ImageAction> {
+  const { newest, except, lastImage: _, ...action } = requested
+  if (newest === undefined) return action
+  const current = imageOf(spec)
+  // Without a tag, the service is pinned to its digest. Dropping the digest would mean `latest`.
+  if (parseImage(current).tag === null) return { ...action, image: current }
+  const tagged = withoutDigest(current)
+  if (newest === 'build') return { ...action, image: tagged }
+  return {
+    ...action,
+    image: await tools.newestImage(tagged, stepFor(spec, newest), signal, { except, isPreview }),
+  }
 }
 
 function imageBefore(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {

@@ -149,6 +149,16 @@ test('an update says how many restart, at what pace, roughly how long, and what 
   expect(seen.consequences[1]?.detail).toMatch(/starts before the old one stops/)
 })
 
+test('an update to the same tag does not promise a restart', () => {
+  const action = parsed({ kind: 'service.image', service: 'web', image: 'web:1', newest: 'build' })
+  if (action.kind !== 'service.image') throw new Error('not an image')
+  const pinned = spec({ TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } } })
+  const tones = (preview: ReturnType<typeof imagePreview>) => preview.consequences.map(({ tone }) => tone)
+  expect(tones(imagePreview(action, scene({ spec: pinned })))).not.toContain('busy')
+  // Recording the digest of a service that has none restarts it.
+  expect(tones(imagePreview(action, scene()))).toContain('busy')
+})
+
 test('an image of another registry is pulled without the login for the one before, which is said', () => {
   const wish = parsed({ kind: 'service.image', service: 'web', image: 'ghcr.io/shop/web:2' })
   if (wish.kind !== 'service.image') throw new Error('not an image')

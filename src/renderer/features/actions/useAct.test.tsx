@@ -260,6 +260,26 @@ describe('while the cluster changes', () => {
 })
 
 describe('changing the image', () => {
+  const current = `nginx:1.27@sha256:${'a'.repeat(64)}`
+  const update = { kind: 'service.image', service: 'web', image: current, from: current } as const
+
+  it('follows the tag of the service until another tag is typed', async () => {
+    const { ask } = open([update])
+    const previewed = () => ask.mock.lastCall?.[0].action
+    await waitFor(() => expect(previewed()).toMatchObject({ image: 'nginx:1.27', newest: 'build' }))
+    await userEvent.type(screen.getByRole('textbox', { name: 'Image' }), '.1')
+    await waitFor(() => expect(previewed()).toMatchObject({ image: 'nginx:1.27.1', newest: undefined }))
+  })
+
+  it('keeps the actions of a saved rule as they are', async () => {
+    const saved = [
+      { kind: 'service.image', service: 'web', image: current, except: ['nginx:1.28'] },
+      { kind: 'service.image', service: 'api', image: 'api:1.0', newest: 'minor', withRegistryAuth: true },
+    ] satisfies [ActionInput, ActionInput]
+    const { ask } = open(saved)
+    await waitFor(() => expect(ask.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved))
+  })
+
   it('refuses what is no reference', async () => {
     open([
       {
