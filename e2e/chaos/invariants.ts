@@ -14,6 +14,7 @@ export interface Violation {
     | 'services-run'
     | 'success-is-true'
     | 'actions-complete'
+    | 'rules-do-no-harm'
   readonly detail: string
 }
 

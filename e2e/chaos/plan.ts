@@ -2,6 +2,7 @@
 import { backup } from './actions/backup.ts'
 import { deploy } from './actions/deploy.ts'
 import { drain } from './actions/drain.ts'
+import { image } from './actions/image.ts'
 import { migrate } from './actions/migrate.ts'
 import { rename } from './actions/rename.ts'
 import { restore } from './actions/restore.ts'
@@ -21,6 +22,7 @@ const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random
   { kind: 'rename', weight: 1, create: rename },
   { kind: 'retention', weight: 1, create: retention },
   { kind: 'rule', weight: 2, create: rule },
+  { kind: 'image', weight: 3, create: image },
 ]
 export const actionKindNames = actionKinds.map(({ kind }) => kind)
 

@@ -61,6 +61,8 @@ export class StepRunner {
     await lab.waitForNodes()
     await this.#swarmdeck.waitForNodes()
     violations.push(...falseClaims(await result.finish?.()))
+    for (const detail of (await result.findHarm?.()) ?? [])
+      violations.push({ invariant: 'rules-do-no-harm', detail })
     violations.push(...(await this.#waitForServices(writers)))
     await forWorkloads((workload) => writers[workload].stop())
 

@@ -34,6 +34,8 @@ export interface ActionResult {
   readonly deletedWrites?: readonly string[]
   /** Runs once the failure is over, before the services have to run again. Returns claims that are false. */
   finish?(): Promise<string[]>
+  /** Runs once the failure is over. Returns what a rule changed although it must not. */
+  findHarm?(): Promise<string[]>
   /** Runs after a success, once the services run again. Returns claims that are false. */
   verify?(after: Pick<Context, 'tasks' | 'backups'>): string[] | Promise<string[]>
 }

@@ -12,7 +12,7 @@ const requests: readonly BackupRequest[] = [
   { owner: 'hourly', workloads: workloadNames, keep: 1 },
 ]
 /** February 29: in effect, the rules run only when the test starts them. */
-const SCHEDULE = '0 3 29 2 *'
+export const MANUAL_SCHEDULE = '0 3 29 2 *'
 
 const ruleState = z.object({
   id: z.string(),
@@ -26,32 +26,38 @@ export function rule(random: Random): Action {
   return {
     description: `run the ${backup.owner} rule (keep ${backup.keep})`,
     async run(context) {
-      const outcome = await runRule(context, backup).catch((error: unknown): Outcome => ({
-        status: 'interrupted',
-        detail: String(error),
-      }))
-      return { outcome, backup }
+      const { swarmdeck } = context
+      try {
+        const { id } = (await findRule(swarmdeck, backup.owner)) ?? (await createRule(context, backup))
+        return { outcome: await runRuleNow(swarmdeck, id), backup }
+      } catch (error) {
+        return { outcome: interrupted(error), backup }
+      }
     },
   }
 }
 
-async function runRule(context: Context, request: BackupRequest): Promise<Outcome> {
-  const { swarmdeck } = context
-  const before = (await findRule(swarmdeck, request.owner)) ?? (await createRule(context, request))
-  await swarmdeck.data('POST', `/api/automation/${before.id}/run`, {})
+const interrupted = (error: unknown): Outcome => ({ status: 'interrupted', detail: String(error) })
+
+export const runRuleNow = (swarmdeck: Swarmdeck, id: string): Promise<Outcome> =>
+  runRule(swarmdeck, id).catch(interrupted)
+
+async function runRule(swarmdeck: Swarmdeck, id: string): Promise<Outcome> {
+  const before = await findRule(swarmdeck, id)
+  await swarmdeck.data('POST', `/api/automation/${id}/run`, {})
   const deadline = Date.now() + OPERATION_TIMEOUT_S * 1000
   while (Date.now() < deadline) {
     await sleep(500)
-    const last = (await findRule(swarmdeck, request.owner))?.last
-    if (last && last.id !== before.last?.id && last.outcome !== 'running')
+    const last = (await findRule(swarmdeck, id))?.last
+    if (last && last.id !== before?.last?.id && last.outcome !== 'running')
       return { status: last.outcome === 'done' ? 'succeeded' : 'failed', detail: last.detail }
   }
   return { status: 'stuck', detail: `The run did not finish within ${OPERATION_TIMEOUT_S} s.` }
 }
 
-async function findRule(swarmdeck: Swarmdeck, name: string): Promise<RuleState | undefined> {
+export async function findRule(swarmdeck: Swarmdeck, nameOrId: string): Promise<RuleState | undefined> {
   const rules = z.array(ruleState).parse(await swarmdeck.data('GET', '/api/automation'))
-  return rules.find((each) => each.name === name)
+  return rules.find(({ name, id }) => name === nameOrId || id === nameOrId)
 }
 
 async function createRule(
@@ -64,6 +70,6 @@ async function createRule(
       : { sources: workloads.map((workload) => sourceOf(workload, tasks)), meanwhile: 'pause' }
   const actions = [{ kind: 'backup.create', ...data, destination: DESTINATION, keep: { copies: keep } }]
   return ruleState.parse(
-    await swarmdeck.data('POST', '/api/automation', { name: owner, schedule: SCHEDULE, actions }),
+    await swarmdeck.data('POST', '/api/automation', { name: owner, schedule: MANUAL_SCHEDULE, actions }),
   )
 }

@@ -1,0 +1,196 @@
+// Runs an image rule after something happened in the registry or to the service. The rule covers a web service, a finished
+// job whose image never changes, and a running job that has a newer image.
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { type Lab, MANAGER, retry } from '../lab.ts'
+import type { Random } from '../random.ts'
+import type { Action, ActionResult, Context } from '../step.ts'
+import type { Outcome } from '../swarmdeck.ts'
+import { SHELL_IMAGE } from '../workloads.ts'
+import { findRule, MANUAL_SCHEDULE, runRuleNow } from './rule.ts'
+
+const REGISTRY = 'registry.lab:5000'
+const CRASHING_IMAGE = `${REGISTRY}/crash:1.0`
+const RULE = 'images'
+const SITE = 'site'
+const JOBS = ['finished', 'running'] as const
+
+const events = {
+  good: 'a good image was pushed',
+  crash: 'a crashing image was pushed',
+  registryDown: 'the registry stopped',
+  tagDeleted: 'the tag was deleted',
+  nothing: 'nothing was pushed',
+  release: 'another tag was released',
+} as const
+const eventNames = ['good', 'crash', 'registryDown', 'tagDeleted', 'nothing', 'release'] as const
+type RegistryEvent = (typeof eventNames)[number]
+
+interface Setup {
+  readonly ruleId: string
+  readonly before: ServiceState
+  readonly jobsBefore: readonly ServiceState[]
+  /** The image that the rule should roll out, if any. */
+  readonly pushed: string | null
+}
+
+export function image(random: Random): Action {
+  const event = random.pick(eventNames)
+  const namesTag = random.chance(50)
+  let setup: Setup | undefined
+  return {
+    description: `run an image rule that ${namesTag ? 'names' : 'follows'} the tag, after ${events[event]}`,
+    withoutFailure: event === 'registryDown',
+    prerequisite: () => ({
+      description: 'create the services and the image rule',
+      async run(context) {
+        setup = await setUp(context, event, namesTag)
+        return { outcome: { status: 'succeeded', detail: '' } }
+      },
+    }),
+    async run(context) {
+      if (setup === undefined) throw new Error('The image rule was not set up.')
+      return run(context, event, namesTag, setup)
+    },
+  }
+}
+
+async function setUp(
+  { lab, swarmdeck, stepId }: Context,
+  event: RegistryEvent,
+  namesTag: boolean,
+): Promise<Setup> {
+  const tagOf = (service: string): string => `${REGISTRY}/${service}:1.0`
+  const create = async (service: string, options: string[], ...command: string[]): Promise<void> => {
+    const pushed = await push(lab, SHELL_IMAGE, tagOf(service), stepId)
+    await lab.docker(
+      MANAGER,
+      'service',
+      'create',
+      `--name=${service}`,
+      '--stop-signal=KILL',
+      ...options,
+      pushed,
+      ...command,
+    )
+  }
+  await Promise.all([
+    create(SITE, ['--quiet', '--update-failure-action=rollback', '--update-monitor=10s']),
+    create('finished', ['--quiet', '--mode=replicated-job'], 'echo', 'done'),
+    create('running', ['--detach', '--mode=replicated-job'], 'sleep', '100000'),
+  ])
+  const actions = [SITE, ...JOBS].map((service) => ({
+    kind: 'service.image',
+    service,
+    image: tagOf(service),
+    ...(!namesTag && { newest: 'build' }),
+  }))
+  const rule = await swarmdeck.data('POST', '/api/automation', {
+    name: RULE,
+    schedule: MANUAL_SCHEDULE,
+    actions,
+  })
+
+  await push(lab, SHELL_IMAGE, tagOf('running'), `${stepId}-next`)
+  const source = event === 'good' ? SHELL_IMAGE : event === 'crash' ? CRASHING_IMAGE : null
+  const pushed = source === null ? null : await push(lab, source, tagOf(SITE), `${stepId}-next`)
+  if (event === 'tagDeleted')
+    rmSync(join(lab.folder, 'registry/docker/registry/v2/repositories', SITE, '_manifests/tags/1.0'), {
+      recursive: true,
+    })
+  if (event === 'release') {
+    const release = await push(lab, SHELL_IMAGE, `${REGISTRY}/${SITE}:2.0`, `${stepId}-release`)
+    await lab.docker(MANAGER, 'service', 'update', '--quiet', `--image=${release}`, SITE)
+  }
+  return {
+    ruleId: z.object({ id: z.string() }).parse(rule).id,
+    before: await readSettled(lab, SITE),
+    jobsBefore: await Promise.all(JOBS.map((job) => readSettled(lab, job))),
+    pushed,
+  }
+}
+
+async function run(
+  { lab, swarmdeck }: Context,
+  event: RegistryEvent,
+  namesTag: boolean,
+  { ruleId, before, jobsBefore, pushed }: Setup,
+): Promise<ActionResult> {
+  if (event === 'registryDown') await lab.control('registry', 'stop')
+  const result = await runRuleNow(swarmdeck, ruleId)
+  if (event === 'registryDown') await lab.control('registry', 'start')
+  const mustFail = event === 'registryDown' || event === 'tagDeleted' || (event === 'release' && namesTag)
+  const isRefusal = result.status === 'failed' && (mustFail || event === 'crash')
+  const outcome: Outcome = isRefusal ? { ...result, status: 'refused' } : result
+  let after = before
+  return {
+    outcome,
+    async findHarm() {
+      // A run goes on if only the request that watched it was cut off.
+      await retry(async () => {
+        if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
+          throw new Error('The image rule is still running.')
+      })
+      after = await readSettled(lab, SITE)
+      const harm: string[] = []
+      const wasUpdated = after.lastUpdate !== before.lastUpdate
+      if (pushed === null ? wasUpdated : ![before.image, pushed].includes(after.image))
+        harm.push(`${SITE} was updated from ${before.image} to ${after.image}, although ${events[event]}`)
+      if (pushed !== null && wasUpdated) {
+        await runRuleNow(swarmdeck, ruleId)
+        if ((await readSettled(lab, SITE)).lastUpdate !== after.lastUpdate)
+          harm.push(`a second run rolled out ${pushed} again`)
+      }
+      for (const [index, job] of JOBS.entries())
+        if ((await readSettled(lab, job)).lastUpdate !== jobsBefore[index]?.lastUpdate)
+          harm.push(`the ${job} job was started again`)
+      await swarmdeck.data('DELETE', `/api/automation/${ruleId}`)
+      // They would change which node Swarm prefers for the workloads.
+      await lab.docker(MANAGER, 'service', 'rm', SITE, ...JOBS)
+      return harm
+    },
+    verify: () => [
+      ...(mustFail ? [`the run succeeded, although ${events[event]}`] : []),
+      ...(event === 'good' && after.image !== pushed ? [`${SITE} runs ${after.image}, not ${pushed}`] : []),
+    ],
+  }
+}
+
+/** Pushes a copy of `source` with a digest of its own. Returns its reference with that digest. */
+async function push(lab: Lab, source: string, target: string, build: string): Promise<string> {
+  const output = await lab.shell(
+    MANAGER,
+    `set -e; container=$(docker create ${source}); docker commit --change 'LABEL build=${build}' $container ${target}; docker rm $container; docker push ${target}`,
+  )
+  const digest = /digest: (sha256:\w+)/.exec(output)?.[1]
+  if (digest === undefined) throw new Error(`The push of ${target} printed no digest: ${output}`)
+  return `${target}@${digest}`
+}
+
+interface ServiceState {
+  readonly image: string
+  /** Changes with every update that Docker receives, including one that changes nothing or is rolled back. */
+  readonly lastUpdate: string
+}
+
+const spec = z.object({ TaskTemplate: z.object({ ContainerSpec: z.object({ Image: z.string() }) }) })
+const inspected = z.object({
+  Spec: spec,
+  PreviousSpec: spec.optional(),
+  UpdateStatus: z.object({ State: z.string(), StartedAt: z.string() }).optional(),
+  JobStatus: z.object({ JobIteration: z.unknown() }).optional(),
+})
+
+function readSettled(lab: Lab, service: string): Promise<ServiceState> {
+  return retry(async () => {
+    const json = await lab.docker(MANAGER, 'service', 'inspect', '--format={{json .}}', service)
+    const { Spec, PreviousSpec, UpdateStatus, JobStatus } = inspected.parse(JSON.parse(json))
+    if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
+      throw new Error(`${service} is still being updated.`)
+    return {
+      image: Spec.TaskTemplate.ContainerSpec.Image,
+      lastUpdate: JSON.stringify([Spec, PreviousSpec, UpdateStatus?.StartedAt, JobStatus]),
+    }
+  })
+}
