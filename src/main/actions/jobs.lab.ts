@@ -21,8 +21,9 @@ describe.skipIf(!hasLab)('jobs', () => {
   afterAll(async () => {
     await host.close()
     await lab.close()
-    tryOn(1, 'docker', 'service', 'rm', 'jobs-single')
+    tryOn(1, 'docker', 'service', 'rm', 'jobs-single', 'jobs-data')
     for (const stack of ['jobs-deploy', 'jobs-global', 'jobs-retry', 'jobs-cron']) await removeStack(stack)
+    for (const node of [1, 2, 3]) tryOn(node, 'docker', 'volume', 'rm', 'jobs-data')
   }, TIMEOUT_MS)
 
   const call = (method: string, path: string, body?: object) =>
@@ -55,7 +56,15 @@ describe.skipIf(!hasLab)('jobs', () => {
       expect(await send()).toMatchObject(success)
       labScript('exec', 'node1', 'rm', `/tmp/${flag}`)
       expect(await send()).toMatchObject(failure(4))
-      const restored = await lab.ended({ kind: 'stack.restore', stack: 'jobs-deploy', revision: '1' })
+      const revisions = await lab.app.handlers.stacks.revisions(
+        { connectionId: lab.connectionId, stack: 'jobs-deploy' },
+        lab.context,
+      )
+      const restored = await lab.ended({
+        kind: 'stack.restore',
+        stack: 'jobs-deploy',
+        revision: revisions.at(-1)?.id ?? '',
+      })
       expect(restored).toMatchObject({ state: 'failed', exitCode: 4 })
     },
     TIMEOUT_MS,
@@ -114,8 +123,45 @@ describe.skipIf(!hasLab)('jobs', () => {
       expect(await call('PUT', `${path}/image?wait=100`, { image: newImage })).toMatchObject(failure(7))
       expect(await call('POST', `${path}/rollback?wait=100`, {})).toMatchObject(success)
       await eventually(async () => expect((await call('GET', path)).text).toContain('"health":"complete"'))
-      const edited = await lab.ended({ kind: 'service.edit', service: 'jobs-single', changes: [{ field: 'env', name: 'CODE', to: '8' }] })
+      const edited = await lab.ended({
+        kind: 'service.edit',
+        service: 'jobs-single',
+        changes: [{ field: 'env', name: 'CODE', to: '8' }],
+      })
       expect(edited).toMatchObject({ state: 'failed', exitCode: 8 })
+    },
+    TIMEOUT_MS,
+  )
+
+  it(
+    'a service that is run as a job stays with its local volume',
+    async () => {
+      const options = [
+        '--detach',
+        '--replicas',
+        '0',
+        '--restart-condition',
+        'none',
+        '--mount',
+        'src=jobs-data,dst=/data',
+      ]
+      dockerOn(
+        1,
+        'service',
+        'create',
+        ...options,
+        '--name',
+        'jobs-data',
+        image,
+        'sh',
+        '-c',
+        'echo x >> /data/runs; wc -l < /data/runs',
+      )
+      for (const count of ['1', '2', '3']) {
+        const { state, exitCode, log } = await lab.ended({ kind: 'service.restart', service: 'jobs-data' })
+        expect([state, exitCode, log.at(-1)?.text]).toEqual(['converged', 0, count])
+        if (count === '2') await lab.ended({ kind: 'service.scale', service: 'jobs-data', replicas: 0 })
+      }
     },
     TIMEOUT_MS,
   )
@@ -157,7 +203,7 @@ describe.skipIf(!hasLab)('jobs', () => {
         expect(done?.log.filter((line) => line.endsWith('counted'))).toHaveLength(2)
       }
       labScript('exec', 'node1', 'touch', `/tmp/${flag}`)
-      expect(await run(3)).toMatchObject({ outcome: 'failed', detail: expect.stringContaining('code 9') })
+      expect(await run(3)).toMatchObject({ outcome: 'failed', exitCode: 9 })
       expect(dockerOn(1, 'service', 'ps', '-q', 'jobs-cron_job').split('\n')).toHaveLength(6)
     },
     TIMEOUT_MS,

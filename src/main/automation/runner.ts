@@ -21,7 +21,7 @@ interface ActiveRun {
 interface RunReport {
   readonly lines: string[]
   readonly operations: Operation[]
-  readonly failures: Array<Pick<Operation, 'detail' | 'error'>>
+  readonly failures: Array<Pick<Operation, 'detail' | 'error' | 'exitCode'>>
 }
 
 export const CLUSTER_UNREACHABLE: Problem = {
@@ -174,7 +174,7 @@ export class Runner {
         const { state, title, detail, error, log } = operation
         report.operations.push(operation)
         report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))
-        if (state !== 'converged') report.failures.push({ detail, error })
+        if (state !== 'converged') report.failures.push({ detail, error, exitCode: operation.exitCode })
       } catch (thrown) {
         const error = this.#asAppError(thrown).toData()
         report.lines.push(error.message, ...(error.hint ? [error.hint] : []))
@@ -203,7 +203,7 @@ export class Runner {
     const count =
       failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code
-    const exitCode = first.error?.details?.['exitCode']
+    const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
     // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict'
     // A deploy that Docker accepted and that then failed would fail again.

@@ -30,6 +30,7 @@ import { canonical, restartsTasks } from '../services/canonical.ts'
 import { readMountedTasks } from '../services/dataLocation.ts'
 import { findMove, mountsOf, writableVolumes, type SpecChange } from '../services/dataRisk.ts'
 import { editedSpec } from '../services/edit.ts'
+import { specForRestart } from '../services/restart.ts'
 import { namesFor } from '../services/specNames.ts'
 import { scaledTo } from '../storage/stopServices.ts'
 
@@ -102,8 +103,9 @@ async function findServiceChanges(action: ServiceAction, context: AssessmentCont
   if (known?.data.written.length === 0) return []
   const service = await readService(engine, action.service, signal)
   const { Spec: before, PreviousSpec: previous } = service
-  if (action.kind === 'service.restart' || action.kind === 'task.replace')
-    return [{ ...unchanged(service, true), isPinned: true }]
+  if (action.kind === 'service.restart')
+    return [{ ...unchanged(service, true), after: specForRestart(service), isPinned: true }]
+  if (action.kind === 'task.replace') return [{ ...unchanged(service, true), isPinned: true }]
   if (action.kind === 'service.scale')
     return [{ ...unchanged(service, false), after: scaledTo(before, action.replicas), isPinned: true }]
   if (action.kind === 'service.image')

@@ -69,7 +69,7 @@ export class OperationList implements Listed {
   /** Takes a sighting in; an operation that has ended stays as it is. */
   see(
     id: string,
-    { state, progress, detail, log, steps }: Sighting & Partial<Pick<StepSighting, 'steps'>>,
+    { state, progress, detail, log, steps, exitCode }: Sighting & Partial<Pick<StepSighting, 'steps'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -90,6 +90,7 @@ export class OperationList implements Listed {
       state,
       progress,
       detail,
+      ...(exitCode !== undefined && { exitCode }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
