@@ -35,6 +35,7 @@ test('the window works on the always-on host', async ({ lab, swarmdeck }) => {
   await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()
   await page.getByRole('link', { name: 'Automation' }).click()
   await page.getByRole('button', { name: /^Free space/ }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Create rule' }).click()
   const rule = page.getByRole('row', { name: /Free space on full nodes/ })
   await expect(rule).toBeVisible()
 

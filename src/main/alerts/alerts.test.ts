@@ -17,6 +17,7 @@ import { alertBook, withRule, type AlertBook } from './alertBook.ts'
 import { Alerts, type AlertParts } from './alerts.ts'
 import { failuresOf } from './failures.ts'
 import { isQuiet } from './messenger.ts'
+import type { SelfCheck } from './observe.ts'
 import { previewRule } from './preview.ts'
 
 let folder = ''
@@ -151,6 +152,26 @@ it('gives one notice instead of alerts while offline, and restarts the waiting t
   expect(told()).toEqual([])
   await vi.advanceTimersByTimeAsync(minute)
   expect(told()).toEqual([['prod is out of reach', false]])
+})
+
+it('notifies the desktop once of a problem of Swarmdeck itself, and lists it with every cluster', async () => {
+  const down = { severity: 'critical', text: 'server is unreachable', because: null, remedy: null } as const
+  const checks: Record<'host' | 'heartbeat' | 'downtime', SelfCheck> = { host: down, heartbeat: null, downtime: null }
+  const self = () => ({ checks, isOffline: false })
+  alerts = new Alerts({ book, secrets: store.secrets, clusters: () => clusters, self, log })
+  startPolling()
+  show()
+  const stop = new AbortController()
+  const news = Readable.from(alerts.news(stop.signal)).toArray()
+  await vi.advanceTimersByTimeAsync(3 * minute)
+  expect(told()).toEqual([[down.text, false]])
+  checks.host = null
+  await vi.advanceTimersByTimeAsync(2 * minute)
+  stop.abort()
+  expect(await news).toMatchObject([
+    { connectionId: null, title: down.text },
+    { connectionId: null, title: `Resolved: ${down.text}` },
+  ])
 })
 
 it('does not call the outage of a node over that turns out to have left the swarm', () => {

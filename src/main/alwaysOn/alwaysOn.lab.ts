@@ -12,6 +12,7 @@ import { addressOfNode, hasLab, labNet, labScript, sshTo, tryOn } from '../engin
 import { eventually } from '../live/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../operations/labApp.ts'
 import { removeStack } from '../stacks/labStack.ts'
+import { version } from '../version.ts'
 import { gitServer } from './gitServerFixture.ts'
 import { waitForEnd } from './hostFixture.ts'
 import { removeService, startService } from './labService.ts'
@@ -27,7 +28,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
   let lab: LabApp
   const end = (): void => void tryOn(2, 'sh', '-c', removeService)
   beforeAll(async () => {
-    lab = await labApp([1, 2, 3])
+    lab = await labApp([1, 2, 3], false, { version })
     end()
     labScript('exec', 'node2', 'sh', '-c', startService(join(import.meta.dirname, '../headless.ts')))
   })
@@ -94,7 +95,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
   })
 
   it('takes stacks with their logins, and follows their branch while this computer is off', async () => {
-    const desktop = await labApp([1, 2, 3], false, { secrets: keychain })
+    const desktop = await labApp([1, 2, 3], false, { secrets: keychain, version })
     const server = await gitServer('mia:git-token-4711')
     onTestFinished(async () => {
       await desktop.close()

@@ -5,6 +5,7 @@ import type { AlwaysOnHost } from '../../shared/model/alwaysOn.ts'
 import { endpoint as anyEndpoint, type Endpoint } from '../../shared/model/connection.ts'
 import type { Host } from '../engine/hosts/host.ts'
 import type { Core } from '../live/core.ts'
+import { shuttingDown } from '../runningWork.ts'
 import { inStore } from '../store/database.ts'
 import { splitEndpoint, type EndpointSecrets } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
@@ -31,6 +32,7 @@ export async function readStatus(far: FarHost): Promise<NonNullable<AlwaysOnHost
 export class HostLink {
   readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
   #connected: Promise<Connected> | null = null
+  #isDisposed = false
 
   constructor(core: Pick<Core, 'deps' | 'store' | 'openHost'>) {
     this.#core = core
@@ -54,8 +56,10 @@ export class HostLink {
 
   /** Runs `task` a second time if an open connection turns out to be broken. Errors: those of `require` and `connect`. */
   async use<T>(task: (far: FarHost) => Promise<T>): Promise<T> {
-    const { endpoint } = this.require()
     for (let isRetry = false; ; isRetry = true) {
+      if (this.#isDisposed) throw shuttingDown()
+      // The host may have been changed or forgotten since the first attempt.
+      const { endpoint } = this.require()
       const wasOpen = this.#connected !== null
       const secrets = this.#core.store.secrets.of(owners.alwaysOn, endpoint)
       const used = (this.#connected ??= this.connect(endpoint, secrets))
@@ -128,6 +132,11 @@ export class HostLink {
     inStore('forget the always-on host', () => database.prepare('DELETE FROM always_on_host').run())
     secrets.forgetAll(owners.alwaysOn)
     await this.close()
+  }
+
+  dispose(): Promise<void> {
+    this.#isDisposed = true
+    return this.close()
   }
 
   async close(): Promise<void> {

@@ -142,6 +142,6 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, j
       const status = hostWatch.status()
       return known && { name: known.name, here: false, ...(status && { reachable: status.error === null }) }
     },
-    close: () => link.close(),
+    close: () => link.dispose(),
   }
 }

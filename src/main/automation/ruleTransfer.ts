@@ -5,8 +5,8 @@ import type { RuleTransfer } from '../alwaysOn/handover.ts'
 import { inStore, writeDurably } from '../store/database.ts'
 import { automationBook, mostRuns } from './automationBook.ts'
 
-/** Older runs move without their logs, so that a rule fits into one request. */
-const RUNS_WITH_LOGS = 10
+/** Older runs move without their output, so that a rule fits into one request. */
+const RUNS_WITH_OUTPUT = 5
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {
   const book = automationBook(database)
@@ -26,7 +26,7 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
       return {
         rule: { ...rule, tokenId: null, problem: null },
         nextAt: found.nextAt?.toISOString() ?? null,
-        runs: runs.map((run, index) => (index < RUNS_WITH_LOGS ? run : { ...run, log: [] })).toReversed(),
+        runs: runs.map((run, index) => (index < RUNS_WITH_OUTPUT ? run : { ...run, log: [], results: undefined })).toReversed(),
       }
     },
     import: ({ rule, nextAt, runs }) =>
