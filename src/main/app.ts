@@ -14,6 +14,7 @@ import { watchStatus, type AppStatus } from './appStatus.ts'
 import { openApps } from './apps/open.ts'
 import { recordCutOff } from './apps/recordBuild.ts'
 import type { ReceiveWebhook } from './apps/webhooks/open.ts'
+import { openDemoRules } from './automation/demoRules.ts'
 import { openAutomation } from './automation/open.ts'
 import { ruleTransfer } from './automation/ruleTransfer.ts'
 import { openBackups } from './backups/open.ts'
@@ -155,7 +156,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     run,
   })
   const stopBackground = background === null ? () => {} : workInBackground(background)
-  const { status, onStatusChange, freezeCounts } = watchStatus(core.work, readCounts, deps.log)
+  const { status, onStatusChange, freezeCounts } = watchStatus(core.work, readCounts, deps.log, (work) =>
+    demoRules.isDemoWork(work),
+  )
   let closed: Promise<CloseResult> | null = null
   const handlers: Handlers = {
     app: appHandlers(deps, store, background, alwaysOn.machine),
@@ -194,9 +197,13 @@ export async function createApp(deps: AppDeps): Promise<App> {
     ...people.handlers,
     ...alwaysOn.handlers,
   }
+  const demoRules = openDemoRules(core, handlers)
   const finished = new AbortController()
   return {
-    handlers: guardHandlers(contract, handlers, { started: core.work.signal, finished: finished.signal }),
+    handlers: guardHandlers(contract, demoRules.handlers, {
+      started: core.work.signal,
+      finished: finished.signal,
+    }),
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
     status,
@@ -281,6 +288,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     await core.work.cancelAll(SHUTDOWN_TIMEOUT_MS)
     const abandoned = core.work.list().map(({ title }) => title)
     if (abandoned.length > 0) deps.log('warn', 'Running work did not stop in time', { abandoned })
+    await demoRules.close()
     const unfinished = operations.close()
     for (const problem of unfinished)
       deps.log('error', 'A change was not reverted before quitting', { problem })

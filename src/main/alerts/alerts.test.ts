@@ -156,7 +156,11 @@ it('gives one notice instead of alerts while offline, and restarts the waiting t
 
 it('notifies the desktop once of a problem of Swarmdeck itself, and lists it with every cluster', async () => {
   const down = { severity: 'critical', text: 'server is unreachable', because: null, remedy: null } as const
-  const checks: Record<'host' | 'heartbeat' | 'downtime', SelfCheck> = { host: down, heartbeat: null, downtime: null }
+  const checks: Record<'host' | 'heartbeat' | 'downtime', SelfCheck> = {
+    host: down,
+    heartbeat: null,
+    downtime: null,
+  }
   const self = () => ({ checks, isOffline: false })
   alerts = new Alerts({ book, secrets: store.secrets, clusters: () => clusters, self, log })
   startPolling()

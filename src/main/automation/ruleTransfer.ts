@@ -26,7 +26,9 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
       return {
         rule: { ...rule, tokenId: null, problem: null },
         nextAt: found.nextAt?.toISOString() ?? null,
-        runs: runs.map((run, index) => (index < RUNS_WITH_OUTPUT ? run : { ...run, log: [], results: undefined })).toReversed(),
+        runs: runs
+          .map((run, index) => (index < RUNS_WITH_OUTPUT ? run : { ...run, log: [], results: undefined }))
+          .toReversed(),
       }
     },
     import: ({ rule, nextAt, runs }) =>
