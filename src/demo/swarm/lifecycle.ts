@@ -1,4 +1,5 @@
 // The life of one task, from new to its end, as the engine reports it: states, messages, errors and how long each takes.
+import { RUN_ONCE_LABEL } from '../../shared/model/service.ts'
 import type { DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
@@ -170,7 +171,8 @@ function launch(cluster: Cluster, task: DemoTask): void {
     task.startedMs = cluster.clock.now()
     task.pid = cluster.random.between(1000, 400_000)
     set(cluster, task, 'running', 'started')
-    if (task.desired === 'complete')
+    const isRunOnce = cluster.services.get(task.serviceId)?.Spec.Labels?.[RUN_ONCE_LABEL] === 'true'
+    if (task.desired === 'complete' || isRunOnce)
       after(cluster, task, 6000, 18_000, () => set(cluster, task, 'complete', 'finished'))
   })
 }

@@ -17,6 +17,8 @@ const cronjob = (schedule: string, labels: Service['labels'] = {}, more: Partial
 
 it.each([
   ['30 2 * * 1-5', '30 2 * * 1-5', 'Europe/Berlin'],
+  ['0 */5 * * * *', '*/5 * * * *', 'Europe/Berlin'],
+  ['@weekly', '0 0 * * 0', 'Europe/Berlin'],
   ['0 3 ? * 1', '0 3 * * 1', 'Europe/Berlin'],
   ['@every 15m', '*/15 * * * *', 'Europe/Berlin'],
   ['@every 2h0m0s', '0 */2 * * *', 'Europe/Berlin'],

@@ -96,7 +96,7 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
   const [, timeZone = defaultTimeZone, expression = ''] =
     /^(?:(?:CRON_)?TZ=(\S+)\s+)?(.*)$/s.exec(label) ?? []
   try {
-    const schedule = readSchedule(normalizeExpression(expression), timeZone)
+    const schedule = readSchedule(expression, timeZone)
     const rule: CronjobProposal['rule'] = {
       name: `Run ${name}`,
       // swarm-cronjob does not make up for missed runs.
@@ -110,14 +110,4 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
     if (!(error instanceof AppError)) throw error
     return refuse(`${error.message} Create its rule by hand.`)
   }
-}
-
-/** In swarm-cronjob, `?` means `*`, and `@every` takes a Go duration. */
-function normalizeExpression(expression: string): string {
-  const interval = /^@every (?=\d)(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?$/.exec(expression)
-  if (interval === null) return expression.replaceAll('?', '*')
-  const [, hours = '0', minutes = '0', seconds = '0'] = interval
-  const total = Number(hours) * 60 + Number(minutes) + Number(seconds) / 60
-  if (total === 24 * 60) return '0 0 * * *'
-  return total % 60 === 0 ? `every ${total / 60} h` : `every ${total} min`
 }

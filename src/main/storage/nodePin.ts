@@ -145,7 +145,9 @@ export async function checkPin(
   if (expected.length > 0 && strays.length > 0)
     return { state: 'elsewhere', nodes: [...new Set(strays.map(({ nodeId }) => nodeId))] }
 
-  const recent = tasks.filter(({ createdMs }) => createdMs >= Date.parse(textOf(service['UpdatedAt'])))
+  // The end of an update changes UpdatedAt again, after its tasks were created.
+  const changedAt = Date.parse(service.UpdateStatus?.StartedAt ?? textOf(service['UpdatedAt']))
+  const recent = tasks.filter(({ createdMs }) => createdMs >= changedAt)
   const isScheduled = wanted.every(({ nodeId, error }) => nodeId !== '' || error !== '')
   const isOnAllNodes = (...states: readonly string[]): boolean => {
     const started = [
