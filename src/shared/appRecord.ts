@@ -121,21 +121,28 @@ export function weightsFor(
 }
 const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b))
 
-/** The newest commit of the repository where the app has no version of it; else null. */
+/**
+ * The newest commit of the repository, or null if the app runs it or built it last. Older versions do not count: after a forced
+ * push, the branch can be back at one of them.
+ */
 export function newCommitOf(
-  { versions }: Pick<App, 'versions'>,
+  { versions, current }: Pick<App, 'versions' | 'current'>,
   { newest }: Pick<AppCommits, 'newest'>,
 ): string | null {
-  return newest === null || versions.some(({ commit }) => newest.startsWith(commit)) ? null : newest
+  const latest = versions.filter(({ image }, at) => at === 0 || image === current)
+  return newest === null || latest.some(({ commit }) => newest.startsWith(commit)) ? null : newest
 }
 
-/** The commits that no version of the app has, newest first; empty where they are not known. */
+/** The commits that are not deployed yet, newest first; empty if they are not known. */
 export function waitingCommits(
-  { versions }: Pick<App, 'versions'>,
+  app: Pick<App, 'versions' | 'current'>,
   { recent }: Pick<AppCommits, 'recent'>,
 ): RepositoryCommit[] {
-  const deployed = recent.findIndex(({ commit }) => versions.some((each) => commit.startsWith(each.commit)))
-  return deployed === -1 ? recent : recent.slice(0, deployed)
+  if (newCommitOf(app, { newest: recent[0]?.commit ?? null }) === null) return []
+  const deployed = recent.findIndex(({ commit }) =>
+    app.versions.some((each) => commit.startsWith(each.commit)),
+  )
+  return deployed === -1 ? recent : recent.slice(0, Math.max(deployed, 1))
 }
 
 export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {

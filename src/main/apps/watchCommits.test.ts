@@ -188,6 +188,17 @@ it('deploys a commit anew whose deploy ended with the program, but not for ever'
   expect(deployed).toEqual(['shop', 'shop'])
 })
 
+it('deploys an earlier version again after a forced push, unless somebody switched away from it', async () => {
+  const later = shop.versions.map((each) => ({ ...each, image: 'shop@b', commit: commit('b').slice(0, 12) }))
+  const app = { ...shop, versions: [...later, ...shop.versions], current: 'shop@b' }
+  watched = { ...watched, app: { ...app, skipped: commit('a') } }
+  await watch.takeTurn(began)
+  expect(deployed).toEqual([])
+  watched = { ...watched, app }
+  await watch.takeTurn(began + minute)
+  expect(deployed).toEqual(['shop'])
+})
+
 it('waits for the next new commit where somebody chose an older one', async () => {
   newest = commit('b')
   watched = { ...watched, app: { ...shop, skipped: commit('b') } }

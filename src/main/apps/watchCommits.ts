@@ -140,7 +140,11 @@ export class CommitWatch {
         repository !== undefined && pushedAt(repository.connectionId, repository.url) > askedAt(id)
       if (!isPushed && now - askedAt(id) < everyMs.autoDeploy) return
       this.#askedAt.set(id, now)
-      await look(this.#ending.signal, isPushed)
+      // One failing branch must not keep the others from being checked.
+      await look(this.#ending.signal, isPushed).catch((error: unknown) => {
+        this.#ending.signal.throwIfAborted()
+        this.#parts.log('error', 'A followed branch could not be checked', { id, error: String(error) })
+      })
     })
   }
 

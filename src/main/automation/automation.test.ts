@@ -10,7 +10,6 @@ import { sampleOperation } from '../../shared/model/samples.ts'
 import { AppError } from '../../shared/errors.ts'
 import { alertBook, type AlertBook } from '../alerts/alertBook.ts'
 import { eventually } from '../live/lab/eventually.ts'
-import type { StackNews } from '../stacks/planNewest.ts'
 import { openStore, type Store } from '../store/store.ts'
 import { Automation } from './automation.ts'
 import { automationBook, type AutomationBook } from './automationBook.ts'
@@ -44,7 +43,6 @@ let isLive: boolean
 let stalled: string | null
 let load: Load | Problem | null
 let labelled: Labelled[]
-let news: StackNews | Error
 let alerts: AlertBook
 let end: (operation: Partial<Operation> | Error) => void
 
@@ -65,7 +63,6 @@ beforeEach(async () => {
   alerts = alertBook(store.database)
   load = null
   labelled = []
-  news = { commits: [], deployedAt: null }
 })
 afterEach(() => {
   store.close()
@@ -108,10 +105,7 @@ function program(): Automation {
     audit: () => {},
     imageOf: () => 'web:0.9',
     newestAlertId: () => alerts.newestId(),
-    commits: async () => {
-      if (news instanceof Error) throw news
-      return news
-    },
+    commits: async () => null,
     caller,
     log: () => {},
   })
@@ -355,62 +349,6 @@ it('a rule that runs once goes when it has succeeded', async () => {
   automation.runNow(id)
   end({})
   await eventually(() => expect(book.find(id)).toBeNull())
-})
-
-describe('a stack that follows its branch', () => {
-  const deploy: Action = { kind: 'stack.deployNewest', stack: 'shop' }
-  const commit = (name: string) => ({ commit: name.repeat(40), subject: 'Redirect www', by: 'mia', at: '' })
-  const waits = (name: string): StackNews => ({ commits: [commit(name)], deployedAt: null })
-  function following(): { automation: Automation; id: string; look: () => Promise<void> } {
-    const automation = program()
-    const { id } = automation.rules.add({ ...nightly, actions: [deploy], when: { kind: 'commit' } }, caller)
-    const look = async () => automation.followed()[0]?.look(new AbortController().signal, false)
-    return { automation, id, look }
-  }
-
-  it('deploys each commit once, whatever comes of it', async () => {
-    const { automation, id, look } = following()
-    await look()
-    expect(begun).toEqual([])
-    news = waits('a')
-    await look()
-    await look()
-    expect(begun).toEqual([deploy])
-    expect(book.latest(id)).toMatchObject({ why: 'commit aaaaaaa “Redirect www” by mia' })
-    end(new AppError('stack.blocked', 'The newest files of shop would remove shop_worker.'))
-    await eventually(() => expect(automation.failures('c1')).toHaveLength(1))
-    await look()
-    expect(begun).toHaveLength(1)
-    // Somebody looks at the plan, and deploys it.
-    news = { commits: [], deployedAt: new Date(Date.now() + 1).toISOString() }
-    await look()
-    expect(automation.failures('c1')).toEqual([])
-  })
-
-  it('leaves a commit to whoever is quicker, and looks again', async () => {
-    const { automation, look } = following()
-    news = waits('a')
-    await look()
-    end(new AppError('engine.conflict', 'shop_web changed since the plan was made.'))
-    await eventually(() => expect(outcomes()).toEqual(['skipped']))
-    expect(automation.failures('c1')).toEqual([])
-    await look()
-    expect(begun).toHaveLength(2)
-  })
-
-  it('says that its repository is out of reach, and alerts after an hour', async () => {
-    const { automation, id, look } = following()
-    news = new AppError('git.failed', 'git.example could not be read.')
-    await look()
-    expect(book.find(id)?.rule.problem).toMatchObject({ text: 'git.example could not be read.' })
-    expect(automation.failures('c1')).toEqual([])
-    const since = new Date(Date.now() - 3_600_000).toISOString()
-    book.note(id, { code: 'repository', text: 'git.example could not be read.', since })
-    expect(automation.failures('c1')).toMatchObject([{ because: 'git.example could not be read.' }])
-    news = waits('a')
-    await look()
-    expect(book.find(id)?.rule.problem).toBeNull()
-  })
 })
 
 it('a failure is told until the next run succeeds', async () => {

@@ -40,8 +40,6 @@ export interface AutomationBook {
   lastResult(ruleId: string): AutomationRun | null
   /** The latest that was not skipped. */
   latest(ruleId: string): AutomationRun | null
-  /** The latest that was to deploy this commit. */
-  about(ruleId: string, commit: string): AutomationRun | null
   isRunning(ruleId: string): boolean
   /** Clusters in which labels of services make rules. */
   followingLabels(): ReadonlySet<string>
@@ -209,12 +207,6 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
       runs(
         "rule_id = ? AND automation_runs.document ->> 'outcome' <> 'skipped' ORDER BY automation_runs.id DESC LIMIT 1",
         ruleId,
-      )[0]?.run ?? null,
-    about: (ruleId, commit) =>
-      runs(
-        "rule_id = ? AND automation_runs.document ->> 'commit' = ? ORDER BY automation_runs.id DESC LIMIT 1",
-        ruleId,
-        commit,
       )[0]?.run ?? null,
     isRunning: (ruleId) => runs('rule_id = ? AND ended_at IS NULL', ruleId).length > 0,
     followingLabels: () =>

@@ -1,11 +1,12 @@
 // Deploys new commits of stacks that follow their branch.
-import type { AutomationRule } from '../../shared/model/automation.ts'
+import type { AutomationRule, AutomationRun } from '../../shared/model/automation.ts'
 import type { FollowedBranch } from '../apps/watchCommits.ts'
+import type { StackNews } from '../stacks/branchChanges.ts'
 import type { AutomationDeps } from './deps.ts'
 import type { Runner } from './runner.ts'
 
 /** A commit whose deploy failed for a temporary reason is retried after this delay. */
-const RETRY_DELAY_MS = 30 * 60_000
+const RETRY_DELAY_MS = 5 * 60_000
 
 export interface FollowedStack extends FollowedBranch {
   readonly connectionId: string
@@ -23,7 +24,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
   })
 }
 
-/** Starts one deploy for each new head of the branch, whatever its result. */
+/** Starts a deploy if the branch's files differ from the deployed files. */
 async function checkCommits(
   { book, commits }: AutomationDeps,
   runner: Runner,
@@ -37,24 +38,43 @@ async function checkCommits(
   })
   // The rule may have changed while the repository was read.
   const rule = book.find(id)?.rule
-  if (rule?.on !== true || runner.isBusy(rule)) return
+  if (rule?.on !== true || news === null) return
   if (typeof news === 'string') return runner.setProblem(rule, { code: 'repository', text: news })
   runner.setProblem(rule, null)
+  const last = book.latest(id)
   const [newest] = news.commits
   if (newest === undefined) {
-    const last = book.latest(id)
-    if (last?.outcome === 'failed' && news.deployedAt !== null && news.deployedAt > last.beganAt) {
-      const detail = 'The newest commit was deployed manually'
-      book.begin(rule, { trigger: 'manual', why: 'by hand' }, null, { outcome: 'done', detail, log: [] })
-    }
+    const detail = describeRecovery(last, news)
+    if (detail !== null)
+      book.begin(rule, { trigger: 'commit', why: 'branch check' }, null, { outcome: 'done', detail, log: [] })
     return
   }
-  const previous = book.about(id, newest.commit)
-  if (previous !== null) {
-    const waitedMs = Date.now() - Date.parse(previous.endedAt ?? '')
-    const isRetryDue = previous.outcome === 'skipped' || waitedMs >= RETRY_DELAY_MS
-    if (previous.again !== true || !isRetryDue) return
+  if (last?.outcome === 'failed' && last.commit === news.head && !isRetryDue(last, news)) return
+  const commit = `commit ${newest.commit.slice(0, 7)}`
+  if (runner.isBusy(rule)) {
+    if (!news.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`))) return
   }
-  const why = `commit ${newest.commit.slice(0, 7)} “${newest.subject}” by ${newest.by}`
-  runner.start(rule, { trigger: 'commit', why, commit: newest.commit }, null)
+  const why = `${commit} “${newest.subject}” by ${newest.by}`
+  runner.start(rule, { trigger: 'commit', why, commit: news.head }, null)
+}
+
+function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }: StackNews): boolean {
+  // A retry would undo the rollback although the branch has not changed.
+  if (rolledBackAt !== null && rolledBackAt > beganAt) return false
+  return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
+}
+
+/** Why a failed run no longer needs its alert, now that no commit is waiting. Null if it still does. */
+function describeRecovery(
+  last: AutomationRun | null,
+  { head, deployedAt, rolledBackAt }: StackNews,
+): string | null {
+  if (last?.outcome !== 'failed' || deployedAt === null) return null
+  if (deployedAt > last.beganAt)
+    return rolledBackAt === null
+      ? 'The newest commit was deployed manually'
+      : 'The stack was rolled back manually'
+  return last.commit === undefined || last.commit === head
+    ? null
+    : 'The branch matches the deployed files again'
 }

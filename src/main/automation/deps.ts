@@ -7,7 +7,7 @@ import type { Operation } from '../../shared/model/operation.ts'
 import type { Log } from '../deps.ts'
 import type { TokenState } from '../people/people.ts'
 import type { Room } from '../services/roomFor.ts'
-import type { StackNews } from '../stacks/planNewest.ts'
+import type { StackNews } from '../stacks/branchChanges.ts'
 import type { AutomationBook } from './automationBook.ts'
 import type { Seen } from './replicasByLoad.ts'
 
@@ -35,8 +35,8 @@ export interface AutomationDeps {
   /** Undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
-  /** The undeployed commits on a stack's branch, newest first, and the time of its last deploy from Git. */
-  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews>
+  /** How a stack's branch differs from the stack. Null if there is nothing to compare at the moment. */
+  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews | null>
   /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
   readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
   readonly tokens: () => readonly TokenState[]

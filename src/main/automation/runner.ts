@@ -11,7 +11,12 @@ const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
 
 /** These errors repeat until somebody changes the files or deploys them manually, so the commit is not retried. */
-const PERMANENT_ERRORS = new Set<ErrorCode>(['compose.invalid', 'stack.blocked', 'stack.revisionNotFound'])
+const PERMANENT_ERRORS = new Set<ErrorCode>([
+  'compose.invalid',
+  'input.invalid',
+  'stack.blocked',
+  'stack.revisionNotFound',
+])
 
 interface ActiveRun {
   readonly cancellation: AbortController

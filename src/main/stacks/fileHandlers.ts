@@ -3,7 +3,8 @@ import type { Handlers } from '../../shared/contract/index.ts'
 import { mayBeSecret } from '../../shared/mayBeSecret.ts'
 import type { StackSource } from '../../shared/model/stack.ts'
 import { adaptStack } from '../compose/adapt/adaptStack.ts'
-import { commitIn, withClone, type GitDeps } from './files/cloneGit.ts'
+import type { GitDeps } from './files/cloneGit.ts'
+import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
 import { withEarlierVariables, type KeptDeploys } from './earlierVariables.ts'
 import type { ShareProfiles } from '../storage/shareProfiles.ts'
@@ -21,14 +22,7 @@ export function stackFileHandlers(
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
-    readGit: (place, { signal }) =>
-      withClone(place, git, signal, async (path, root, _git, index) => {
-        const source = await readStackFolder(path, signal, root, index)
-        const { commit } = await commitIn(root, git, signal)
-        // A login in the address is for this time only.
-        const url = place.url.replace(/^(https?:\/\/)[^/@]*@/i, '$1')
-        return { ...source, git: { ...place, url, commit } }
-      }),
+    readGit: async (place, { signal }) => (await readRepository(place, git, signal)).source,
   }
 }
 

@@ -20,6 +20,8 @@ export interface WantedService {
   readonly image: string
   /** The registry login that is known here does not go along: see `keepsLogin`. */
   readonly keepsLogin?: boolean
+  /** Why the registry did not return the image. */
+  readonly lookupError?: string
 }
 
 /** A secret or config of the stack. */
@@ -54,6 +56,8 @@ export interface HeldPlan {
   readonly removedFirst: ReadonlySet<string>
   /** What each field will be: by item, by field, a digest; to tell later what was changed by hand. */
   readonly digests: FieldDigests
+  /** Variables without a value or a default, which were replaced with an empty string. */
+  readonly unsetVariables?: readonly string[]
 }
 
 const lifeMs = 60 * 60_000

@@ -1,6 +1,6 @@
 // Asks the registries, through the engine, what the images of a stack are now: each once, a few at a time.
 import type { Engine } from '../engine/engine.ts'
-import { resolveImage, type ResolvedImage } from '../images/resolveImage.ts'
+import { resolveImage, unresolved, type ResolvedImage } from '../images/resolveImage.ts'
 import type { RegistryLogins } from '../registries/registryLogin.ts'
 import { each } from './several.ts'
 
@@ -29,8 +29,8 @@ export async function lookUpImages(
     } catch (error) {
       signal.throwIfAborted()
       if (!limit.aborted) throw error
-      const warning = `${image} could not be looked up: its registry did not answer within ${patienceMs / 1000} s, so no digest is recorded.`
-      found.set(image, { image, platforms: null, warning, login })
+      const reason = `Its registry did not answer within ${patienceMs / 1000} s.`
+      found.set(image, { ...unresolved(image, 'unreachable', reason), login })
     }
   })
   return found

@@ -69,6 +69,7 @@ export interface PlanWish {
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** The revision whose images are to run again. */
   readonly goesBackTo?: KeptRevision
+  readonly isUnattended?: boolean
   /** Besides what planning finds: warnings of loading, an older file. */
   readonly findings: readonly PlanFinding[]
 }
@@ -132,6 +133,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     resolves,
     state,
     wish.isSameSecret,
+    wish.isUnattended,
   )
   const { wanted } = services
 

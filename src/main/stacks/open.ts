@@ -5,6 +5,7 @@ import { pinStore } from '../storage/pinStore.ts'
 import type { ShareProfiles } from '../storage/shareProfiles.ts'
 import { imageUses } from '../store/imageUses.ts'
 import { owners } from '../store/secrets.ts'
+import { BranchChanges, type StackNews } from './branchChanges.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
 import type { GitDeps } from './files/cloneGit.ts'
 import { stacksHandlers } from './handlers.ts'
@@ -12,12 +13,13 @@ import { HeldPlans } from './heldPlans.ts'
 import { lookAtNodes } from './lookAtNodes.ts'
 import { stackFile } from './stackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
-import { isRunning, WaitingCommits } from './planNewest.ts'
+import { isRunning } from './planNewest.ts'
 import { revisionTable } from './revisionTable.ts'
 import { Catalogues } from './templates/catalogues.ts'
 import { templatesHandlers } from './templates/handlers.ts'
 import { openShelf } from './templates/shelf.ts'
 import { keptMarks, keptVariables, type StackTools } from './stackTools.ts'
+import { lastReadFromGit } from '../../shared/model/stack.ts'
 import { parts } from '../../shared/stackParts.ts'
 
 declare module '../actions/accepted.ts' {
@@ -59,20 +61,27 @@ export function openStacks(
         signal,
       ),
   }
-  const waiting = new WaitingCommits(git)
+  const branches = new BranchChanges(git)
   const catalogues = new Catalogues({ dataDir: deps.dataDir, git, log: deps.log })
-  const shelf = openShelf({ clusters, nodeLinks, catalogues })
+  const shelfDeps = { clusters, nodeLinks, catalogues, revisions: stacks.revisions }
+  const shelf = openShelf(shelfDeps)
   return {
     git,
-    news: async (connectionId: string, stack: string, signal: AbortSignal) => {
-      const state = await clusters.get(connectionId).feed.synced(signal)
-      if (!isRunning(state, stack)) return { commits: [], deployedAt: null }
-      return waiting.news(stacks.revisions.list(state.info?.swarmId ?? '', stack), stack, signal)
+    /** Null if the stack was removed, or was deployed meanwhile. */
+    news: async (connectionId: string, stack: string, signal: AbortSignal): Promise<StackNews | null> => {
+      const { feed } = clusters.get(connectionId)
+      const state = await feed.synced(signal)
+      if (!isRunning(state, stack)) return null
+      const readHistory = () => stacks.revisions.list(state.info?.swarmId ?? '', stack)
+      const history = readHistory()
+      const news = await branches.news(history, stack, () => feed.state, signal)
+      // A deploy or rollback during the clone makes the comparison stale.
+      return readHistory()[0]?.revision.id === history[0]?.revision.id ? news : null
     },
     /** Undefined where it was not deployed from one. */
     repositoryOf: (connectionId: string, stack: string) => {
-      const [newest] = stacks.revisions.list(clusters.picture(connectionId)?.info?.swarmId ?? '', stack)
-      const url = newest?.document.source.git?.url
+      const history = stacks.revisions.list(clusters.picture(connectionId)?.info?.swarmId ?? '', stack)
+      const url = lastReadFromGit(history.map(({ revision }) => revision))?.url
       return url === undefined ? undefined : { connectionId, url, follower: `stack ${stack}` }
     },
     findRevision: (id: string) => {
@@ -83,7 +92,7 @@ export function openStacks(
     handlers: {
       stacks: {
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),
-        ...stackPlanHandlers({ clusters, logins, stacks, waiting, shelf }),
+        ...stackPlanHandlers({ clusters, logins, stacks, branches, shelf }),
       },
       templates: templatesHandlers(shelf, catalogues),
     },

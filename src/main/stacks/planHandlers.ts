@@ -13,7 +13,8 @@ import { readLiveSwarm } from './liveStack.ts'
 import { withEarlierVariables, withOrigin } from './earlierVariables.ts'
 import { keptRevision, planRevision, sourceThen } from './planRevision.ts'
 import { invalidFiles, planSource, type PlanSurroundings } from './planSource.ts'
-import { fromGit, newestSource, withFreeNames, type WaitingCommits } from './planNewest.ts'
+import type { BranchChanges } from './branchChanges.ts'
+import { followedLocation, fromGit, newestSource, withFreeNames } from './planNewest.ts'
 import type { StackTools } from './stackTools.ts'
 import { standingDeploys } from './standingDeploys.ts'
 import { isNewer, newestOfTemplate } from './templates/newerTemplate.ts'
@@ -24,7 +25,7 @@ interface Parts {
   readonly clusters: Clusters
   readonly logins: RegistryLogins
   readonly stacks: StackTools
-  readonly waiting: WaitingCommits
+  readonly branches: BranchChanges
   readonly shelf: Shelf
 }
 
@@ -44,7 +45,7 @@ export type StackPlanHandlers = Pick<
   | 'revision'
 >
 
-export function stackPlanHandlers({ clusters, logins, stacks, waiting, shelf }: Parts): StackPlanHandlers {
+export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }: Parts): StackPlanHandlers {
   const swarmOf = async (connectionId: string, signal: AbortSignal): Promise<string> =>
     (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
   const around = async (connectionId: string, signal: AbortSignal): Promise<PlanSurroundings> => ({
@@ -113,9 +114,9 @@ export function stackPlanHandlers({ clusters, logins, stacks, waiting, shelf }: 
     newCommits: async ({ connectionId, stack }, { signal }) => {
       const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
       if (history[0]?.document.source.git === undefined) return null
-      const newest = fromGit(history, stack)
-      const { commit: _, ...place } = newest.git
-      return { place, commits: await waiting.after(newest, signal) }
+      const place = followedLocation(history, { stack })
+      const { commits } = await branches.compare({ ...fromGit(history, stack).git, ...place }, signal)
+      return { place, commits: [...commits] }
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {
       const made = (await lastDeployed(connectionId, stack, signal))?.template

@@ -1,24 +1,27 @@
-// The newest commit of the repository that a stack was deployed from: which ones wait, its files, and their plan.
+// The newest commit of the repository that a stack was deployed from: its files and their plan.
 import { AppError } from '../../shared/errors.ts'
 import { withNewName } from '../../shared/compose/newNameInFile.ts'
-import type { RepositoryCommit } from '../../shared/model/app.ts'
-import type { StackSource } from '../../shared/model/stack.ts'
+import {
+  lastReadFromGit,
+  type GitLocation,
+  type GitOrigin,
+  type StackSource,
+} from '../../shared/model/stack.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { withEarlierVariables } from './earlierVariables.ts'
-import { commitsSince, newestCommit, type GitDeps } from './files/cloneGit.ts'
-import { newestFiles } from './files/newestFiles.ts'
-import { filesInRepository } from './files/readStackFolder.ts'
+import type { GitDeps } from './files/cloneGit.ts'
+import { newestFiles, type NewestFiles } from './files/newestFiles.ts'
+import { readRepository } from './files/readRepository.ts'
 import type { HeldPlan } from './heldPlans.ts'
-import { planSource, type PlanSurroundings } from './planSource.ts'
+import { planSource, type PlanAsk, type PlanSurroundings } from './planSource.ts'
 import type { KeptRevision } from './revisionTable.ts'
 
 /** A stack that somebody removed is not brought back by a commit. */
 export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 
-type Git = NonNullable<StackSource['git']>
 export interface FromGit extends KeptRevision {
-  readonly git: Git
+  readonly git: GitOrigin
 }
 
 /** Errors: `stack.revisionNotFound` where its files came from no repository. */
@@ -32,75 +35,58 @@ export function fromGit(history: readonly KeptRevision[], stack: string): FromGi
   return { ...newest, git }
 }
 
-/** Commits by repository and by the one that they follow, so that a repository is cloned only when it has new ones. */
-export class WaitingCommits {
-  readonly #git: GitDeps
-  readonly #known = new Map<string, { readonly newest: string; readonly commits: RepositoryCommit[] }>()
-
-  constructor(git: GitDeps) {
-    this.#git = git
-  }
-
-  /** Those that change a file of the stack, newest first. Errors: `git.*`. */
-  async after({ git, document }: FromGit, signal: AbortSignal): Promise<RepositoryCommit[]> {
-    const newest = await newestCommit(git, this.#git, signal)
-    const files = filesInRepository({ ...document.source, kept: document.secretFiles })
-    const key = JSON.stringify([git, files])
-    const known = this.#known.get(key)
-    if (known?.newest === newest) return known.commits
-    const commits = await commitsSince(git.commit, git, files, this.#git, signal)
-    this.#known.delete(key)
-    this.#known.set(key, { newest, commits })
-    for (const old of [...this.#known.keys()].slice(0, -mostKnown)) this.#known.delete(old)
-    return commits
-  }
-
-  /**
-   * What a stack that follows its branch does not have yet. Whoever went back to an earlier deploy has seen the commits after it:
-   * they are not news. @param history newest first
-   */
-  async news(history: readonly KeptRevision[], stack: string, signal: AbortSignal): Promise<StackNews> {
-    const commitOf = ({ document }: KeptRevision): string | undefined => document.source.git?.commit
-    const latest = history.findIndex((each, at) =>
-      history.slice(at + 1).every((older) => commitOf(older) !== commitOf(each)),
-    )
-    const commits = await this.after(fromGit(history.slice(latest), stack), signal)
-    const { outcome, at } = history[0]?.revision ?? {}
-    return { commits, deployedAt: outcome === 'converged' ? (at ?? null) : null }
-  }
-}
-const mostKnown = 500
-
-export interface StackNews {
-  readonly commits: readonly RepositoryCommit[]
-  /** When its last deploy began, if that succeeded. */
-  readonly deployedAt: string | null
-}
-
-interface NewestWish {
+interface NewestRequest {
   readonly connectionId: string
   readonly stack: string
+  /** Replaces parts of the location that the stack follows. */
+  readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
 }
 
-/**
- * The files of the newest commit, with what was changed of them here since they came from there. Secrets and configs that hold
- * something else now have a new name, since no engine changes them. Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`.
- */
+/** The location to read the newest files from. Errors: `stack.revisionNotFound`. */
+export function followedLocation(
+  history: readonly KeptRevision[],
+  { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
+): GitLocation {
+  const followed = lastReadFromGit(history.map(({ document }) => document.source))
+  const url = from?.url ?? followed?.url ?? fromGit(history, stack).git.url
+  return { url, ref: from?.ref ?? followed?.ref ?? '', path: from?.path ?? followed?.path ?? '' }
+}
+
+/** The newest commit's files, with the edits and variables of the last deploy. Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`. */
+export async function readNewestFiles(
+  history: readonly KeptRevision[],
+  request: NewestRequest,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<NewestFiles> {
+  const location = followedLocation(history, request)
+  const { revision, document } = history[0] ?? fromGit(history, request.stack)
+  const { git } = document.source
+  if (git === undefined) {
+    // The stack moves to Git. Only its variables carry over.
+    const { source } = await readRepository(location, deps, signal)
+    return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
+  }
+  const before = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
+  return newestFiles(before, location, deps, signal)
+}
+
+/** The same, with a new name for each secret or config whose content has changed, because Docker cannot update them. */
 export async function newestSource(
   around: PlanSurroundings,
-  { connectionId, stack }: NewestWish,
+  request: NewestRequest,
   signal: AbortSignal,
 ): Promise<StackSource> {
   const { stacks, state } = around
-  const { revision, document, git } = fromGit(stacks.revisions.list(state.info?.swarmId ?? '', stack), stack)
-  const before = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
-  return withFreeNames(around, { connectionId, stack }, await newestFiles(before, stacks.git, signal), signal)
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const { source } = await readNewestFiles(history, request, stacks.git, signal)
+  return withFreeNames(around, request, source, signal)
 }
 
 /** Secrets and configs that hold something else than live get a new name. */
 export async function withFreeNames(
   around: PlanSurroundings,
-  { connectionId, stack }: NewestWish,
+  { connectionId, stack }: NewestRequest,
   source: StackSource,
   signal: AbortSignal,
 ): Promise<StackSource> {
@@ -122,16 +108,16 @@ export async function withFreeNames(
 /** Services that the last deploy had and the newest files do not are removed by it; those that others put there stay. */
 export async function planNewest(
   around: PlanSurroundings,
-  wish: NewestWish,
+  request: Pick<PlanAsk, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
   signal: AbortSignal,
 ): Promise<HeldPlan> {
   const { stacks, state } = around
-  const [last] = stacks.revisions.list(state.info?.swarmId ?? '', wish.stack)
-  const whole = withEarlierVariables(await newestSource(around, wish, signal), stacks)
+  const [last] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const whole = withEarlierVariables(await withFreeNames(around, request, request.source, signal), stacks)
   const planned = (prune: boolean): Promise<HeldPlan> =>
     planSource(
       around,
-      { ...wish, ...whole, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
+      { ...request, ...whole, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
       signal,
     )
   const held = await planned(true)

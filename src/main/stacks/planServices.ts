@@ -26,6 +26,7 @@ export function planServices(
   resolves: (service: string) => StackPlan['resolveImage'],
   state: ClusterState,
   hasLogin: (id: string, login: string) => boolean | null,
+  isUnattended = false,
 ): { readonly items: PlanItem[]; readonly wanted: WantedService[]; readonly digests: FieldDigests } {
   const tasks = new Map<string, number>()
   for (const { serviceId, phase } of state.tasks.values()) {
@@ -45,7 +46,8 @@ export function planServices(
     const { body: spec } = serviceRequest(engineForm(there), asked, resolveImage, found)
     const scene = { networks: networkNames(live.networks), tasks, nodes: nodesFor(name, spec, nodes).length }
     const renews = isLoginNewer(there, image, found, hasLogin)
-    const change = serviceItem(name, withObjectIds(spec, ids), there, deployed[name], scene, renews)
+    const resends = !isUnattended || (there !== null && isFailedJob(there, state))
+    const change = serviceItem(name, withObjectIds(spec, ids), there, deployed[name], scene, renews, resends)
     const { changes } = change
     const wanted = {
       key,
@@ -56,6 +58,7 @@ export function planServices(
       image,
       // By the image that is sent: where it is not looked up, that may be the live one, which somebody changed by hand.
       keepsLogin: keepsLogin(there, imageOf(spec), found),
+      ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }
     return { change, wanted }
   })
@@ -64,6 +67,15 @@ export function planServices(
     wanted: planned.map(({ wanted }) => wanted),
     digests: Object.fromEntries(planned.map(({ change, wanted }) => [wanted.name, change.digests])),
   }
+}
+
+/** A rule runs it again, because the deploy would otherwise succeed without its migration. */
+function isFailedJob({ id, standing }: LiveService, { services, tasks }: ClusterState): boolean {
+  if (standing.runs === null || standing.running > 0 || services.get(id)?.health === 'complete') return false
+  const newest = [...tasks.values()]
+    .filter(({ serviceId }) => serviceId === id)
+    .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
+  return newest?.phase === 'failed'
 }
 
 /** The updates of a plan, for the check that no service is separated from its data. */
@@ -118,6 +130,7 @@ export interface PlannedService {
 /**
  * @param wanted as it will be sent @param deployed of the last deploy from here
  * @param renewsLogin whether it is sent for its registry login, even where nothing else differs
+ * @param resends whether an unchanged service is sent if that has an effect; see `sentAgain`
  */
 export function serviceItem(
   name: string,
@@ -126,6 +139,7 @@ export function serviceItem(
   deployed: FieldDigests[string] | undefined,
   scene: PlanScene,
   renewsLogin = false,
+  resends = true,
 ): PlannedService {
   const after = canonical(wanted, scene.networks)
   const fieldsAfter = serviceFields(after)
@@ -156,10 +170,10 @@ export function serviceItem(
   const base = { kind: 'service', name, id: live.id, fields, fieldCount } as const
   if (!changes) {
     const again = sentAgain(live.standing, count)
-    if (again !== null)
+    if (again !== null && resends)
       return { item: { ...base, verb: 'update', restarts: true, ...again }, digests, changes: true }
     const still = { restarts: false, tasks: 0 } as const
-    return renewsLogin
+    return renewsLogin && again === null
       ? { item: { ...base, ...still, verb: 'update', note: loginNote }, digests, changes: true }
       : { item: { ...base, ...still, verb: 'leave', note: '' }, digests, changes }
   }

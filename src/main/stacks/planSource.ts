@@ -1,6 +1,12 @@
 // From files to a held plan: loads them, asks the engine, compares, and keeps the plan for deploying.
 import { AppError } from '../../shared/errors.ts'
-import type { ComposeProblem, PlanFinding, StackPlan, StackSource } from '../../shared/model/stack.ts'
+import type {
+  ComposeProblem,
+  PlanFinding,
+  StackCheck,
+  StackPlan,
+  StackSource,
+} from '../../shared/model/stack.ts'
 import { engineName } from '../compose/convert/converting.ts'
 import { loadApart } from '../compose/loadApart.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -27,6 +33,8 @@ export interface PlanAsk {
   readonly resolveImage: StackPlan['resolveImage']
   /** Whose files they are: that they are older ones is what is wanted, and its images run again. */
   readonly goesBackTo?: KeptRevision
+  /** A rule deploys the plan, so services that do not differ are not sent. */
+  readonly isUnattended?: boolean
 }
 
 export interface PlanSurroundings {
@@ -95,6 +103,7 @@ export async function planSource(
   }))
   const placed: HeldPlan = {
     ...held,
+    unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...held.plan,
       items: itemsWithout(secretValues([source, ...before]), held.plan.items),
@@ -103,6 +112,16 @@ export async function planSource(
   }
   stacks.plans.hold(placed)
   return placed
+}
+
+/** A variable that is only passed through, as in `environment: [DEBUG]`, is optional and has no warning. */
+function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
+  const warned = new Set(
+    problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stable(place) : [])),
+  )
+  return variables
+    .filter(({ places }) => places.some((place) => warned.has(stable(place))))
+    .map(({ name }) => name)
 }
 
 /** `compose.invalid` with the first error and, in `details.problems`, all. */

@@ -1,13 +1,13 @@
 // Writes a deploy down as a revision and settles it when the deploy has ended, whatever its end.
 import type { Action } from '../../shared/actions/index.ts'
 import type { OperationState } from '../../shared/model/operation.ts'
-import type { StackRevision } from '../../shared/model/stack.ts'
+import { lastReadFromGit, type StackRevision, type StackSource } from '../../shared/model/stack.ts'
 import { imageOf } from '../compose/convert/updateSpec.ts'
 import type { ActionTools, StepSighting } from '../actions/accepted.ts'
 import type { HeldPlan, WantedObject } from './heldPlans.ts'
 import { stable, textOf } from '../../shared/json.ts'
 import type { LiveSwarm } from './liveStack.ts'
-import type { NewRevision, Outcome } from './revisionTable.ts'
+import type { KeptRevision, NewRevision, Outcome } from './revisionTable.ts'
 import { withoutSecrets } from './secretFiles.ts'
 import { markOf } from './secretMarks.ts'
 import { marksOf, type StackTools } from './stackTools.ts'
@@ -66,7 +66,7 @@ export async function recorded(
     newest !== undefined &&
     newest === before &&
     newest.revision.outcome === 'converged' &&
-    stable(newest.document.source) === stable(document.source)
+    isSameSource(history, document.source)
   ) {
     // They were lost, and given again.
     if (stacks.variables.kept(newest.revision.id, newest.document.variables) === null)
@@ -99,6 +99,21 @@ export async function recorded(
     if (isNew) return { kind: 'stack.remove', stack, volumes: [] }
     return before === null ? null : { kind: 'stack.restore', stack, revision: before.revision.id }
   }
+}
+
+/** Reading the same commit again is no change, unless it ends a rollback. */
+function isSameSource(history: readonly KeptRevision[], source: StackSource): boolean {
+  const sources = history.map(({ document }) => document.source)
+  const [newest] = sources
+  if (newest?.git === undefined || source.git === undefined || lastReadFromGit(sources) !== newest.git)
+    return stable(newest) === stable(source)
+  return (
+    stable(newest) ===
+    stable({
+      ...source,
+      git: { ...source.git, ...(newest.git.readAt !== undefined && { readAt: newest.git.readAt }) },
+    })
+  )
 }
 
 /** With the variables that were given beside its files; those of revisions that make room for it are forgotten. */

@@ -51,6 +51,9 @@ export const address = {
   /** The plan of the newest commit of its repository. @param prunes shows what it would remove */
   newestPlan: (connectionId: string, stack: string, prunes = false) =>
     `${of(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${prunes ? '&prune=yes' : ''}`,
+  /** The form for a stack's repository, branch and path. */
+  changeStackSource: (connectionId: string, stack: string) =>
+    `${of(connectionId, 'stacks', stack, 'edit')}?step=plan&files=source`,
   apps: (connectionId: string) => of(connectionId, 'apps'),
   newApp: (connectionId: string) => of(connectionId, 'apps', '+new'),
   app: (connectionId: string, app: string) => of(connectionId, 'apps', app),

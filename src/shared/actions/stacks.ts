@@ -1,6 +1,6 @@
 // What changes stacks, and projects on engines that are in no swarm. A plan knows the files, and so more exact commands.
 import { z } from 'zod'
-import { stackName } from '../model/stack.ts'
+import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../shellQuote.ts'
 import { parts } from '../stackParts.ts'
 import { acceptDataLoss, describeAction, on } from './describe.ts'
@@ -25,10 +25,23 @@ export const deployStack = describeAction(
 
 /**
  * Plans the newest commit of the repository that the stack was deployed from, and deploys it. Errors: `stack.blocked` where the
- * plan has errors or removes something, `git.*`, `compose.invalid`.
+ * plan has errors, removes something or is unsafe for a rule, `git.*`, `compose.invalid`.
  */
 export const deployNewest = describeAction(
-  z.object({ kind: z.literal('stack.deployNewest'), stack: stackName, acceptDataLoss }),
+  z.object({
+    kind: z.literal('stack.deployNewest'),
+    stack: stackName,
+    /** Changes the stack's repository, branch or path. Omitted fields keep their values. */
+    from: gitLocation
+      .partial()
+      // Actions are shown in the list of operations and stored in rules.
+      .refine(({ url = '' }) => !/^https?:\/\/[^/]*@/i.test(url), {
+        path: ['url'],
+        message: 'Remove the credentials from the address, and save them for its server instead.',
+      })
+      .optional(),
+    acceptDataLoss,
+  }),
   {
     repeats: true,
     parts: ({ stack }) => parts('stack', stack),

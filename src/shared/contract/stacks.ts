@@ -6,6 +6,7 @@ import {
   adaptation,
   adaptChoices,
   composeProblem,
+  gitLocation,
   planItem,
   resolveImage,
   serviceDrift,
@@ -134,9 +135,12 @@ export const stacksContract = {
   }),
   /**
    * The files of the newest commit, or of the newest version of its template, with what was changed of them here since they came from there. Secrets and configs that hold
-   * something else now have a new name. Errors: `git.*`, `input.invalid`.
+   * something else now have a new name. With `from`, they are read from another repository, branch or path, which the stack follows
+   * once they are deployed. Errors: `git.*`, `input.invalid`.
    */
-  newestFiles: command(onStack, z.object({ source: stackSource }), { stacks: named('stack') }),
+  newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
+    stacks: named('stack'),
+  }),
   /** Those that were deployed from here and are no longer there, the latest first, with their newest revision. */
   removed: query(
     onConnection,

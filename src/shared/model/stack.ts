@@ -22,6 +22,40 @@ export const stackFile = z.object({
 })
 export type StackFile = z.infer<typeof stackFile>
 
+/** An empty `ref` is the default branch, and an empty `path` is the repository's root. */
+export const gitLocation = z.object({
+  url: z.string().trim().min(1, 'Enter the repository’s address.').max(4096),
+  ref: z.string().trim().max(300),
+  path: z.string().trim().max(4096),
+})
+export type GitLocation = z.infer<typeof gitLocation>
+
+const gitOrigin = gitLocation.extend({
+  commit: z.string().max(64),
+  /** When the files were read from the repository. A rollback keeps the old time. */
+  readAt: z.iso.datetime().optional(),
+  /** Of the Compose files as they were committed. It shows whether they were edited, even if the commit is gone. */
+  composeDigest: z.string().max(64).optional(),
+})
+export type GitOrigin = z.infer<typeof gitOrigin>
+
+/**
+ * The origin that a stack follows: that of the files which were read from Git last. A rollback does not change it.
+ * Undefined if the newest revision is not from Git.
+ * @param revisions newest first
+ */
+export function lastReadFromGit(
+  revisions: ReadonlyArray<{ readonly git?: GitOrigin | undefined }>,
+): GitOrigin | undefined {
+  if (revisions[0]?.git === undefined) return undefined
+  const origins = revisions.flatMap(({ git }) => git ?? [])
+  const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
+  const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
+  if (latest.readAt !== undefined) return latest
+  // Older releases recorded no time. For those, a commit that was deployed before indicates a rollback.
+  return origins.find(({ commit }, at) => origins.slice(at + 1).every((older) => older.commit !== commit))
+}
+
 /** All that loading a stack needs; nothing else is read from anywhere. */
 export const stackSource = z.object({
   /** Compose files, `.env`, files of env_file, configs and secrets. What a secret reads is never stored. */
@@ -48,14 +82,7 @@ export const stackSource = z.object({
    */
   origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
   /** The repository that they were read from, and the commit of then. */
-  git: z
-    .object({
-      url: z.string().max(4096),
-      ref: z.string().max(300),
-      path: z.string().max(4096),
-      commit: z.string().max(64),
-    })
-    .optional(),
+  git: gitOrigin.optional(),
   /** The template that they were made of, with what was answered, but for passwords. */
   template: z
     .object({

@@ -85,7 +85,10 @@ export async function withClone<T>(
     const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
     const wanted = await resolveLinks(resolve(root, place.path), index)
     if (wanted === null || !isInsideFolder(root, wanted))
-      throw new AppError('input.invalid', `There is no ${place.path} in ${shown(given)}.`, { field: 'path' })
+      throw new AppError('input.invalid', `There is no ${place.path} in ${shown(given)}.`, {
+        hint: 'Check the branch and the path. The files may have been moved.',
+        field: 'path',
+      })
     return await then(wanted, root, inClone, index)
   } finally {
     await removeClone(folder)
@@ -244,33 +247,21 @@ const loggedBy = (printed: string): RepositoryCommit[] =>
     })
 
 /**
- * Those after `commit` that change any of `files` (paths from the root), newest first; none where these are the same again.
- * Errors: as `newestCommit`.
+ * The commits after `commit` that change any of `files` (paths from the root), newest first. Empty if `commit` is not in the
+ * branch's recent history, as after a forced push. Errors: as `newestCommit`.
  */
-export async function commitsSince(
+export const commitsSince = (
   commit: string,
   place: Pick<GitPlace, 'url' | 'ref'>,
   files: readonly string[],
   deps: GitDeps,
   signal: AbortSignal,
-): Promise<RepositoryCommit[]> {
-  if ((await newestCommit(place, deps, signal)) === commit) return []
-  return withHistory(place, { depth: mostCommits, filter: 'blob:none' }, deps, signal, async (git) => {
-    const known = await git(['rev-list', 'HEAD']).then((all) => all.split('\n').includes(commit))
-    // After a forced push it may be gone from there: all that is known counts as new then.
-    const isThere =
-      known ||
-      (await git(['fetch', '-q', '--depth', '1', 'origin', commit]).then(
-        () => true,
-        () => false,
-      ))
-    const on = ['--', ...files]
-    const literal = '--literal-pathspecs'
-    if (isThere && (await git([literal, 'diff-tree', '-r', '--name-only', commit, 'HEAD', ...on])) === '')
-      return []
-    return loggedBy(await git([literal, 'log', logFormat, known ? `${commit}..HEAD` : 'HEAD', ...on]))
+): Promise<RepositoryCommit[]> =>
+  withHistory(place, { depth: mostCommits, filter: 'blob:none' }, deps, signal, async (git) => {
+    const recent = (await git(['rev-list', 'HEAD'])).split('\n')
+    if (!recent.includes(commit)) return []
+    return loggedBy(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
   })
-}
 
 /** The branches and tags of a repository, by name; none of a folder without Git. Errors: as `newestCommit`. */
 export async function refsOf(given: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {

@@ -1,40 +1,47 @@
 // The newest files of the repository that a stack came from, with what was changed of them here: a new name, an adapted key.
 import { join } from 'node:path'
 import { readFile, writeFile } from 'node:fs/promises'
-import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
+import { stable } from '../../../shared/json.ts'
+import type { GitLocation, GitOrigin, StackFile, StackSource } from '../../../shared/model/stack.ts'
 import { normalizeLineEndings } from '../../platform/textFiles.ts'
-import { commitIn, withClone, type Git, type GitDeps } from './cloneGit.ts'
-import { readGitIndex } from './gitIndex.ts'
-import { readStackFolder } from './readStackFolder.ts'
+import type { Git, GitDeps } from './cloneGit.ts'
+import {
+  digestComposeFiles,
+  readEarlierCommit,
+  withRepositoryStack,
+  type GitSource,
+} from './readRepository.ts'
+
+export interface NewestFiles {
+  readonly source: GitSource
+  /** The Compose files were edited in Swarmdeck, but their commit is gone, so the edits could not be merged. */
+  readonly dropsEdits: boolean
+}
 
 /**
- * Where both changed a line, the repository has the last word.
- * @param before what was deployed last, with its `git` Errors: as `withClone` and `readStackFolder`
+ * If both changed a line, the repository wins.
+ * @param before the last deploy's files. Errors: as `withRepositoryStack`
  */
 export function newestFiles(
-  before: StackSource & Required<Pick<StackSource, 'git'>>,
+  before: GitSource,
+  location: GitLocation,
   deps: GitDeps,
   signal: AbortSignal,
-): Promise<StackSource> {
-  const { commit, ...place } = before.git
-  return withClone(place, deps, signal, async (path, root, git, index) => {
-    const fetched = await readStackFolder(path, signal, root, index)
-    const newest = await commitIn(root, deps, signal)
-    const base = await git(['fetch', '-q', '--depth', '1', 'origin', commit])
-      .then(() => git(['checkout', '-q', '-f', 'FETCH_HEAD', '--']))
-      .then(() => readGitIndex(root, git))
-      .then((baseIndex) => readStackFolder(path, signal, root, baseIndex))
-      // That commit is no longer there, or held no stack: what was changed here cannot be told from what was changed there.
-      .catch(() => null)
-    signal.throwIfAborted()
+): Promise<NewestFiles> {
+  return withRepositoryStack(location, deps, signal, async ({ source: fetched }, root, git) => {
+    const isSameCommit = fetched.git.commit === before.git.commit && location.path === before.git.path
+    const base = isSameCommit ? fetched : await readBase(before.git, location.url, deps, signal)
     const paths = new Set(fetched.files.map((file) => file.path))
     const added = before.files.filter(
       (file) => !paths.has(file.path) && base?.files.every((each) => each.path !== file.path),
     )
+    // The main Compose file may have been renamed.
+    const [oldMain = '', newMain = ''] = [before.compose[0], fetched.compose[0]]
+    const earlierPath = (path: string): string => (path === newMain && !paths.has(oldMain) ? oldMain : path)
     const files: StackFile[] = []
     for (const theirs of fetched.files) {
       const [ours, then] = [before, base].map((source) =>
-        source?.files.find((each) => each.path === theirs.path),
+        source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
       // Of .env, only names are kept where values may be secret.
       const isChanged =
@@ -46,14 +53,36 @@ export function newestFiles(
           : theirs,
       )
     }
+    const keepsOwnList =
+      stable(before.compose) !== stable(base?.compose ?? null) &&
+      before.compose.every((each) => paths.has(each))
+    const { composeDigest } = before.git
     return {
-      ...before,
-      files: [...files, ...added],
-      compose: before.compose.every((each) => paths.has(each)) ? before.compose : fetched.compose,
-      kept: (before.kept ?? []).filter((each) => !paths.has(each)),
-      git: { ...place, commit: newest.commit },
+      source: {
+        ...before,
+        files: [...files, ...added],
+        compose: keepsOwnList ? before.compose : fetched.compose,
+        kept: (before.kept ?? []).filter((each) => !paths.has(each)),
+        git: fetched.git,
+      },
+      dropsEdits:
+        base === null && composeDigest !== undefined && composeDigest !== digestComposeFiles(before),
     }
   })
+}
+
+/** The deployed commit's files. A repository that has moved usually still has the commit, and its old address may be dead. */
+async function readBase(
+  deployed: GitOrigin,
+  url: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<StackSource | null> {
+  const found = await readEarlierCommit({ ...deployed, url }, deps, signal)
+  if (found !== null || url === deployed.url) return found?.source ?? null
+  const old = await readEarlierCommit(deployed, deps, signal).catch(() => null)
+  signal.throwIfAborted()
+  return old?.source ?? null
 }
 
 /** Three versions of a file as one; where both changed a line, the newest counts. @param folder where git works on them */

@@ -1,7 +1,7 @@
 // Reads Compose files and what they name from a folder of this machine. Nothing else in it is read, whoever asks.
 import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { basename, dirname, join, posix, resolve, sep } from 'node:path'
+import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import { preciseBytes } from '../../../shared/units.ts'
@@ -79,19 +79,6 @@ export async function readStackFolder(
   const source = { files: reader.files(), compose, env: {}, profiles: [] }
   // A clone is gone in a moment.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
-}
-
-/** From the root of its repository: the files that a stack was deployed from, and those that would join them. */
-export function filesInRepository({ compose, files, kept = [], git }: StackSource): string[] {
-  const path = git?.path ?? ''
-  const folder = composeLike.test(path) ? dirname(path) : path
-  const names = [
-    ...files.map((file) => file.path),
-    ...kept,
-    '.env',
-    ...compose.slice(0, 1).flatMap(overridesOf),
-  ]
-  return [...new Set(names.map((name) => posix.join('/', folder, name).slice(1)))]
 }
 
 /** Where a main file of that name may have an override. */

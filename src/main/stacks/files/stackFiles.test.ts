@@ -16,8 +16,8 @@ import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../compose/loadStack.ts'
 import { isWindows } from '../../platform/platformFixture.ts'
-import { commitIn, commitsSince, newestCommit, newestCommits, refsOf, withClone } from './cloneGit.ts'
-import { filesInRepository, readStackFolder } from './readStackFolder.ts'
+import { commitIn, newestCommit, newestCommits, refsOf, withClone } from './cloneGit.ts'
+import { readStackFolder } from './readStackFolder.ts'
 
 /** Others clone at the same time: what they leave there is not ours. */
 const temporary = mkdtempSync(join(tmpdir(), 'stack-files-'))
@@ -225,31 +225,6 @@ describe('a Git repository', () => {
       branches: ['main', 'next'],
       tags: ['v1'],
     })
-  })
-
-  it('has new commits for a stack where its files are others', async () => {
-    const folder = repository()
-    const first = git(folder, 'rev-parse', 'HEAD')
-    const place = { url: folder, ref: '', path: 'common' }
-    const commit = (path: string, text: string): void => {
-      writeFileSync(join(folder, path), text)
-      git(folder, 'add', '.')
-      git(folder, 'commit', '-qm', `${path} ${text}`)
-    }
-    const source = { compose: ['compose.yaml'], files: [], env: {}, profiles: [], kept: ['../a.conf'] }
-    const files = filesInRepository({ ...source, git: { ...place, commit: first } })
-    const since = async () =>
-      (await commitsSince(first, place, files, { env }, signal)).map(({ subject }) => subject)
-    commit('deep/README.md', '1')
-    expect(await since()).toEqual([])
-    commit('a.conf', 'b')
-    commit('common/.env', 'A=1')
-    commit('deep/README.md', '2')
-    expect(await since()).toEqual(['common/.env A=1', 'a.conf b'])
-    commit('a.conf', 'a')
-    git(folder, 'rm', '-q', 'common/.env')
-    git(folder, 'commit', '-qm', 'as before')
-    expect(await since()).toEqual([])
   })
 
   it('is read with the login that is kept for its server', async () => {

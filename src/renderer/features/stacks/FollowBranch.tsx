@@ -2,8 +2,10 @@
 import { Button, Checkbox, Switch } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useCallback } from 'react'
+import { Link } from 'react-router'
 import type { AutomationState } from '../../../shared/model/automation.ts'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
+import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatest } from '../../api/useLatest.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
@@ -12,10 +14,8 @@ import { openWebhook, useWebhookBlock } from '../apps/previews/WebhookDialog.tsx
 import { tellFailure } from '../connections/tellFailure.ts'
 import { revisionsQuery } from './editor/startingSource.ts'
 
-type Place = NonNullable<StackSource['git']>
-
 const what =
-  'New commits that change its files are planned and deployed. A plan with errors, or one that removes a service, waits for you.'
+  'New commits that change its files are planned and deployed. A commit that is not safe to deploy unattended is held back with an alert.'
 
 interface Follow {
   /** Undefined until the rules are read. */
@@ -55,21 +55,37 @@ interface FollowBranchProps {
 }
 
 /** Null where it came from no repository. */
-export function usePlaceInGit(connectionId: string, stack: string): Place | null {
+export function usePlaceInGit(connectionId: string, stack: string): GitOrigin | null {
   const { data } = useQuery(revisionsQuery(useClient(), connectionId, stack))
-  return data?.[0]?.git ?? null
+  return lastReadFromGit(data ?? []) ?? null
 }
 
 /** A commit has no branch to follow. */
-export const isBranch = ({ ref }: Pick<Place, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
+export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
 
-export function FollowBranch({ connectionId, stack, place }: FollowBranchProps & { readonly place: Place }) {
+export function FollowBranch({
+  connectionId,
+  stack,
+  place,
+}: FollowBranchProps & { readonly place: GitOrigin }) {
   const { rule, busy, set } = useFollow(connectionId, stack)
   const blocked = useBlocked()
   const hasWebhook = useWebhookBlock() === null
   return (
     <>
       {placeIn(place)}
+      {blocked === null && (
+        <Button
+          component={Link}
+          to={address.changeStackSource(connectionId, stack)}
+          size="compact-xs"
+          px={0}
+          variant="subtle"
+          aria-label="Change the repository, branch or path"
+        >
+          Change…
+        </Button>
+      )}
       {isBranch(place) && rule !== undefined && (
         <Switch
           size="xs"

@@ -6,7 +6,7 @@ import { Link, useSearchParams } from 'react-router'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pathSegments } from '../../../../shared/localPath.ts'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { GitLocation, StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
@@ -38,10 +38,13 @@ export interface NewStackPageProps {
 
 export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
   const isAdmin = useProgramBlock() === null
+  const [search] = useSearchParams()
+  const isGitFirst = search.has('url')
   return (
     <div className={classes.newPage} data-fill>
       <DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />
       <div className={classes.beginnings}>
+        {isGitFirst && <FromGit onBegin={onBegin} />}
         <Templates connectionId={connectionId} />
         <Panel
           title="Empty"
@@ -57,7 +60,7 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
         </Panel>
         <FromFiles onBegin={onBegin} />
         {isAdmin && <FromFolder onBegin={onBegin} />}
-        <FromGit onBegin={onBegin} />
+        {!isGitFirst && <FromGit onBegin={onBegin} />}
       </div>
     </div>
   )
@@ -204,16 +207,41 @@ function FromGit({ onBegin }: { readonly onBegin: Begin }) {
   const client = useClient()
   const [search] = useSearchParams()
   const given = (name: string): string => search.get(name) ?? ''
-  const [form, setForm] = useState({ url: given('url'), ref: given('ref'), path: given('path') })
-  const set = (part: Partial<typeof form>) => setForm({ ...form, ...part })
+  return (
+    <RepositoryForm
+      title="From Git"
+      verb="Read repository"
+      initial={{ url: given('url'), ref: given('ref'), path: given('path') }}
+      readFiles={(location) => client.stacks.readGit(location)}
+      onRead={(source, location) => onBegin(source, suggestGitName(location))}
+    />
+  )
+}
+
+interface RepositoryFormProps {
+  readonly title: string
+  readonly verb: string
+  readonly initial: GitLocation
+  readonly readFiles: (location: GitLocation) => Promise<StackSource>
+  readonly onRead: (source: StackSource, location: GitLocation) => void
+  readonly children?: ReactNode
+}
+
+export function RepositoryForm(props: RepositoryFormProps) {
+  const { title, verb, initial, onRead, children } = props
+  const [form, setForm] = useState(initial)
+  const set = (part: Partial<GitLocation>) => setForm({ ...form, ...part })
   const read = useMutation({
-    mutationFn: (path?: string) => client.stacks.readGit(path === undefined ? form : { ...form, path }),
-    onSuccess: (source) => onBegin(source, suggestName(form.url)),
+    mutationFn: async (path?: string) => {
+      const location = { ...form, path: path ?? form.path }
+      return { source: await props.readFiles(location), location }
+    },
+    onSuccess: ({ source, location }) => onRead(source, location),
   })
   return (
     <Beginning
-      title="From Git"
-      verb="Read repository"
+      title={title}
+      verb={verb}
       read={read}
       ready={form.url.trim() !== ''}
       onChoice={(path) => {
@@ -222,6 +250,7 @@ function FromGit({ onBegin }: { readonly onBegin: Begin }) {
       }}
       login={<RepositoryLogin url={form.url} onSaved={() => read.mutate()} />}
     >
+      {children}
       <GitFields value={form} onChange={set} />
     </Beginning>
   )
@@ -229,7 +258,18 @@ function FromGit({ onBegin }: { readonly onBegin: Begin }) {
 
 /** Like Docker Compose, names the stack after its folder, even if the path ends in the Compose file. */
 const suggestName = (path: string): string =>
-  (pathSegments(path).findLast((name) => !isYaml(name) && name !== '.git') ?? '').replace(/\.git$/, '')
+  (pathSegments(path).findLast((name) => !isYaml(name) && name !== '.git' && name !== '.') ?? '').replace(
+    /\.git$/,
+    '',
+  )
+
+/** Folders that many repositories use for their Compose file. */
+const GENERIC_FOLDER = /^\.?(deploy(ments?)?|docker|compose|swarm|stacks?)$/i
+
+function suggestGitName({ url, path }: GitLocation): string {
+  const folders = pathSegments(path).filter((name) => !GENERIC_FOLDER.test(name))
+  return suggestName(folders.join('/')) || suggestName(url)
+}
 
 interface BeginningProps {
   readonly title: string

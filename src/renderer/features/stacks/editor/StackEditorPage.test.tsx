@@ -4,6 +4,7 @@ import userEvent from '@testing-library/user-event'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Route, Routes, useNavigate } from 'react-router'
 import { useEffect } from 'react'
+import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
 import { operation } from '../../cluster/clusterFixtures.ts'
@@ -93,6 +94,18 @@ describe('a new stack', () => {
     expect(screen.getByRole('region', { name: 'Files' })).not.toHaveTextContent('HEAD')
   })
 
+  it.each([
+    ['stacks/shop', 'shop'],
+    ['shop/deploy/compose.yml', 'shop'],
+    ['deploy', 'infra'],
+  ])('from the path %s of a repository is named %s', async (path, name) => {
+    draw(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
+      'stacks.readGit': () => source('services: {}'),
+    })
+    await userEvent.click(await screen.findByRole('button', { name: 'Read repository' }))
+    expect(await screen.findByLabelText('Name of the stack')).toHaveValue(name)
+  })
+
   it('from Git says why it could not be read', async () => {
     const drawn = draw('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))
@@ -139,6 +152,28 @@ describe('a stack that is there', () => {
     expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
+  })
+
+  it('offers another path if the newest files cannot be read, and plans the files from there', async () => {
+    const git = { url: '/srv/shop', ref: 'main', path: 'old', commit: 'a'.repeat(40) }
+    const moved = source('services: {a: {image: moved}}')
+    const drawn = draw('/c/c1/stacks/shop/edit?step=plan&files=newest', {
+      ...deployed,
+      'stacks.revisions': () => [revision({ git })],
+      'stacks.plan': () => plan(),
+      'stacks.newestFiles': ({ from }) => {
+        if (from === undefined) throw new AppError('input.invalid', 'There is no old in /srv/shop.')
+        return { source: moved }
+      },
+    })
+    const path = await screen.findByRole('textbox', { name: 'Path in the repository' })
+    await userEvent.clear(path)
+    await userEvent.type(path, 'new{Enter}')
+    expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
+    expect(drawn.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({
+      from: { url: '/srv/shop', ref: 'main', path: 'new' },
+    })
+    expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
   })
 
   it('begins anew once what was drafted runs, however the deploy was left', async () => {

@@ -3,6 +3,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useMemo } from 'react'
 import { useNavigate, useParams, useSearchParams } from 'react-router'
+import type { StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/cluster.ts'
@@ -10,7 +11,8 @@ import { errorData } from '../../../api/followStream.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { NewStackPage } from './NewStackPage.tsx'
+import { usePlaceInGit } from '../FollowBranch.tsx'
+import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
 import { draftKey, isDeployed, isTouched } from './stackDraft.ts'
 import { StackWorkbench } from './StackWorkbench.tsx'
 import { begin, useDraft } from './useDraft.tsx'
@@ -88,22 +90,29 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     retry: false,
   })
   // The newest commit takes the place of what was edited here, which can be brought back.
-  useEffect(() => {
-    if (!wantsNewest || newest.data === undefined) return
+  const takeFiles = (source: StackSource) => {
     if (draft !== null && !isRetired && isTouched(draft)) discard(address.editStack(connectionId, stack))
-    setDraft({ name: stack, source: newest.data.source, begun: '' })
+    setDraft({ name: stack, source, begun: '' })
     search.delete('files')
     setSearch(search, { replace: true })
+  }
+  useEffect(() => {
+    if (wantsNewest && newest.data !== undefined) takeFiles(newest.data.source)
     // Once for each answer.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [newest.data])
+  const place = usePlaceInGit(connectionId, stack)
+  const wantsSource = search.get('files') === 'source' && place !== null
   const reading = wantsNewest ? newest : answer
-  if (shown === null || wantsNewest) {
+  if (shown === null || wantsNewest || wantsSource) {
+    const offersSource = place !== null && (wantsSource || (wantsNewest && newest.error !== null))
     return (
       <div className={classes.newPage} data-fill>
         <DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />
         {reading.error === null ? (
-          <LoadingRows label={`Reading the ${wantsNewest ? 'newest ' : ''}files of ${stack}`} rows={8} />
+          !wantsSource && (
+            <LoadingRows label={`Reading the ${wantsNewest ? 'newest ' : ''}files of ${stack}`} rows={8} />
+          )
         ) : (
           <div className={classes.notice}>
             <ErrorNotice
@@ -111,6 +120,24 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               error={errorData(reading.error)}
               onRetry={() => void reading.refetch()}
             />
+          </div>
+        )}
+        {offersSource && (
+          <div className={classes.beginnings}>
+            <RepositoryForm
+              title="Change the repository, branch or path"
+              verb="Show plan"
+              initial={{ url: place.url, ref: place.ref, path: place.path }}
+              readFiles={async (from) =>
+                (await client.stacks.newestFiles({ connectionId, stack, from })).source
+              }
+              onRead={takeFiles}
+            >
+              <p className={classes.quiet}>
+                The change takes effect when you deploy the plan. {stack} keeps its variables, secrets and
+                rules.
+              </p>
+            </RepositoryForm>
           </div>
         )}
       </div>

@@ -1,0 +1,194 @@
+// Pushes to a branch that a small stack of its own follows. Afterward, the stack must equal the branch, or an alert must say why not.
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { z } from 'zod'
+import { TestRepository } from '../../../src/main/stacks/repositoryFixture.ts'
+import { type Lab, MANAGER, retry } from '../lab.ts'
+import type { Random } from '../random.ts'
+import type { Action, Context } from '../step.ts'
+import { OPERATION_TIMEOUT_S, type Outcome, type Swarmdeck } from '../swarmdeck.ts'
+import { SHELL_IMAGE } from '../workloads.ts'
+
+const STACK = 'followed'
+const SERVICE = `${STACK}_web`
+const COMPOSE_PATH = 'stack/compose.yml'
+const RULE = 'follow the branch'
+
+const composeFile = (version: string): string => `services:
+  web:
+    image: ${SHELL_IMAGE}
+    command: [sh, -c, 'trap exit TERM; sleep 1000000 & wait']
+    env_file: shared/site.env
+    environment: ["VERSION=${version}"]
+    deploy:
+      update_config: { monitor: 1s }
+      placement: { constraints: [node.hostname==${MANAGER}] }
+`
+
+interface Push {
+  readonly description: string
+  apply(repository: TestRepository, stepId: string): void
+}
+
+const pushes: readonly Push[] = [
+  {
+    description: 'push a commit',
+    apply: (repository, stepId) => repository.commit('Update', { [COMPOSE_PATH]: composeFile(stepId) }),
+  },
+  {
+    description: 'push a change behind two links',
+    apply: (repository, stepId) => repository.commit('Edit', { 'current/site.env': `SITE=${stepId}` }),
+  },
+  {
+    description: 'push a link that points to another folder',
+    apply: (repository, stepId) =>
+      repository.commit('Switch', { [`${stepId}/site.env`]: `SITE=${stepId}`, current: { link: stepId } }),
+  },
+  {
+    description: 'force the branch back by one commit',
+    apply(repository, stepId) {
+      if (repository.git('rev-list', '--count', 'HEAD') !== '1')
+        repository.git('reset', '-q', '--hard', 'HEAD~1')
+      else repository.commit('Update', { [COMPOSE_PATH]: composeFile(stepId) })
+    },
+  },
+  {
+    description: 'force a rewritten history',
+    apply(repository, stepId) {
+      repository.commit('Update', { [COMPOSE_PATH]: composeFile(stepId) })
+      repository.squash('Squash')
+    },
+  },
+  {
+    description: 'push an unset variable',
+    apply: (repository) => repository.commit('Use a variable', { [COMPOSE_PATH]: composeFile('${UNSET}') }),
+  },
+  {
+    description: 'push a broken file',
+    apply: (repository) => repository.commit('Break', { [COMPOSE_PATH]: 'services: [' }),
+  },
+]
+
+const repositoryIn = (lab: Lab): string => join(lab.folder, 'repository')
+
+export function git(random: Random): Action {
+  const push = random.pick(pushes)
+  return {
+    description: `${push.description} to the followed branch`,
+    prerequisite: ({ lab }) => (existsSync(repositoryIn(lab)) ? null : setUp),
+    async run(context) {
+      const repository = new TestRepository(repositoryIn(context.lab))
+      push.apply(repository, `step${context.stepId}`)
+      const wanted = readBranch(repository)
+      const outcome = await waitForFollowing(context, repository.git('rev-parse', 'HEAD'), wanted)
+      return {
+        outcome,
+        async finish() {
+          if (wanted !== null) return []
+          const spec = await retry(() => readSpec(context.lab))
+          return /VERSION=\w/.test(spec) ? [] : [`An invalid commit was deployed: ${SERVICE} has ${spec}`]
+        },
+      }
+    },
+  }
+}
+
+/** Deploys two commits, so that the first forced push can go back to a commit that was deployed. */
+const setUp: Action = {
+  description: 'deploy a stack from Git and follow its branch',
+  async run({ lab, swarmdeck }) {
+    const repository = new TestRepository(repositoryIn(lab))
+    const files = { 'shared/site.env': 'SITE=blue' }
+    const body = { name: STACK, compose: composeFile('first'), files, wait: OPERATION_TIMEOUT_S }
+    await swarmdeck.data('POST', '/api/swarm/deploy-stack', body)
+    const links = { 'stack/shared': { link: '../current' }, current: { link: 'blue' } }
+    const deploy = { kind: 'stack.deployNewest', stack: STACK } as const
+    repository.commit('Start', {
+      [COMPOSE_PATH]: composeFile('first'),
+      'blue/site.env': 'SITE=blue',
+      ...links,
+    })
+    const first = await swarmdeck.act({ ...deploy, from: { url: repository.url, path: 'stack' } })
+    repository.commit('Update', { [COMPOSE_PATH]: composeFile('second') })
+    const outcome = first.status === 'succeeded' ? await swarmdeck.act(deploy) : first
+    await swarmdeck.data('POST', '/api/automation', { name: RULE, commits: true, actions: [deploy] })
+    return { outcome }
+  },
+}
+
+/** The environment that the branch asks for, or null if its files must be held back. */
+function readBranch({ url }: TestRepository): string | null {
+  const version = /"(VERSION=\w+)"/.exec(readFileSync(join(url, COMPOSE_PATH), 'utf8'))?.[1]
+  return version === undefined
+    ? null
+    : `${readFileSync(join(url, 'stack/shared/site.env'), 'utf8')} ${version}`
+}
+
+const ownVariables = (json: string): string =>
+  z
+    .array(z.string())
+    .parse(JSON.parse(json))
+    .filter((each) => /^(SITE|VERSION)=/.test(each))
+    .toSorted()
+    .join(' ')
+
+async function readSpec(lab: Lab): Promise<string> {
+  const format = '--format={{json .Spec.TaskTemplate.ContainerSpec.Env}}'
+  return ownVariables(await lab.docker(MANAGER, 'service', 'inspect', format, SERVICE))
+}
+
+/** Rejects unless exactly one container runs. */
+async function readRunning(lab: Lab): Promise<string> {
+  const container = await lab.docker(
+    MANAGER,
+    'ps',
+    '-q',
+    `--filter=label=com.docker.swarm.service.name=${SERVICE}`,
+  )
+  return ownVariables(await lab.docker(MANAGER, 'inspect', '--format={{json .Config.Env}}', container))
+}
+
+/** An alert for a valid commit counts as a failed action, which only the step's failure can excuse. */
+async function waitForFollowing(
+  { lab, swarmdeck }: Context,
+  head: string,
+  wanted: string | null,
+): Promise<Outcome> {
+  const deadline = Date.now() + OPERATION_TIMEOUT_S * 1000
+  let running: string | null = null
+  while (Date.now() < deadline) {
+    await sleep(2000)
+    running = await readRunning(lab).catch(() => null)
+    const status = await readStatus(swarmdeck).catch(() => null)
+    if (status === null || status.last?.outcome === 'running') continue
+    if (status.alert !== undefined && status.last?.commit === head)
+      return { status: wanted === null ? 'refused' : 'failed', detail: status.alert }
+    if (wanted !== null && running === wanted)
+      return { status: 'succeeded', detail: `${SERVICE} runs with ${running}` }
+  }
+  return {
+    status: 'stuck',
+    detail: `${SERVICE} runs with ${running}, the branch has ${wanted}, and no alert says why.`,
+  }
+}
+
+const rules = z.array(
+  z.object({
+    name: z.string(),
+    last: z.object({ outcome: z.string(), commit: z.string().optional() }).nullish(),
+  }),
+)
+const alerts = z.array(
+  z.object({ because: z.string(), link: z.object({ kind: z.string(), name: z.string() }).nullable() }),
+)
+
+async function readStatus(swarmdeck: Swarmdeck) {
+  const last = rules
+    .parse(await swarmdeck.data('GET', '/api/automation'))
+    .find(({ name }) => name === RULE)?.last
+  const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
+  const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
+  // The alert of an earlier commit stays open until the alerts are evaluated again.
+  return { last, alert: last?.outcome === 'failed' ? alert?.because : undefined }
+}

@@ -1,0 +1,85 @@
+// The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
+import { AppError } from '../../shared/errors.ts'
+import { stable } from '../../shared/json.ts'
+import { listed } from '../actions/consequence.ts'
+import { imageOf } from '../compose/convert/updateSpec.ts'
+import type { ClusterState } from '../live/clusterState.ts'
+import { rawSpec } from '../live/rawService.ts'
+import { checkMajorVersion } from '../services/databaseVersion.ts'
+import type { FieldDigests } from '../services/fieldDiff.ts'
+import type { HeldPlan, WantedService } from './heldPlans.ts'
+import type { KeptRevision } from './revisionTable.ts'
+
+type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
+
+const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
+
+/** `stack.blocked`, with the reason in `details.reason`. */
+export const heldBack = (stack: string, reason: HoldReason, because: string, hint = REVIEW_HINT): AppError =>
+  new AppError('stack.blocked', `The newest commit of ${stack} is held back: ${because}`, {
+    hint,
+    details: { reason },
+  })
+
+/** @param last the stack's newest revision */
+export function checkUnattendedPlan(
+  held: HeldPlan,
+  last: KeptRevision,
+  state: Pick<ClusterState, 'services' | 'tasks'>,
+): void {
+  const { plan, services, unsetVariables = [] } = held
+  if (unsetVariables.length > 0)
+    throw heldBack(
+      plan.stack,
+      'variableUnset',
+      `no value is set for ${listed(unsetVariables)}.`,
+      'Open the plan, choose Edit files and enter a value, or commit a default, as in ${NAME:-default}.',
+    )
+  for (const service of services) {
+    const { name, live, spec, lookupError } = service
+    const image = imageOf(spec)
+    // An image that is only on the nodes never had a digest, so the service has nothing to lose.
+    const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
+    if (lookupError !== undefined && !isLocalImage)
+      // Unlike `stack.blocked`, this code makes the rule try again.
+      throw new AppError(
+        'image.unresolved',
+        `The newest commit of ${plan.stack} is held back: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,
+      )
+    const upgrade = live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)
+    if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    if (repeatsRollback(service, held.digests[name], last, state))
+      throw heldBack(
+        plan.stack,
+        'rolledBack',
+        `it would repeat an update of ${name} that was rolled back.`,
+        `Commit a fix for ${name}, or deploy the plan manually to try again.`,
+      )
+  }
+}
+
+/** An update counts as a new attempt if the service's files or its image digest have changed since. */
+function repeatsRollback(
+  { name, live, spec, changes }: WantedService,
+  fields: FieldDigests[string] | undefined,
+  { revision, document }: KeptRevision,
+  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
+): boolean {
+  if (live === null || !changes || settingsOf(fields) !== settingsOf(document.digests[name])) return false
+  const image = imageOf(spec)
+  const isNewImage = image !== imageOf(live.spec)
+  const wasDeployed = document.images[name] === image
+  // Any later update, such as scaling, resets Docker's update status.
+  if (wasDeployed && isNewImage && revision.outcome === 'rolledBack') return true
+  if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
+  if (wasDeployed && revision.outcome !== 'converged') return true
+  return isNewImage && [...tasks.values()].some((task) => task.serviceId === live.id && task.image === image)
+}
+
+/** The fields that can fix a failed update, except for the image. */
+const settingsOf = (fields: FieldDigests[string] = {}): string =>
+  stable(
+    Object.fromEntries(
+      Object.entries(fields).filter(([name]) => !/^(image|replicas|force_update|platforms\..*)$/.test(name)),
+    ),
+  )
