@@ -35,6 +35,8 @@ export function restOf(operation: Operation, state: ClusterState | null): Rest {
   if (action.kind === 'app.deploy') return restOfDeploy(action, undo, state)
   if (action.kind === 'alwaysOn.move')
     return { detail: 'Rules stay on this computer unless the host confirms them', undo }
+  if (action.kind === 'service.exec')
+    return { detail: 'The command may still be running in its container', undo }
   if (!emptiesNode(operation)) {
     return { detail: 'What had not begun was left out', undo }
   }
