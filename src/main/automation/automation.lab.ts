@@ -276,10 +276,13 @@ describe.skipIf(!hasLab)('rules that answer what happens', () => {
       channels: [],
       remindHours: 0,
     }
+    const when = { kind: 'figure', ...disk } as const
+    // Disabled at first, because a rule ignores alerts that were raised before it was added.
+    await app.handlers.alerts.saveRule({ ...rule, when, on: false }, context)
     const runs = await add('Free space', { kind: 'alert', rule: rule.id }, [
       { kind: 'image.prune', nodes: ['*'] },
     ])
-    await app.handlers.alerts.saveRule({ ...rule, when: { kind: 'figure', ...disk } }, context)
+    await app.handlers.alerts.saveRule({ ...rule, when }, context)
     await eventually(async () => expect((await runs())[0]).toMatchObject({ outcome: 'done' }), 180_000)
     expect((await runs())[0]?.log[0]).toBe('Freeing space on node2')
     await app.handlers.alerts.removeRule({ id: rule.id }, context)

@@ -172,7 +172,8 @@ function describeFailure({ rule, because, hasRun }: RuleFailure): Failure {
     const { stack } = action
     const deploy = { ...common, what: 'deploy', target: stack } as const
     if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
-    if (problem?.code === 'repository')
+    // Earlier releases stored an unreachable repository without a code.
+    if (problem?.code === 'repository' || problem?.code === 'unknown')
       return { ...deploy, text: `New commits of ${stack} cannot be looked up` }
   }
   return {

@@ -45,3 +45,17 @@ it('tells what it would have run, with the load spread over that many', () => {
   const past = [120, 600, null, 600, 120].map((percent, at) => ({ at: at * minute, percent }))
   expect(replay(limits, past, 2)).toEqual([2, 6, 6, 10, 10])
 })
+
+it.each([4.9, 6])('waits five more minutes to scale down after a gap of %d minutes', (gap) => {
+  const scaler = new ReplicasByLoad()
+  scaler.next(limits, { at: 0, percent: 60, replicas: 10 })
+  const after = [0, 1, 2, 3, 4, 5].map((minutes) =>
+    scaler.next(limits, { at: (gap + minutes) * minute, percent: 2, replicas: 10 }),
+  )
+  expect(after).toEqual([10, 10, 10, 10, 10, 2])
+})
+
+it('scales down in the preview of a history with few samples', () => {
+  const past = [600, 60, 60].map((percent, at) => ({ at: at * 30 * minute, percent }))
+  expect(replay(limits, past, 10)).toEqual([10, 2, 2])
+})

@@ -46,3 +46,15 @@ it('shows a new token in place of the form', async () => {
   expect(screen.queryByLabelText('Name')).toBeNull()
   expect(add).toHaveBeenCalledOnce()
 })
+
+it('lists the rules that revoking a token disables', async () => {
+  const rules = [
+    { id: 'r1', name: 'Nightly backup', connectionId: 'c1' },
+    { id: 'r2', name: 'Update images', connectionId: 'c1' },
+  ]
+  drawCluster(<PeoplePanel onNew={vi.fn()} />, {
+    answers: { 'people.list': () => [person({ rules })], 'actions.audit': () => [] },
+  })
+  await userEvent.click(await screen.findByRole('button', { name: 'Revoke the token of mia…' }))
+  expect(await screen.findByRole('dialog')).toHaveTextContent(/Nightly backup.*Update images/)
+})
