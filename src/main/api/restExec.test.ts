@@ -121,9 +121,9 @@ describe('results', { timeout: 30_000 }, () => {
 })
 
 describe('access', { timeout: 30_000 }, () => {
-  const addRule = async (client: Client, action: Exec) => {
+  const addRule = async (client: Client, action: Exec, on = connectionId) => {
     const when = await client.automation.readSchedule({ schedule: 'yearly', timeZone: 'UTC' })
-    const draft = { connectionId, name: 'Clean up', on: true, actions: [action] }
+    const draft = { connectionId: on, name: 'Clean up', on: true, actions: [action] }
     return client.automation.add({ ...draft, when: { kind: 'schedule', ...when } })
   }
 
@@ -143,6 +143,15 @@ describe('access', { timeout: 30_000 }, () => {
     expect(outcomes).toMatchObject(
       outcomes.map(() => (expected === 'allowed' ? { status: 'fulfilled' } : { reason: { code: expected } })),
     )
+  })
+
+  it('is refused on a read-only connection', async () => {
+    const endpoint = { kind: 'local', socket: `${app.home}/none.sock` } as const
+    const { id } = await admin.connections.add({ name: 'read-only', readOnly: true, endpoint })
+    const refusal = { code: 'connection.readOnly' }
+    await expect(admin.actions.run({ connectionId: id, action: exec(SECRET) })).rejects.toMatchObject(refusal)
+    await expect(addRule(admin, exec(SECRET), id)).rejects.toMatchObject(refusal)
+    await admin.connections.remove({ id })
   })
 
   it('shows the command line and the output only to operators', async () => {

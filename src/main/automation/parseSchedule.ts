@@ -30,7 +30,7 @@ export const invalidSchedule = (message: string, field: 'schedule' | 'timeZone' 
 export function parseSchedule(text: string): ParsedSchedule {
   const typed = text.trim().replace(/\s+/g, ' ')
   if (typed === '') throw invalidSchedule('Enter a schedule.')
-  if (/^[\d*][\d*,/-]* [\d*?][\d*,/-]* [\d*?L]\S*( \S+){2,4}$/i.test(typed)) return parseCron(typed)
+  if (/^[\d*][\d*,/-]*(?<!,) [\d*?][\d*,/-]* [\d*?L]\S*( \S+){2,4}$/i.test(typed)) return parseCron(typed)
   const [, body = '', startDate, startTime] =
     new RegExp(String.raw`^(.*?)(?:,? starting (?:on )?(\d{4}-\d\d-\d\d)(?: (?:at )?(${TIME}))?)?$`).exec(
       typed.toLowerCase().replace(/^@(?=(?:(?:hour|dai|week|month|year|annual)ly|midnight)$|every )/, ''),
@@ -209,7 +209,7 @@ function parseDays(text: string): Days | null {
 
 /** `every 3 days`, `every other day`, `every 2 weeks on monday`, `every other friday`. */
 function parseDayInterval(text: string): Days | null {
-  const found = /^every (?:(\d+|other|second) (days?|weeks?)(?: on (\S+))?|other (\S+))$/.exec(text)
+  const found = /^every (?:(\d+|other|second)(?:nd|rd|th)? (days?|weeks?)(?: on (\S+))?|other (\S+))$/.exec(text)
   if (found === null) return null
   const [, typed = 'other', unit = 'weeks', dayName = found[4]] = found
   const count = /^\d/.test(typed) ? Number(typed) : 2

@@ -259,7 +259,8 @@ async function* runInTargets(
     yield { ...report(detail, [detail]), state: 'converged' }
     return
   }
-  yield report('Ending')
+  // The tray would show "0 of 2 failed".
+  yield { ...report('Ending'), progress: null }
   if (failure === undefined) throw new AppError('cancelled', 'Canceled before the command ran in every task.')
   if (targets.length === 1 || failed.length === 0) throw failure
   const message = `${failure.message} It failed in ${failed.length} of ${targets.length} tasks.`

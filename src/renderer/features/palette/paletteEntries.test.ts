@@ -62,6 +62,12 @@ describe('what is typed', () => {
     expect(labels('drain node')[0]).toBe('Drain node7… @lab')
   })
 
+  test('offers to run a command, but not on a read-only connection', () => {
+    const deeds = (readOnly: boolean) => find('run command shop', [picture('lab', readOnly)]).map(({ deed }) => deed)
+    expect(deeds(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
+    expect(deeds(true)).toEqual([])
+  })
+
   test('leads to logs, the exact name first, also where nothing may be changed', () => {
     const lab = [picture('lab', true)]
     expect(find('logs shop', lab).map(({ label }) => label)).toEqual(['Logs of shop', 'Logs of shop_api'])

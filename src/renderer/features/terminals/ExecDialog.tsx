@@ -21,6 +21,7 @@ import classes from '../../ui/DialogForm.module.css'
 type Exec = Extract<ActionInput, { readonly kind: 'service.exec' }>
 
 const TYPING_DELAY_MS = 200
+const MAX_COMMAND_ROWS = 8
 const TASK_CHOICES = [
   { value: 'one', label: 'One task' },
   { value: 'all', label: 'All tasks' },
@@ -93,8 +94,8 @@ export function ExecDialog({ action: initial, ...common }: ExecDialogProps) {
       <Textarea
         {...plainText}
         label="Command"
-        rows={2}
-        resize="vertical"
+        rows={Math.min(MAX_COMMAND_ROWS, fields.line.split('\n').length + 1)}
+        styles={{ input: { height: 'auto' } }}
         value={fields.line}
         onChange={(event) => change({ line: event.currentTarget.value })}
         error={fields.line === '' ? null : errors.get('command')}
