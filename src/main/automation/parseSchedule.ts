@@ -209,7 +209,9 @@ function parseDays(text: string): Days | null {
 
 /** `every 3 days`, `every other day`, `every 2 weeks on monday`, `every other friday`. */
 function parseDayInterval(text: string): Days | null {
-  const found = /^every (?:(\d+|other|second)(?:nd|rd|th)? (days?|weeks?)(?: on (\S+))?|other (\S+))$/.exec(text)
+  const found = /^every (?:(\d+|other|second)(?:nd|rd|th)? (days?|weeks?)(?: on (\S+))?|other (\S+))$/.exec(
+    text,
+  )
   if (found === null) return null
   const [, typed = 'other', unit = 'weeks', dayName = found[4]] = found
   const count = /^\d/.test(typed) ? Number(typed) : 2

@@ -63,7 +63,8 @@ describe('what is typed', () => {
   })
 
   test('offers to run a command, but not on a read-only connection', () => {
-    const deeds = (readOnly: boolean) => find('run command shop', [picture('lab', readOnly)]).map(({ deed }) => deed)
+    const deeds = (readOnly: boolean) =>
+      find('run command shop', [picture('lab', readOnly)]).map(({ deed }) => deed)
     expect(deeds(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
     expect(deeds(true)).toEqual([])
   })
