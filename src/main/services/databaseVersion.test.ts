@@ -48,10 +48,10 @@ test.each([
   expect(check(before, after)).toEqual({ from, to })
 })
 
-test('a floating tag passes while its digest stays, and otherwise the hint names a tag to use', () => {
+test('a floating tag passes while its digest stays, and otherwise the error names a tag to use', () => {
   const spec = specOf(`mariadb:lts${OLD}`)
   expect(checkMajorVersion(spec, `mariadb:lts${OLD}`)).toBeNull()
-  expect(checkMajorVersion(spec, `mariadb:lts${NEW}`)?.hint).toContain('mariadb:11.8')
+  expect(checkMajorVersion(spec, `mariadb:lts${NEW}`)?.message).toContain('mariadb:11.8')
 })
 
 test('the backup label marks a custom image as a database', () => {

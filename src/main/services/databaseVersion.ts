@@ -132,9 +132,9 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
   const example = `${floating.replace(/:[^:/]+$/, '')}:${versioning.example}`
   return new AppError(
     'input.invalid',
-    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may not open the database's files.`,
+    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${example}.`,
     {
-      hint: `Change the service to a tag that names the version it runs now, in the form ${example}.`,
+      hint: 'Check which version the database runs, then change the service to the tag of that version yourself.',
       details,
     },
   )

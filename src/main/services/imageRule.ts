@@ -53,7 +53,7 @@ export function observeService(action: ImageAction, service: RawService, rule?: 
       'engine.conflict',
       `${service.Spec.Name} was not updated: it now runs ${withoutDigest(current)}, and this rule would replace that with ${withoutDigest(action.image)}.`,
       {
-        hint: 'Edit the rule. Set Version to the newest build of the tag that runs (newest: "build"), or enter the next tag.',
+        hint: 'Edit the rule. Set Version to the newest build of the current tag (newest: "build"), or enter the next tag.',
       },
     )
   const { lastImage, except = [] } = action

@@ -18,9 +18,9 @@ type Actions = readonly [ChangeImage, ...ChangeImage[]]
 const hasVersion = /:v?\d+[.-]\d[^:/]*$/
 const versions = [
   { value: 'exact', label: 'Exactly this tag' },
-  { value: 'build', label: 'The newest build of the tag that runs' },
-  { value: 'patch', label: 'The newest patch of what runs, as in 1.4.x' },
-  { value: 'minor', label: 'The newest minor version of what runs, as in 1.x' },
+  { value: 'build', label: 'The newest build of the current tag' },
+  { value: 'patch', label: 'The newest patch version, as in 1.4.x' },
+  { value: 'minor', label: 'The newest minor version, as in 1.x' },
 ] as const
 
 /** An unchanged image means the tag that the service has when the action runs, so that a rule never reverts a release. */
