@@ -2,6 +2,7 @@
 import { backup } from './actions/backup.ts'
 import { deploy } from './actions/deploy.ts'
 import { drain } from './actions/drain.ts'
+import { git } from './actions/git.ts'
 import { image } from './actions/image.ts'
 import { migrate } from './actions/migrate.ts'
 import { rename } from './actions/rename.ts'
@@ -23,6 +24,7 @@ const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random
   { kind: 'retention', weight: 1, create: retention },
   { kind: 'rule', weight: 2, create: rule },
   { kind: 'image', weight: 3, create: image },
+  { kind: 'git', weight: 2, create: git },
 ]
 export const actionKindNames = actionKinds.map(({ kind }) => kind)
 
