@@ -46,7 +46,7 @@ const pushes: readonly Push[] = [
       repository.commit('Switch', { [`${stepId}/site.env`]: `SITE=${stepId}`, current: { link: stepId } }),
   },
   {
-    description: 'force the branch back by one commit',
+    description: 'force-push back by one commit',
     apply(repository, stepId) {
       if (repository.git('rev-list', '--count', 'HEAD') !== '1')
         repository.git('reset', '-q', '--hard', 'HEAD~1')
@@ -54,7 +54,7 @@ const pushes: readonly Push[] = [
     },
   },
   {
-    description: 'force a rewritten history',
+    description: 'force-push a rewritten history',
     apply(repository, stepId) {
       repository.commit('Update', { [COMPOSE_PATH]: composeFile(stepId) })
       repository.squash('Squash')
@@ -75,7 +75,7 @@ const repositoryIn = (lab: Lab): string => join(lab.folder, 'repository')
 export function git(random: Random): Action {
   const push = random.pick(pushes)
   return {
-    description: `${push.description} to the followed branch`,
+    description: `on the followed branch, ${push.description}`,
     prerequisite: ({ lab }) => (existsSync(repositoryIn(lab)) ? null : setUp),
     async run(context) {
       const repository = new TestRepository(repositoryIn(context.lab))

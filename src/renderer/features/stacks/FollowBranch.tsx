@@ -79,7 +79,8 @@ export function FollowBranch({
           component={Link}
           to={address.changeStackSource(connectionId, stack)}
           size="compact-xs"
-          px={0}
+          ml={4}
+          px={4}
           variant="subtle"
           aria-label="Change the repository, branch or path"
         >

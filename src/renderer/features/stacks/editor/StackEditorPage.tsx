@@ -134,7 +134,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               onRead={takeFiles}
             >
               <p className={classes.quiet}>
-                The change takes effect when you deploy the plan. {stack} keeps its variables, secrets and
+                The change takes effect when you deploy the plan. The stack keeps its variables, secrets and
                 rules.
               </p>
             </RepositoryForm>
