@@ -41,6 +41,19 @@ test('options of an earlier Swarmdeck are brought up to date', () => {
   expect(hasOtherOptions(changedArgs([...earlier, '--accesslog=true'], settings), settings)).toBe(false)
 })
 
+test('a deployed proxy is offered longer read timeouts, and keeps a timeout that was set by hand', () => {
+  const isTimeout = (arg: string): boolean => /readTimeout/i.test(arg)
+  const byHand = '--entrypoints.web.transport.respondingtimeouts.readtimeout=0'
+  const deployed = [...proxyArgs(settings).filter((arg) => !isTimeout(arg)), byHand]
+  expect(hasOtherOptions(deployed, settings)).toBe(true)
+  const updated = changedArgs(deployed, settings)
+  expect(updated.filter(isTimeout)).toEqual([
+    byHand,
+    '--entryPoints.websecure.transport.respondingTimeouts.readTimeout=30m',
+  ])
+  expect(hasOtherOptions(updated, settings)).toBe(false)
+})
+
 test('a Traefik that the engine does not answer', () => {
   const old = (engine: string, ...tags: string[]) =>
     tags.filter((tag) => isTooOldFor(engine, `docker.io/library/traefik:${tag}`))

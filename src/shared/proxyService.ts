@@ -45,6 +45,11 @@ const resolver = '--certificatesResolvers.letsencrypt.acme'
 const redirection = '--entryPoints.web.http.redirections.entryPoint'
 const defaultRule = '--providers.swarm.defaultRule'
 
+/** Traefik allows 60 seconds for a request and its body by default, which cuts off long uploads. */
+export const READ_TIMEOUT_ARGS = ['web', 'websecure'].map(
+  (entryPoint) => `--entryPoints.${entryPoint}.transport.respondingTimeouts.readTimeout=30m`,
+)
+
 export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): string[] {
   return [
     '--global.checkNewVersion=false',
@@ -59,6 +64,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     ...(domain === '' ? [] : [`${defaultRule}=Host(\`{{ .Name }}.${domain}\`)`]),
     '--entryPoints.web.address=:80',
     '--entryPoints.websecure.address=:443',
+    ...READ_TIMEOUT_ARGS,
     // So that a service needs no labels for its certificate.
     '--entryPoints.websecure.http.tls.certResolver=letsencrypt',
     ...(redirect ? [`${redirection}.to=websecure`, `${redirection}.scheme=https`] : []),
@@ -70,21 +76,26 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
   ]
 }
 
+const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCase()
+
+/** A read timeout that is already set may be the user's choice, so it is kept. */
+const wantedArgs = (args: readonly string[], settings: ProxySettings): string[] =>
+  proxyArgs(settings).map((arg) =>
+    READ_TIMEOUT_ARGS.includes(arg)
+      ? (args.find((each) => optionName(each) === optionName(arg)) ?? arg)
+      : arg,
+  )
+
 /** The arguments with other settings; those that were added by hand stay. */
 export function changedArgs(args: readonly string[], settings: ProxySettings): string[] {
-  const own = [
-    resolver,
-    redirection,
-    defaultRule,
-    ...proxyArgs(settings).map((arg) => arg.split('=')[0] ?? arg),
-  ]
+  const own = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
   const isOwn = (arg: string): boolean => own.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
-  return [...proxyArgs(settings), ...args.filter((arg) => !isOwn(arg))]
+  return [...wantedArgs(args, settings), ...args.filter((arg) => !isOwn(arg))]
 }
 
 /** Whether it runs with options that this version would set otherwise, as after an upgrade of Swarmdeck. */
 export const hasOtherOptions = (args: readonly string[], settings: ProxySettings): boolean =>
-  proxyArgs(settings).some((arg) => !args.includes(arg))
+  wantedArgs(args, settings).some((arg) => !args.includes(arg))
 
 export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
   serviceDraft.parse({
