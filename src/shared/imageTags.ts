@@ -2,7 +2,7 @@
 
 const tags = {
   alpine: '3.24.1',
-  'actualbudget/actual-server': '25.7.1',
+  'actualbudget/actual-server': '26.9.0',
   'adguard/adguardhome': 'v0.107.79',
   'binwiederhier/ntfy': 'v2.13.0',
   'deluan/navidrome': '0.63.2',
@@ -17,7 +17,7 @@ const tags = {
   ghost: '6.59.0-alpine',
   'gitea/gitea': '1.25.4',
   'grafana/grafana': '12.3.1',
-  'jellyfin/jellyfin': '10.11.8',
+  'jellyfin/jellyfin': '10.11.11',
   'louislam/uptime-kuma': '2.5.3',
   // Templates offer a new tag to deployed stacks, so a database's tag here must stay within its major version.
   mariadb: '11.8.8',
@@ -28,8 +28,8 @@ const tags = {
   nextcloud: '33.0.8-apache',
   nginx: '1.30.4-alpine',
   postgres: '17.11-alpine',
-  'prom/node-exporter': 'v1.8.2',
-  'prom/prometheus': 'v3.7.3',
+  'prom/node-exporter': 'v1.12.1',
+  'prom/prometheus': 'v3.13.2',
   redis: '8.4.6-alpine',
   // Reads /etc/distribution/config.yml; version 2 read /etc/docker/registry/config.yml.
   registry: '3.1.1',
@@ -51,6 +51,8 @@ export const databaseTags = {
 } as const
 
 export type PinnedRepository = keyof typeof tags
+
+export const pinnedImages: readonly string[] = Object.entries(tags).map(([name, tag]) => `${name}:${tag}`)
 
 /** As in `nginx:1.30.4-alpine`. */
 export const pinnedImage = (repository: PinnedRepository): string => `${repository}:${tags[repository]}`

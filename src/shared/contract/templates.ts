@@ -1,7 +1,13 @@
 // Templates that a stack can begin with: Swarmdeck's own, and those of catalogues that were added.
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
-import { catalogue, catalogueSource, templateAnswers, templateEntry } from '../model/template.ts'
+import {
+  catalogue,
+  catalogueSource,
+  stackFirstVisit,
+  templateAnswers,
+  templateEntry,
+} from '../model/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
 import { named, ofNoStack } from './forStacks.ts'
@@ -31,4 +37,8 @@ export const templatesContract = {
     stackSource,
     { role: 'operator', stacks: named('stack') },
   ),
+  /** Null if the stack was not created from a template. */
+  firstVisit: query(onConnection.extend({ stack: stackName }), stackFirstVisit.nullable(), {
+    stacks: named('stack'),
+  }),
 }

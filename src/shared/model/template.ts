@@ -18,6 +18,28 @@ export const templateField = z.object({
 })
 export type TemplateField = z.infer<typeof templateField>
 
+/** Who can get in right after the deploy, and what to do first. */
+export const firstVisit = z.object({
+  /**
+   * `login`: needs a password from the form. `firstVisitor`: the first visitor creates the admin. `defaultLogin`: has a
+   * publicly known password. `open`: anyone can use it or register. `none`: publishes nothing. `unknown`: from a catalog.
+   */
+  access: z.enum(['login', 'firstVisitor', 'defaultLogin', 'open', 'none', 'unknown']),
+  note: z.string().min(1),
+})
+export type FirstVisit = z.infer<typeof firstVisit>
+
+export const UNCHECKED_FIRST_VISIT: FirstVisit = {
+  access: 'unknown',
+  note: 'Swarmdeck has not checked this template. Open it right after the deploy, and make sure that it asks for a password that only you know.',
+}
+
+/** The first-visit note of a deployed stack. */
+export const stackFirstVisit = firstVisit.extend({
+  urls: z.array(z.string()),
+})
+export type StackFirstVisit = z.infer<typeof stackFirstVisit>
+
 export const templateEntry = z.object({
   /** Address of the catalogue; empty: Swarmdeck's own. */
   catalogue: z.string(),
@@ -35,6 +57,7 @@ export const templateEntry = z.object({
   /** Which nodes can keep its data; null: it has none. */
   place: z.enum(['any', 'manager']).nullable(),
   fields: z.array(templateField),
+  firstVisit,
   /** What its files hold; null: they are read when it is used. */
   creates: z
     .object({ services: z.array(z.string()), volumes: z.number().int(), secrets: z.number().int() })

@@ -8,6 +8,7 @@ import { parse } from 'yaml'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import type { TemplateAnswers } from '../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../appFixture.ts'
+import { loadStack } from '../../compose/loadStack.ts'
 import { portainerEntries } from './portainer.ts'
 
 let app: TestApp
@@ -181,6 +182,52 @@ content = "echo \\$HOME"
     app.context,
   )
   expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+})
+
+const environmentOf = (source: StackSource) =>
+  Object.values(loadStack(source).file?.services ?? {})[0]?.environment
+
+it('gives a service what was typed into a Dokploy or Portainer form', async () => {
+  const dokploy = repository('typed', {
+    'app/docker-compose.yml': `services:
+  app:
+    image: app:1
+    env_file: .env
+    environment: ['DIRECT=\${PASSWORD}']
+`,
+    'app/template.toml': `[variables]
+email = "\${email}"
+password = "\${password:20}"
+db_password = "\${password}"
+admin_password = "\${password:12}"
+[config]
+env = ["EMAIL=\${email}", "PASSWORD=\${admin_password}", "A=\${password}", "B=\${password}", "DB=\${db_password}", "FROM=<\${EMAIL}>"]
+`,
+  })
+  const portainer = repository('typedBox', {
+    'templates.json': JSON.stringify({
+      version: '3',
+      templates: [{ type: 1, title: 'Box', image: 'box:1', env: [{ name: 'PASSWORD' }] }],
+    }),
+  })
+  await add(dokploy)
+  await add(portainer)
+  for (const typed of ['pa$word1', `$$ \${x:-y} \${email} "it's" \\n #\\`]) {
+    const source = await make(dokploy, 'app', { values: { email: 'me@mail.example', admin_password: typed } })
+    const generated = source.env['password']
+    expect(environmentOf(source)).toEqual({
+      EMAIL: 'me@mail.example',
+      FROM: '<me@mail.example>',
+      PASSWORD: typed,
+      DIRECT: typed,
+      A: generated,
+      B: generated,
+      DB: expect.stringMatching(/^[a-z0-9]{16}$/),
+    })
+    expect(environmentOf(await make(portainer, 'Box', { values: { PASSWORD: typed } }))).toEqual({
+      PASSWORD: typed,
+    })
+  }
 })
 
 it('takes over containers in the form of Portainer, and stacks whose files are in a repository', async () => {

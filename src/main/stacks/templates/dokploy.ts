@@ -3,7 +3,8 @@
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
 import { z } from 'zod'
 import type { StackFile } from '../../../shared/model/stack.ts'
-import { templateField, type TemplateField } from '../../../shared/model/template.ts'
+import { templateField, UNCHECKED_FIRST_VISIT, type TemplateField } from '../../../shared/model/template.ts'
+import { doubled } from '../../compose/load/envStatement.ts'
 import { generate } from './generate.ts'
 import { lenientToml } from './lenientToml.ts'
 import { digestOf, toldBy, type Made, type Template, type Wish } from './template.ts'
@@ -104,6 +105,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
       site: first === undefined ? null : { port: first.port < 1024 ? 8080 : first.port, domain: 'optional' },
       place,
       fields,
+      firstVisit: UNCHECKED_FIRST_VISIT,
       creates,
     },
     digest: digestOf(folder.compose, folder.toml),
@@ -116,44 +118,60 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
         return answers.values[name] || `${partOf(name)}.${domain}`
       }
       const known = new Map<string, string>()
+      const resolving = new Set<string>()
       const resolve = (name: string): string => {
         const found = known.get(name)
         if (found !== undefined) return found
-        // What refers to itself ends here.
-        known.set(name, '')
+        resolving.add(name)
         const text = variables[name] ?? ''
         const fixed = asksDomain(text)
           ? text.replaceAll('${domain}', () => hostOf(name))
           : (earlier[name] ?? (answers.values[name] || undefined))
-        const next = fixed === undefined ? filled(text) : asksDomain(text) ? filled(fixed) : fixed
+        // A variable that is just `${password}` gets a new value, even if another variable is named `password`.
+        const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
+        const next =
+          fixed === undefined
+            ? (generate(helper, context) ?? filled(withDefaults(text)))
+            : asksDomain(text)
+              ? filled(fixed)
+              : fixed
+        resolving.delete(name)
         known.set(name, next)
         return next
       }
       const values = {
-        get: (name: string) => (Object.hasOwn(variables, name) ? resolve(name) : undefined),
+        get: (name: string) =>
+          Object.hasOwn(variables, name) && !resolving.has(name) ? resolve(name) : undefined,
       }
       const host = domain || `${address}:${port ?? ''}`
-      const filled = (text: string): string => {
-        const next = text.replaceAll(
-          /\$\{([^}]+)\}/g,
-          (whole, name: string) =>
-            generate(name, { domain: host, freePort, values }) ?? values.get(name) ?? whole,
-        )
+      const context = { domain: host, freePort, values }
+      /**
+       * One pass, so that a dollar sign in a typed value is never expanded.
+       * @param envSoFar for a line of `.env`, where Compose also expands `$$` and the lines before it
+       */
+      const filled = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
+        const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g
+        const next = text.replaceAll(pattern, (whole) => {
+          if (whole === '$$') return '$'
+          if (!whole.startsWith('${')) return envSoFar?.get(whole.slice(1)) ?? whole
+          const name = whole.slice(2, -1)
+          // A variable wins over the helper of the same name: `${email}` is the address that was typed.
+          const variable = name === 'domain' ? undefined : values.get(name)
+          return variable ?? generate(name, context) ?? envSoFar?.get(name) ?? whole
+        })
         // Some name the container's port behind the domain; the published one stands there already.
         const [before = '', ...after] = domain === '' ? next.split(host) : [next]
         return [before, ...after.map((each) => each.replace(/^:\d+/, ''))].join(host)
       }
-      const environment = Object.fromEntries(
-        env
-          .filter(([name]) => /^[A-Za-z_]\w*$/.test(name))
-          .map(([name, text]) => [
-            name,
-            // What is fixed in the template is its newest version's.
-            (text === '' ? answers.values[name] : undefined) ??
-              (text.includes('${') ? earlier[name] : undefined) ??
-              withDefaults(filled(text)),
-          ]),
-      )
+      const environment = new Map<string, string>()
+      for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
+        environment.set(
+          name,
+          // What is fixed in the template is its newest version's.
+          (text === '' ? answers.values[name] : undefined) ??
+            (text.includes('${') ? earlier[name] : undefined) ??
+            filled(withDefaults(text), environment),
+        )
       const files: StackFile[] = mounts.flatMap(({ filePath, content }) =>
         filePath === undefined
           ? []
@@ -168,9 +186,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
       if (/\.env\b/.test(compose))
         files.push({
           path: '.env',
-          text: Object.entries(environment)
-            .map(([name, text]) => `${name}=${/[\s#'"$]/.test(text) ? JSON.stringify(text) : text}\n`)
-            .join(''),
+          text: [...environment].map(([name, text]) => `${name}=${quoteForEnvFile(text)}\n`).join(''),
           encoding: 'utf8',
         })
       const domainOf = (text: string): string => {
@@ -185,7 +201,7 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
           files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }, ...files],
           compose: ['docker-compose.yml'],
           // The template's own values stay, so that a newer version of it generates no others.
-          env: { ...made, ...environment },
+          env: { ...made, ...Object.fromEntries(environment) },
           profiles: [],
         },
         sites: routes.map(({ service, port: inside, path, host }, index) => ({
@@ -202,6 +218,10 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
 
 /** Dokploy writes these values to `.env`, where Compose fills in `${NAME:-default}`. */
 const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
+
+/** Compose expands variables inside double quotes, so dollar signs are doubled. */
+const quoteForEnvFile = (text: string): string =>
+  /[\s#'"$]/.test(text) ? doubled(JSON.stringify(text)) : text
 
 /** As in `admin_domain`. */
 const partOf = (name: string): string =>

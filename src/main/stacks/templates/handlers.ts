@@ -17,6 +17,7 @@ export const templatesHandlers = (shelf: Shelf, catalogues: Catalogues): Handler
   addCatalogue: (source, { signal }) => catalogues.add(source, signal),
   refreshCatalogue: ({ url }, { signal }) => catalogues.refresh(url, signal),
   removeCatalogue: ({ url }) => catalogues.remove(url),
+  firstVisit: ({ connectionId, stack }, { signal }) => shelf.firstVisit(connectionId, stack, signal),
   files: async ({ connectionId, stack, answers, ...place }, { signal }) =>
     fillTemplate(
       await shelf.find(place),

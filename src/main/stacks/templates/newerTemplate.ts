@@ -7,9 +7,7 @@ import type { StackSource } from '../../../shared/model/stack.ts'
 import { gitIn, type GitDeps } from '../files/cloneGit.ts'
 import { merged } from '../files/newestFiles.ts'
 import { fillTemplate, type Ground } from './fillTemplate.ts'
-import { digestOf, type Template } from './template.ts'
-
-type Origin = NonNullable<StackSource['template']>
+import { digestOf, type Origin, type Template } from './template.ts'
 
 /** An older Swarmdeck has older templates: it offers none of them. */
 export const isNewer = ({ entry, digest }: Template, made: Origin): boolean =>

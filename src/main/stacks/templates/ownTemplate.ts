@@ -1,9 +1,9 @@
 // The form of Swarmdeck's own templates: a compose file for one machine, with what the program needs and asks. Volumes are
 // placed, and the page gets its address, when the template is filled in.
 import type { z } from 'zod'
-import { templateField, type TemplateField } from '../../../shared/model/template.ts'
+import { templateField, type FirstVisit, type TemplateField } from '../../../shared/model/template.ts'
 import { generate } from './generate.ts'
-import { digestOf, toldBy, type Made, type Template, type Wish } from './template.ts'
+import { digestOf, toldBy, type Made, type Origin, type Template, type Wish } from './template.ts'
 
 export interface OwnTemplate {
   readonly id: string
@@ -23,6 +23,11 @@ export interface OwnTemplate {
     readonly published?: number
     readonly domain?: 'needed'
   }
+  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag or commit. */
+  readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
+  readonly firstVisit: FirstVisit
+  /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
+  readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /** Variables and secrets that are made up, other than passwords of 32 characters: see `generate`. */
   readonly generated?: Readonly<Record<string, string>>
@@ -36,7 +41,9 @@ export interface OwnTemplate {
 
 const path = 'docker-compose.yml'
 
-export function ownTemplate(template: OwnTemplate): Template {
+export function ownTemplate(definition: OwnTemplate): Template {
+  // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
+  const { checkedAgainst: _, firstVisit, openIf, ...template } = definition
   const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = toldBy(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
@@ -54,9 +61,12 @@ export function ownTemplate(template: OwnTemplate): Template {
         site === undefined ? null : { port: site.published ?? site.port, domain: site.domain ?? 'optional' },
       place,
       fields,
+      firstVisit,
       creates,
     },
     digest: digestOf(template),
+    site,
+    firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
     make: ({ answers, earlier, address, freePort }: Wish): Made => {
       const { domain, port } = answers
       const host = domain || address

@@ -1,9 +1,11 @@
 // Swarmdeck's own templates with the answers that are proposed: the demo swarm would deploy each as it is.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { pinnedImages } from '../../../shared/imageTags.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import type { TemplateAnswers } from '../../../shared/model/template.ts'
+import { firstVisit, type TemplateAnswers } from '../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../appFixture.ts'
+import { loadStack } from '../../compose/loadStack.ts'
 import { ownTemplates } from './own/index.ts'
 
 let app: TestApp
@@ -36,9 +38,10 @@ const fill = (id: string, answers: Partial<TemplateAnswers> = {}): Promise<Stack
   )
 }
 const composeOf = ({ files }: StackSource): unknown => parse(files[0]?.text ?? '')
+const servicesOf = (source: StackSource) => Object.values(loadStack(source).file?.services ?? {})
 
 it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
-  '%s is planned without errors, with a pinned image for each service',
+  '%s is planned without errors, with images from the table of tags',
   async (_, { id }) => {
     const source = await fill(id)
     const plan = await app.handlers.stacks.plan(
@@ -46,8 +49,11 @@ it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
       app.context,
     )
     expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-    const images = [...(source.files[0]?.text ?? '').matchAll(/^ +image: (.+)$/gm)].map(([, image]) => image)
-    for (const image of images) expect(image).toMatch(/:v?\d[\w.-]*$|^\$/)
+    for (const { image = '', volumes } of servicesOf(source)) {
+      expect(pinnedImages).toContain(image)
+      if (/postgres:/.test(image))
+        expect(volumes).toContainEqual(expect.objectContaining({ target: '/dev/shm' }))
+    }
   },
 )
 
@@ -88,4 +94,80 @@ it.each([
   ['port', { port: null }],
 ])('refuses a wrong answer at its field: %s', async (field, answers) => {
   await expect(fill('ghost', answers)).rejects.toMatchObject({ code: 'input.invalid', field })
+})
+
+it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
+  '%s says who can get in, and claims a login only if it asks for a password',
+  async (_, { id, fields, firstVisit: declared }) => {
+    const { access } = firstVisit.parse(declared)
+    expect(access).not.toBe('unknown')
+    expect(access === 'login').toBe(fields.some(({ of }) => of === 'password'))
+    const isPublished = servicesOf(await fill(id)).some(({ ports = [] }) => ports.length > 0)
+    expect(access === 'none').toBe(!isPublished)
+  },
+)
+
+const readTimeouts = ['web', 'websecure'].map((name): unknown =>
+  expect.stringContaining(`.${name}.transport.respondingTimeouts.readTimeout=`),
+)
+const slowStart = { healthcheck: { start_period: expect.stringMatching(/^\d+m$/) } }
+
+it.each([
+  ['immich', 'database', { environment: { POSTGRES_USER: 'postgres' } }],
+  ['immich', 'immich-server', slowStart],
+  ['paperless', 'paperless', slowStart],
+  ['matomo', 'matomo', { healthcheck: { test: expect.arrayContaining(['http://127.0.0.1:80/matomo.js']) } }],
+  ['vikunja', 'vikunja', { user: '0' }],
+  ['traefik', 'traefik', { command: expect.arrayContaining(readTimeouts) }],
+  [
+    'adguard-home',
+    'adguard',
+    {
+      environment: { ADGUARD_HOME_DEFAULT_WEB_PORT: '3000' },
+      ports: [{ mode: 'host' }, { mode: 'host' }, '20080:3000'],
+    },
+  ],
+  ['ghost', 'ghost', { environment: { security__staffDeviceVerification: 'false' } }],
+  ['ntfy', 'ntfy', { environment: { NTFY_AUTH_DEFAULT_ACCESS: 'deny-all' }, secrets: ['admin_password'] }],
+  ['syncthing', 'syncthing', { entrypoint: ['sh', '/start.sh'], secrets: ['admin_password'] }],
+  ['registry', 'registry', { configs: [{ target: '/etc/distribution/config.yml' }] }],
+])('%s gives its service %s the settings that the image needs', async (id, service, settings) => {
+  expect(composeOf(await fill(id))).toMatchObject({ services: { [service]: settings } })
+})
+
+it('passes on dollar signs and quotes as they were typed', async () => {
+  const typed = `pa$word1 "\${x:-y}" it's`
+  const source = await fill('miniflux', { values: { ADMIN_USER: typed, admin_password: typed } })
+  expect(servicesOf(source)).toContainEqual(
+    expect.objectContaining({ environment: expect.objectContaining({ ADMIN_USERNAME: typed }) }),
+  )
+  expect(source.files.find(({ path }) => path === 'admin_password.txt')?.text).toBe(typed)
+})
+
+it('shows the addresses of a deployed stack’s page, and no other port', async () => {
+  const { handlers, context } = app
+  const target = { connectionId, stack: 'new' }
+  expect(await handlers.templates.firstVisit(target, context)).toBeNull()
+  const source = await fill('syncthing', { domain: 'sync.example.com', port: 20_081 })
+  const plan = await handlers.stacks.plan({ ...target, source, prune: false, resolveImage: 'never' }, context)
+  await handlers.actions.run(
+    { connectionId, action: { kind: 'stack.deploy', stack: 'new', plan: plan.id } },
+    context,
+  )
+  await expect
+    .poll(() => handlers.templates.firstVisit(target, context), { timeout: 50_000 })
+    .toMatchObject({
+      access: 'login',
+      urls: ['https://sync.example.com', expect.stringMatching(/^http:\/\/[\d.]+:20081$/)],
+    })
+})
+
+it.each([
+  ['syncthing', {}],
+  ['ntfy', {}],
+  ['vaultwarden', { SIGNUPS: 'true' }],
+])('reports an open stack from an older %s template as open', async (id, values) => {
+  const { template: origin } = await fill(id, { values })
+  const template = ownTemplates.find(({ entry }) => entry.id === id)
+  expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
 })

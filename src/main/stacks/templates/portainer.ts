@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import type { TemplateField } from '../../../shared/model/template.ts'
+import { UNCHECKED_FIRST_VISIT, type TemplateField } from '../../../shared/model/template.ts'
 import { isLocalRepository } from '../files/gitAddress.ts'
 import { containerStack, variableOf } from './portainerContainer.ts'
 import { digestOf, toldBy, type Template, type Wish } from './template.ts'
@@ -67,6 +67,7 @@ function portainerTemplate(given: unknown, id: string, catalogue: string, read: 
     storage: '',
     // Its compose file publishes its ports itself.
     site: null,
+    firstVisit: UNCHECKED_FIRST_VISIT,
     fields: variables.filter(({ preset }) => !preset).map(fieldOf),
   }
   const digest = digestOf(given)

@@ -1,16 +1,20 @@
 // All templates, own and added, and what they are filled in with.
 import { findProxy } from '../../apps/findProxy.ts'
 import { AppError } from '../../../shared/errors.ts'
+import type { StackFirstVisit } from '../../../shared/model/template.ts'
 import type { Clusters } from '../../live/clusters.ts'
 import type { AllNodeLinks } from '../../engine/nodeLinks/allNodeLinks.ts'
+import type { RevisionTable } from '../revisionTable.ts'
 import type { Catalogues } from './catalogues.ts'
 import type { Ground } from './fillTemplate.ts'
+import { describeFirstVisit } from './firstVisit.ts'
 import type { Template } from './template.ts'
 
 interface Parts {
   readonly clusters: Clusters
   readonly nodeLinks: Pick<AllNodeLinks, 'hostUnlessRefused'>
   readonly catalogues: Catalogues
+  readonly revisions: Pick<RevisionTable, 'list'>
 }
 
 export interface Shelf {
@@ -23,13 +27,19 @@ export interface Shelf {
     domain: string,
     signal: AbortSignal,
   ) => Promise<Ground>
+  /** Null if the stack was not created from a template. */
+  readonly firstVisit: (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+  ) => Promise<StackFirstVisit | null>
 }
 
 /** Imported on first use, because each template parses its compose file when it loads. */
 export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
   (await import('./own/index.ts')).ownTemplates
 
-export const openShelf = ({ clusters, nodeLinks, catalogues }: Parts): Shelf => ({
+export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts): Shelf => ({
   find: async ({ catalogue, id }) => {
     const all =
       catalogue === ''
@@ -41,6 +51,14 @@ export const openShelf = ({ clusters, nodeLinks, catalogues }: Parts): Shelf => 
         hint: catalogue === '' ? '' : 'Add its catalogue again.',
       })
     return found
+  },
+  firstVisit: async (connectionId, stack, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const origin = revisions.list(state.info?.swarmId ?? '', stack)[0]?.document.source.template
+    if (origin === undefined) return null
+    const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []
+    const template = builtIn.find(({ entry }) => entry.id === origin.id)
+    return describeFirstVisit(stack, origin, template, state)
   },
   ground: async (connectionId, stack, domain, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)

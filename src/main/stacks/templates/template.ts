@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { parse } from 'yaml'
 import { z } from 'zod'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import type { TemplateAnswers, TemplateEntry } from '../../../shared/model/template.ts'
+import type { FirstVisit, TemplateAnswers, TemplateEntry } from '../../../shared/model/template.ts'
 
 /** Where a program is reached. */
 export interface Site {
@@ -33,10 +33,17 @@ export interface Wish {
   readonly freePort: (from: number) => number
 }
 
+/** What a stack remembers of its template. */
+export type Origin = NonNullable<StackSource['template']>
+
 export interface Template {
   readonly entry: TemplateEntry
   /** Changes with all that the template says. */
   readonly digest: string
+  /** For a deployed stack, which may be more open than `entry.firstVisit` says. */
+  readonly firstVisitOf?: (origin: Origin) => FirstVisit
+  /** The service and container port of its page. */
+  readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Errors: `git.*`, `input.invalid` where its files are elsewhere and cannot be read. */
   readonly make: (wish: Wish, signal: AbortSignal) => Made | Promise<Made>
 }

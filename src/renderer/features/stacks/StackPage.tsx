@@ -40,6 +40,7 @@ import { openExport } from './ExportDialog.tsx'
 import { FollowBranch, usePlaceInGit } from './FollowBranch.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { NewTemplateNotice } from './NewTemplateNotice.tsx'
+import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
 import { StackHistory } from './history/StackHistory.tsx'
 import { StackMounts } from './StackMounts.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
@@ -89,6 +90,7 @@ export function StackPage() {
       {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewTemplateNotice connectionId={connection.id} stack={name} />}
+      {stack !== undefined && <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />}
       {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
       {stack !== undefined && (
         <StackMounts connectionId={connection.id} stack={name} services={stack.services} />

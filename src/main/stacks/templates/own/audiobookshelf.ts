@@ -1,18 +1,24 @@
 // Audiobookshelf.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const audiobookshelf = ownTemplate({
   id: 'audiobookshelf',
   name: 'Audiobookshelf',
-  version: '2.36.0',
+  version: pinnedVersion('ghcr.io/advplyr/audiobookshelf'),
   sentence: 'Audiobooks and podcasts',
   category: 'Media',
   memory: '512 MiB',
   storage: 'your audiobooks',
   site: { service: 'audiobookshelf', port: 80, published: 13378 },
+  checkedAgainst: [{ repository: 'advplyr/audiobookshelf', version: 'v2.36.0' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and create the root user. Then add /audiobooks and /podcasts as libraries.',
+  },
   compose: `services:
   audiobookshelf:
-    image: ghcr.io/advplyr/audiobookshelf:2.36.0
+    image: ${pinnedImage('ghcr.io/advplyr/audiobookshelf')}
     volumes:
       - audiobooks:/audiobooks
       - podcasts:/podcasts

@@ -1,4 +1,5 @@
 // A job that runs on a schedule: a container that sleeps between runs, so that the swarm itself needs no scheduler.
+import { pinnedImage } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const cronJob = ownTemplate({
@@ -13,7 +14,7 @@ export const cronJob = ownTemplate({
       name: 'JOB_IMAGE',
       label: 'Image',
       description: 'With what the script needs, and busybox’s cron.',
-      value: 'alpine:3.21.7',
+      value: pinnedImage('alpine'),
     },
     {
       name: 'TIME_ZONE',
@@ -22,6 +23,11 @@ export const cronJob = ownTemplate({
       value: 'UTC',
     },
   ],
+  checkedAgainst: [{ repository: 'docker-library/official-images', version: '37079fb336' }],
+  firstVisit: {
+    access: 'none',
+    note: 'Edit job.sh and crontab in the stack’s files. The job’s output is in the logs.',
+  },
   compose: `services:
   cron:
     image: $JOB_IMAGE

@@ -1,18 +1,24 @@
 // Ghost, with MySQL, the only database that it supports. It reads its password from a variable only.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const ghost = ownTemplate({
   id: 'ghost',
   name: 'Ghost',
-  version: '6.59.0',
+  version: pinnedVersion('ghost'),
   sentence: 'Newsletter and blog',
   category: 'Websites',
   memory: '1 GiB',
   storage: '2 GiB',
   site: { service: 'ghost', port: 2368 },
+  checkedAgainst: [{ repository: 'docker-library/ghost', version: '7edb45d' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open /ghost right after the deploy and create the owner account. Newsletters and member logins need mail settings in the stack file.',
+  },
   compose: `services:
   ghost:
-    image: ghost:6.59.0-alpine
+    image: ${pinnedImage('ghost')}
     environment:
       url: $SITE_URL
       database__client: mysql
@@ -20,11 +26,13 @@ export const ghost = ownTemplate({
       database__connection__database: ghost
       database__connection__user: ghost
       database__connection__password: $DB_PASSWORD
+      # A login from a new browser would need a code sent by email. Turn this on after you set up mail.
+      security__staffDeviceVerification: 'false'
     volumes:
       - content:/var/lib/ghost/content
 
   db:
-    image: mysql:8.4.11
+    image: ${pinnedImage('mysql')}
     environment:
       MYSQL_DATABASE: ghost
       MYSQL_USER: ghost

@@ -1,19 +1,25 @@
 // Gitea, with PostgreSQL. Git reaches it over https, and over SSH on a port of its own.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const gitea = ownTemplate({
   id: 'gitea',
   name: 'Gitea',
-  version: '1.25.4',
+  version: pinnedVersion('gitea/gitea'),
   sentence: 'Git repositories with issues and pull requests',
   category: 'Development',
   memory: '256 MiB',
   storage: '5 GiB',
   site: { service: 'gitea', port: 3000 },
   asks: [{ name: 'SSH_PORT', label: 'Port for git over SSH', of: 'port', value: '2222' }],
+  checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.25.4' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy, and create the administrator account in the installer. Anyone can register later unless you turn off self-registration there.',
+  },
   compose: `services:
   gitea:
-    image: gitea/gitea:1.25.4
+    image: ${pinnedImage('gitea/gitea')}
     environment:
       GITEA__database__DB_TYPE: postgres
       GITEA__database__HOST: db:5432
@@ -37,7 +43,7 @@ export const gitea = ownTemplate({
       start_period: 30s
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: gitea
       POSTGRES_USER: gitea
@@ -47,10 +53,11 @@ export const gitea = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'gitea']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'gitea']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
 
 volumes:
   gitea: {}

@@ -1,18 +1,27 @@
 // Immich, with the PostgreSQL that its search needs.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const immich = ownTemplate({
   id: 'immich',
   name: 'Immich',
-  version: '3.0.2',
+  version: pinnedVersion('ghcr.io/immich-app/immich-server'),
   sentence: 'Photos and videos from your phones',
   category: 'Media',
   memory: '6 GiB',
   storage: '100 GiB or more',
   site: { service: 'immich-server', port: 2283 },
+  checkedAgainst: [
+    { repository: 'immich-app/immich', version: '0126ec8f18' },
+    { repository: 'immich-app/base-images', version: 'ff4be93' },
+  ],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and create the admin account. The first start takes a few minutes.',
+  },
   compose: `services:
   immich-server:
-    image: ghcr.io/immich-app/immich-server:v3.0.2
+    image: ${pinnedImage('ghcr.io/immich-app/immich-server')}
     environment:
       DB_HOSTNAME: database
       DB_DATABASE_NAME: immich
@@ -22,14 +31,20 @@ export const immich = ownTemplate({
     secrets: [db_password]
     volumes:
       - photos:/data
+    healthcheck:
+      # The image's own check has no start period, so Swarm would kill a slow first start.
+      start_period: 10m
 
   immich-machine-learning:
-    image: ghcr.io/immich-app/immich-machine-learning:v3.0.2
+    image: ${pinnedImage('ghcr.io/immich-app/immich-machine-learning')}
     volumes:
       - models:/cache
+    healthcheck:
+      # The image's own check has no start period, so Swarm would kill a slow first start.
+      start_period: 10m
 
   database:
-    image: ghcr.io/immich-app/postgres:14-vectorchord0.4.3-pgvectors0.2.0
+    image: ${pinnedImage('ghcr.io/immich-app/postgres')}
     environment:
       POSTGRES_DB: immich
       POSTGRES_USER: postgres
@@ -39,9 +54,16 @@ export const immich = ownTemplate({
     volumes:
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
+    healthcheck:
+      # The image's own check runs only every 5 minutes before Engine 25.
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'postgres']
+      interval: 10s
+      timeout: 5s
+      retries: 5
+      start_period: 5m
 
   redis:
-    image: valkey/valkey:8.1.4
+    image: ${pinnedImage('valkey/valkey')}
     healthcheck:
       test: ['CMD', 'valkey-cli', 'ping']
       interval: 10s

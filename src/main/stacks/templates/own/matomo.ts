@@ -1,18 +1,24 @@
 // Matomo, with MariaDB. Its first page asks for the database: the fields are filled in.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const matomo = ownTemplate({
   id: 'matomo',
   name: 'Matomo',
-  version: '5.13.0',
+  version: pinnedVersion('matomo'),
   sentence: 'Statistics of your websites, in full detail',
   category: 'Websites',
   memory: '512 MiB',
   storage: '5 GiB',
   site: { service: 'matomo', port: 80, published: 8084 },
+  checkedAgainst: [{ repository: 'matomo-org/docker', version: 'adb618a' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and finish the installer. Its database fields are already filled in.',
+  },
   compose: `services:
   matomo:
-    image: matomo:5.13.0-apache
+    image: ${pinnedImage('matomo')}
     environment:
       MATOMO_DATABASE_HOST: db
       MATOMO_DATABASE_DBNAME: matomo
@@ -21,14 +27,15 @@ export const matomo = ownTemplate({
     volumes:
       - site:/var/www/html
     healthcheck:
-      test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/matomo.php']
+      # A static file: matomo.php answers 503 until the installer has run.
+      test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/matomo.js']
       interval: 30s
       timeout: 5s
       retries: 5
       start_period: 1m
 
   db:
-    image: mariadb:11.8.8
+    image: ${pinnedImage('mariadb')}
     environment:
       MARIADB_DATABASE: matomo
       MARIADB_USER: matomo

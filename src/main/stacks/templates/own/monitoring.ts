@@ -1,10 +1,11 @@
 // Prometheus and Grafana, with an exporter on every node.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const monitoring = ownTemplate({
   id: 'monitoring',
   name: 'Prometheus and Grafana',
-  version: '3.7.3',
+  version: pinnedVersion('prom/prometheus'),
   sentence: 'Figures of every node, as dashboards',
   category: 'Monitoring',
   memory: '1 GiB',
@@ -14,9 +15,18 @@ export const monitoring = ownTemplate({
     { name: 'grafana_password', label: 'Password of admin', of: 'password' },
     { name: 'KEEP', label: 'Keep figures for', description: 'As in 15d.', value: '15d' },
   ],
+  checkedAgainst: [
+    { repository: 'prometheus/prometheus', version: 'v3.13.2' },
+    { repository: 'prometheus/node_exporter', version: 'v1.12.1' },
+    { repository: 'grafana/grafana', version: '07754534fb' },
+  ],
+  firstVisit: {
+    access: 'login',
+    note: 'Log in as admin with the password that was set when the stack was created. Prometheus is set up as the data source; import a Node Exporter dashboard to see the nodes.',
+  },
   compose: `services:
   node-exporter:
-    image: prom/node-exporter:v1.8.2
+    image: ${pinnedImage('prom/node-exporter')}
     command:
       - --path.rootfs=/host
       - --collector.filesystem.mount-points-exclude=^/(dev|proc|sys|var/lib/docker/.+)($$|/)
@@ -29,7 +39,7 @@ export const monitoring = ownTemplate({
           memory: 64M
 
   prometheus:
-    image: prom/prometheus:v3.7.3
+    image: ${pinnedImage('prom/prometheus')}
     command:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
@@ -47,7 +57,7 @@ export const monitoring = ownTemplate({
       start_period: 30s
 
   grafana:
-    image: grafana/grafana:12.3.1
+    image: ${pinnedImage('grafana/grafana')}
     environment:
       GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana_password
       GF_SERVER_ROOT_URL: $SITE_URL

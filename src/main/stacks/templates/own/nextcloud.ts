@@ -1,10 +1,11 @@
 // Nextcloud, with PostgreSQL, Redis for its locks, and its background jobs.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const nextcloud = ownTemplate({
   id: 'nextcloud',
   name: 'Nextcloud',
-  version: '33.0.8',
+  version: pinnedVersion('nextcloud'),
   sentence: 'Files, calendars and contacts for a team',
   category: 'Files',
   memory: '1 GiB',
@@ -14,9 +15,16 @@ export const nextcloud = ownTemplate({
     { name: 'ADMIN_USER', label: 'First login', value: 'admin' },
     { name: 'admin_password', label: 'Password', of: 'password' },
   ],
+  checkedAgainst: [{ repository: 'nextcloud/docker', version: '4de1eed6' }],
+  firstVisit: {
+    access: 'login',
+    note: 'Log in with the user name and password that were set when the stack was created. The first start takes a few minutes.',
+  },
   compose: `services:
   nextcloud:
-    image: nextcloud:33.0.8-apache
+    image: ${pinnedImage('nextcloud')}
+    # The image stops trying to install after 2 minutes without a database, and then shows its installer to anyone.
+    entrypoint: ['bash', '-c', 'until (: </dev/tcp/db/5432) 2>/dev/null; do sleep 2; done; exec /entrypoint.sh apache2-foreground']
     environment: &settings
       POSTGRES_HOST: db
       POSTGRES_DB: nextcloud
@@ -36,10 +44,10 @@ export const nextcloud = ownTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 5m
+      start_period: 15m
 
   cron:
-    image: nextcloud:33.0.8-apache
+    image: ${pinnedImage('nextcloud')}
     entrypoint: /cron.sh
     environment: *settings
     secrets: [db_password, admin_password]
@@ -47,7 +55,7 @@ export const nextcloud = ownTemplate({
       - nextcloud:/var/www/html
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: nextcloud
       POSTGRES_USER: nextcloud
@@ -57,13 +65,14 @@ export const nextcloud = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'nextcloud']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'nextcloud']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
 
   redis:
-    image: redis:8.4.6-alpine
+    image: ${pinnedImage('redis')}
     healthcheck:
       test: ['CMD', 'redis-cli', 'ping']
       interval: 10s

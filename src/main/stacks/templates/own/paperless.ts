@@ -1,10 +1,11 @@
 // Paperless-ngx, with PostgreSQL and Valkey.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const paperless = ownTemplate({
   id: 'paperless',
   name: 'Paperless-ngx',
-  version: '3.0.5',
+  version: pinnedVersion('ghcr.io/paperless-ngx/paperless-ngx'),
   sentence: 'Scanned papers, searchable',
   category: 'Office',
   memory: '1 GiB',
@@ -15,9 +16,14 @@ export const paperless = ownTemplate({
     { name: 'admin_password', label: 'Password', of: 'password' },
   ],
   generated: { secret_key: 'password:64' },
+  checkedAgainst: [{ repository: 'paperless-ngx/paperless-ngx', version: 'v3.0.5' }],
+  firstVisit: {
+    access: 'login',
+    note: 'Log in with the user name and password that were set when the stack was created. The first start takes a few minutes.',
+  },
   compose: `services:
   paperless:
-    image: ghcr.io/paperless-ngx/paperless-ngx:3.0.5
+    image: ${pinnedImage('ghcr.io/paperless-ngx/paperless-ngx')}
     environment:
       PAPERLESS_URL: $SITE_URL
       PAPERLESS_REDIS: redis://broker:6379
@@ -32,9 +38,12 @@ export const paperless = ownTemplate({
       - data:/usr/src/paperless/data
       - media:/usr/src/paperless/media
       - consume:/usr/src/paperless/consume
+    healthcheck:
+      # The image's own check has no start period, so Swarm would kill a slow first start.
+      start_period: 10m
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: paperless
       POSTGRES_USER: paperless
@@ -44,13 +53,14 @@ export const paperless = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'paperless']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'paperless']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
 
   broker:
-    image: valkey/valkey:8.1.4
+    image: ${pinnedImage('valkey/valkey')}
     volumes:
       - broker:/data
 

@@ -1,10 +1,11 @@
 // A registry of one’s own for images, with a login. Docker reaches it over https only.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const registry = ownTemplate({
   id: 'registry',
   name: 'Registry',
-  version: '2.8',
+  version: pinnedVersion('registry'),
   sentence: 'For your own images',
   category: 'Development',
   memory: '64 MiB',
@@ -15,9 +16,14 @@ export const registry = ownTemplate({
     { name: 'password', label: 'Password', of: 'password' },
   ],
   generated: { htpasswd: 'htpasswd:user:password' },
+  checkedAgainst: [{ repository: 'distribution/distribution', version: 'v3.1.1' }],
+  firstVisit: {
+    access: 'login',
+    note: 'Run docker login with the user name and password that were set when the stack was created. It has no web page, and Docker needs HTTPS to reach it.',
+  },
   compose: `services:
   registry:
-    image: registry:2.8.3
+    image: ${pinnedImage('registry')}
     environment:
       REGISTRY_STORAGE_DELETE_ENABLED: 'true'
     secrets: [htpasswd]
@@ -25,7 +31,7 @@ export const registry = ownTemplate({
       - images:/var/lib/registry
     configs:
       - source: registry_config
-        target: /etc/docker/registry/config.yml
+        target: /etc/distribution/config.yml
     healthcheck:
       test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:5000/']
       interval: 30s

@@ -1,10 +1,12 @@
 // Traefik as the way in, with certificates of Let’s Encrypt; other stacks join its network and set labels.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
+import { READ_TIMEOUT_ARGS } from '../../../../shared/proxyService.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const traefik = ownTemplate({
   id: 'traefik',
   name: 'Traefik with Let’s Encrypt',
-  version: '3.7.9',
+  version: pinnedVersion('traefik'),
   sentence: 'Addresses and HTTPS certificates for all stacks, and a first site',
   category: 'Network',
   memory: '64 MiB',
@@ -16,9 +18,14 @@ export const traefik = ownTemplate({
       description: 'A domain that leads to the node, as in whoami.example.com.',
     },
   ],
+  checkedAgainst: [{ repository: 'traefik/traefik-library-image', version: 'v3.7' }],
+  firstVisit: {
+    access: 'open',
+    note: 'The first site is a public test page that shows request headers and internal addresses. Remove the whoami service once HTTPS works. Traefik’s dashboard is off.',
+  },
   compose: `services:
   traefik:
-    image: traefik:v3.7.9
+    image: ${pinnedImage('traefik')}
     command:
       - --providers.swarm.endpoint=unix:///var/run/docker.sock
       - --providers.swarm.exposedByDefault=false
@@ -27,6 +34,8 @@ export const traefik = ownTemplate({
       - --entryPoints.web.http.redirections.entryPoint.to=websecure
       - --entryPoints.web.http.redirections.entryPoint.scheme=https
       - --entryPoints.websecure.address=:443
+      # Traefik's default of 60s cuts off long uploads.
+      - ${READ_TIMEOUT_ARGS.join('\n      - ')}
       - --certificatesResolvers.letsencrypt.acme.email=$ACME_EMAIL
       - --certificatesResolvers.letsencrypt.acme.storage=/certificates/acme.json
       - --certificatesResolvers.letsencrypt.acme.httpChallenge.entryPoint=web
@@ -54,7 +63,7 @@ export const traefik = ownTemplate({
         order: stop-first
 
   whoami:
-    image: traefik/whoami:v1.10
+    image: ${pinnedImage('traefik/whoami')}
     networks:
       - public
     deploy:

@@ -1,10 +1,11 @@
 // Vaultwarden. Browsers only open its vault over https.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const vaultwarden = ownTemplate({
   id: 'vaultwarden',
   name: 'Vaultwarden',
-  version: '1.37.2',
+  version: pinnedVersion('vaultwarden/server'),
   sentence: 'Passwords for all devices, works with the apps of Bitwarden',
   category: 'Passwords',
   memory: '64 MiB',
@@ -14,9 +15,10 @@ export const vaultwarden = ownTemplate({
     {
       name: 'SIGNUPS',
       label: 'Who can sign up',
-      description: 'Sign up yourself first, then close it with “Only invited people”.',
+      description:
+        'Invite people, including yourself, on the admin page. With open sign-ups, anyone can create an account.',
       of: 'choice',
-      value: 'true',
+      value: 'false',
       choices: [
         { value: 'true', label: 'Everybody who reaches the page' },
         { value: 'false', label: 'Only invited people' },
@@ -29,9 +31,18 @@ export const vaultwarden = ownTemplate({
       of: 'password',
     },
   ],
+  checkedAgainst: [{ repository: 'dani-garcia/vaultwarden', version: '1.37.2' }],
+  firstVisit: {
+    access: 'login',
+    note: 'Open /admin with the admin page’s password and invite your email address. Then create your account with that address on the main page. It needs HTTPS.',
+  },
+  openIf: {
+    applies: ({ answers }) => answers.values['SIGNUPS'] === 'true',
+    note: 'This stack was created with open sign-ups. Create your account, then set the variable SIGNUPS to false and deploy again. It needs HTTPS.',
+  },
   compose: `services:
   vaultwarden:
-    image: vaultwarden/server:1.37.2
+    image: ${pinnedImage('vaultwarden/server')}
     environment:
       DOMAIN: $SITE_URL
       SIGNUPS_ALLOWED: $SIGNUPS

@@ -1,21 +1,30 @@
 // Vikunja, with PostgreSQL.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const vikunja = ownTemplate({
   id: 'vikunja',
   name: 'Vikunja',
-  version: '2.5.0',
+  version: pinnedVersion('vikunja/vikunja'),
   sentence: 'Tasks and projects for a team',
   category: 'Office',
   memory: '256 MiB',
   storage: '1 GiB',
   site: { service: 'vikunja', port: 3456 },
+  checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
+  firstVisit: {
+    access: 'open',
+    note: 'Anyone can register. Create your accounts, then set VIKUNJA_SERVICE_ENABLEREGISTRATION to false in the stack file and deploy again.',
+  },
   compose: `services:
   vikunja:
-    image: vikunja/vikunja:2.5.0
+    image: ${pinnedImage('vikunja/vikunja')}
+    # The image's user 1000 cannot write to a new volume, which belongs to root.
+    user: '0'
     environment:
       VIKUNJA_SERVICE_PUBLICURL: $SITE_URL
       VIKUNJA_SERVICE_SECRET_FILE: /run/secrets/service_secret
+      VIKUNJA_SERVICE_ENABLEREGISTRATION: 'true'
       VIKUNJA_DATABASE_TYPE: postgres
       VIKUNJA_DATABASE_HOST: db
       VIKUNJA_DATABASE_DATABASE: vikunja
@@ -32,7 +41,7 @@ export const vikunja = ownTemplate({
       start_period: 30s
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: vikunja
       POSTGRES_USER: vikunja
@@ -42,10 +51,11 @@ export const vikunja = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'vikunja']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'vikunja']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
 
 volumes:
   files: {}

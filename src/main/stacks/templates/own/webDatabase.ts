@@ -1,4 +1,5 @@
 // A web server in front, a database behind on a network of its own, its password a secret.
+import { pinnedImage } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const webDatabase = ownTemplate({
@@ -10,7 +11,12 @@ export const webDatabase = ownTemplate({
   memory: '128 MiB',
   storage: '1 GiB',
   site: { service: 'web', port: 80, published: 8080 },
-  asks: [{ name: 'WEB_IMAGE', label: 'Image of the web server', value: 'nginx:1.30.4-alpine' }],
+  asks: [{ name: 'WEB_IMAGE', label: 'Image of the web server', value: pinnedImage('nginx') }],
+  checkedAgainst: [{ repository: 'docker-library/official-images', version: '37079fb336' }],
+  firstVisit: {
+    access: 'open',
+    note: 'The web server’s page is public. The database is reachable only from the web service.',
+  },
   compose: `services:
   web:
     image: $WEB_IMAGE
@@ -26,7 +32,7 @@ export const webDatabase = ownTemplate({
         failure_action: rollback
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: app
       POSTGRES_USER: app
@@ -36,10 +42,11 @@ export const webDatabase = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'app']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'app']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
     networks: [back]
 
 networks:

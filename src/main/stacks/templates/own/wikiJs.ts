@@ -1,18 +1,24 @@
 // Wiki.js, with PostgreSQL.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const wikiJs = ownTemplate({
   id: 'wiki-js',
   name: 'Wiki.js',
-  version: '2.5.314',
+  version: pinnedVersion('ghcr.io/requarks/wiki'),
   sentence: 'A wiki for a team',
   category: 'Websites',
   memory: '512 MiB',
   storage: '2 GiB',
   site: { service: 'wiki', port: 3000, published: 3003 },
+  checkedAgainst: [{ repository: 'requarks/wiki', version: 'v2.5.314' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and create the administrator account. Guests can read pages until you change the Guests group.',
+  },
   compose: `services:
   wiki:
-    image: ghcr.io/requarks/wiki:2.5.314
+    image: ${pinnedImage('ghcr.io/requarks/wiki')}
     environment:
       DB_TYPE: postgres
       DB_HOST: db
@@ -29,7 +35,7 @@ export const wikiJs = ownTemplate({
       start_period: 1m
 
   db:
-    image: postgres:17.6-alpine
+    image: ${pinnedImage('postgres')}
     environment:
       POSTGRES_DB: wiki
       POSTGRES_USER: wiki
@@ -39,10 +45,11 @@ export const wikiJs = ownTemplate({
       - database:/var/lib/postgresql/data
       - { type: tmpfs, target: /dev/shm, tmpfs: { size: 268435456 } }
     healthcheck:
-      test: ['CMD', 'pg_isready', '-U', 'wiki']
+      test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'wiki']
       interval: 10s
       timeout: 5s
       retries: 5
+      start_period: 5m
 
 volumes:
   database: {}

@@ -1,18 +1,24 @@
 // WordPress, with MariaDB.
+import { pinnedImage, pinnedVersion } from '../../../../shared/imageTags.ts'
 import { ownTemplate } from '../ownTemplate.ts'
 
 export const wordpress = ownTemplate({
   id: 'wordpress',
   name: 'WordPress',
-  version: '7.1.0',
+  version: pinnedVersion('wordpress'),
   sentence: 'Website or blog, with MariaDB',
   category: 'Websites',
   memory: '512 MiB',
   storage: '2 GiB',
   site: { service: 'wordpress', port: 80, published: 8082 },
+  checkedAgainst: [{ repository: 'docker-library/wordpress', version: 'bf223d1c2' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and finish the installer, which creates the administrator.',
+  },
   compose: `services:
   wordpress:
-    image: wordpress:7.1.0-apache
+    image: ${pinnedImage('wordpress')}
     environment:
       WORDPRESS_DB_HOST: db
       WORDPRESS_DB_NAME: wordpress
@@ -29,7 +35,7 @@ export const wordpress = ownTemplate({
       start_period: 1m
 
   db:
-    image: mariadb:11.8.8
+    image: ${pinnedImage('mariadb')}
     environment:
       MARIADB_DATABASE: wordpress
       MARIADB_USER: wordpress

@@ -25,6 +25,7 @@ import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
 import { serviceReason } from '../../services/serviceColumns.tsx'
+import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
 
@@ -69,6 +70,7 @@ export function DeployProgress(props: DeployProgressProps) {
           <RelativeTime at={operation.endedAt ?? operation.startedAt} suffix="ago" />
         </span>
       </div>
+      <FirstVisitNotice connectionId={connectionId} stack={stack} />
       <div className={classes.progress}>
         <Panel
           title="Steps"

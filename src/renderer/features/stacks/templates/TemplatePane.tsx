@@ -22,6 +22,7 @@ import { openProxyDialog } from '../../apps/ProxyDialog.tsx'
 import { draftKey, isTouched } from '../editor/stackDraft.ts'
 import { begin, useDraft } from '../editor/useDraft.tsx'
 import { DataNodeField, useNodeChoices } from './DataNodeField.tsx'
+import { FirstVisitNote } from './FirstVisitNotice.tsx'
 import {
   formErrors,
   isReachedByPort,
@@ -108,6 +109,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
         }}
       >
         <div className={classes.fields}>
+          <FirstVisitNote firstVisit={template.firstVisit} />
           <TextInput
             {...plain}
             label="Name"

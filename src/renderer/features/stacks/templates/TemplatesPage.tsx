@@ -34,9 +34,10 @@ export function TemplatesPage() {
   // What was typed stays while another program is looked at.
   const [forms, setForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const rows = useMemo(() => (data?.templates ?? []).map((each, rank): Row => ({ ...each, rank })), [data])
-  const facets = useMemo(() => facetsOf(rows), [rows])
   const chosenKey = search.get('template')
   const chosen = rows.find((row) => templateKey(row) === chosenKey)
+  const isNarrow = chosen !== undefined
+  const facets = useMemo(() => facetsOf(rows, isNarrow), [rows, isNarrow])
   const choose = (key: string | null) =>
     setSearch(
       (before) => {
@@ -96,13 +97,14 @@ export function TemplatesPage() {
   )
 }
 
-const facetsOf = (rows: readonly Row[]): readonly Facet<Row>[] => {
+/** @param isNarrow the form is open, which leaves no room for a button per category */
+const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[] => {
   const categories = [...new Set(rows.map(({ category }) => category))]
   return [
     {
       id: 'category',
       label: 'Category',
-      kind: categories.length > mostJoined ? 'menu' : 'joined',
+      kind: isNarrow || categories.length > mostJoined ? 'menu' : 'joined',
       of: ({ category }) => category,
       isSearched: true,
       order: categories.length > mostJoined ? [] : categories,

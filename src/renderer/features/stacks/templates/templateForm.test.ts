@@ -27,6 +27,7 @@ const git: TemplateEntry = {
       required: true,
     },
   ],
+  firstVisit: { access: 'login', note: 'Log in.' },
   creates: null,
 }
 const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const

@@ -1,0 +1,104 @@
+// Who can get into a template's program and what to do first: in the form, after the deploy and on the stack's page.
+import { Button } from '@mantine/core'
+import { useLocalStorage } from '@mantine/hooks'
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import type { FirstVisit, StackFirstVisit } from '../../../../shared/model/template.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
+import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import classes from './Templates.module.css'
+
+const ACCESS_TITLES: Readonly<Record<FirstVisit['access'], string>> = {
+  login: 'Protected by a password',
+  firstVisitor: 'Open until it is set up: the first visitor becomes the admin',
+  defaultLogin: 'Open until you change its publicly known password',
+  open: 'Open to anyone who can reach it',
+  none: 'Not reachable from outside',
+  unknown: 'May be open to anyone who can reach it',
+}
+
+interface FirstVisitNoteProps {
+  readonly firstVisit: FirstVisit
+  readonly children?: ReactNode
+}
+
+export function FirstVisitNote({ firstVisit: { access, note }, children }: FirstVisitNoteProps) {
+  const isOpen = access !== 'login' && access !== 'none'
+  return (
+    <div className={classes.firstVisit} data-open={isOpen || undefined} role="note" aria-label="First visit">
+      <StatusGlyph status={isOpen ? 'warn' : 'ok'} size={14} />
+      <div>
+        <strong>{ACCESS_TITLES[access]}</strong>
+        <p>{note}</p>
+        {children}
+      </div>
+    </div>
+  )
+}
+
+export interface FirstVisitNoticeProps {
+  readonly connectionId: string
+  readonly stack: string
+  /** Lets the user hide the note once the program is set up. The address stays. */
+  readonly collapsible?: boolean
+}
+
+/** Renders nothing if the stack was not created from a template. */
+export function FirstVisitNotice({ connectionId, stack, collapsible = false }: FirstVisitNoticeProps) {
+  const client = useClient()
+  const finishedDeploys = useOperations().filter(
+    ({ target, state }) => target.name === stack && state !== 'running',
+  ).length
+  // Addresses change with the services.
+  const services = useClusterSelect((cluster) => cluster.services).filter((each) => each.stack === stack)
+  const serviceStates = services.map(({ updatedAt, running }) => `${updatedAt} ${running}`).join()
+  const { data } = useQuery({
+    queryKey: ['c', connectionId, 'firstVisit', stack, finishedDeploys, serviceStates],
+    queryFn: ({ signal }) => client.templates.firstVisit({ connectionId, stack }, { signal }),
+    placeholderData: (previous, query) =>
+      query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
+    retry: false,
+  })
+  // A service's id, so that a new stack with the same name shows its note again.
+  const [hiddenFor, setHiddenFor] = useLocalStorage({
+    key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
+    defaultValue: '',
+    getInitialValueInEffect: false,
+  })
+  if (!data || services.length === 0) return null
+  const isHidden = collapsible && services.some(({ id }) => hiddenFor === `${id} ${data.access}`)
+  const addressRow = (
+    <div className={classes.addresses}>
+      <Addresses urls={data.urls} />
+      {collapsible && (
+        <Button
+          size="compact-xs"
+          variant="default"
+          onClick={() => setHiddenFor(isHidden ? '' : `${services[0]?.id} ${data.access}`)}
+        >
+          {isHidden ? 'Show first-visit note' : 'Hide note'}
+        </Button>
+      )}
+    </div>
+  )
+  return (
+    <div className={classes.stackNote}>
+      {isHidden ? addressRow : <FirstVisitNote firstVisit={data}>{addressRow}</FirstVisitNote>}
+    </div>
+  )
+}
+
+function Addresses({ urls }: Pick<StackFirstVisit, 'urls'>) {
+  // The demo's addresses are made up.
+  const isDemo = useClusterSelect((cluster) => cluster.connection.demo)
+  return urls.map((url) =>
+    isDemo ? (
+      <span key={url}>{url}</span>
+    ) : (
+      <a key={url} href={url} target="_blank" rel="noreferrer">
+        {url}
+      </a>
+    ),
+  )
+}
