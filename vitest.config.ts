@@ -98,6 +98,11 @@ export default defineConfig({
         },
       },
       {
+        // Needs a lab that can reach the public registries: `npm run test:templates`.
+        extends: true,
+        test: { name: 'templates', ...patient, environment: 'node', include: ['e2e/templates/*.test.ts'] },
+      },
+      {
         // Where machines become a swarm: each file brings up a lab of its own.
         extends: true,
         test: {

@@ -1,4 +1,4 @@
-# Every night: `npm run test:all`, each part on a machine of its own, and `npm run test:package`.
+# Every night: `npm run test:all`, each part on a machine of its own, `npm run test:package` and `npm run test:templates`.
 name: nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -40,6 +40,28 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm run test:package
+
+  templates:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      options: --privileged
+      volumes: ['/mnt/lab:/var/tmp']
+    steps:
+      - name: Install what a bare Debian lacks
+        env: { DEBIAN_FRONTEND: noninteractive }
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      # The lab's node copies this file, and cannot reach the container's resolver on 127.0.0.11.
+      - run: echo 'nameserver 1.1.1.1' >/etc/resolv.conf
+      - run: npm run test:templates
 
   test:
     needs: parts

@@ -5,6 +5,7 @@ import { hasLab } from '../engine/hosts/labMachines.ts'
 import { dockerOn, labApp, told, type LabApp } from '../operations/labApp.ts'
 import { eventually } from '../live/lab/eventually.ts'
 import { removeStack } from './labStack.ts'
+import { tryTemplate } from './templates/trialFixture.ts'
 import { ownTemplates } from './templates/own/index.ts'
 
 const stack = 'tmpl'
@@ -51,5 +52,18 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
       expect(there.toSorted(), told(now)).toEqual(wanted.toSorted())
     })
     await lab.stop(begun)
+  })
+
+  // This image serves / on port 80. Audiobookshelf's check needs /healthcheck, and Uptime Kuma's page is on port 3001.
+  it.each([
+    ['vaultwarden', 'works', 120_000],
+    ['audiobookshelf', 'notHealthy', 15_000],
+    ['uptime-kuma', 'noResponse', 45_000],
+  ])('the trial of %s with a plain web server ends as %s', async (id, outcome, timeoutMs) => {
+    await removeStack(stack)
+    const template = ownTemplates.find(({ entry }) => entry.id === id)
+    const options = { image: 'registry.lab:5000/web:1.0', timeoutMs, stableMs: 1000 }
+    expect(template && (await tryTemplate(lab, template, options))).toMatchObject({ outcome })
+    expect(dockerOn(1, 'volume', 'ls', '-q', '--filter', 'name=trial_')).toBe('')
   })
 })

@@ -1,0 +1,32 @@
+// Every built-in template with its real images. `npm run test:templates` starts the lab that this needs.
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { hasLab } from '../../src/main/engine/hosts/labMachines.ts'
+import { labApp, type LabApp } from '../../src/main/operations/labApp.ts'
+import { tryTemplate } from '../../src/main/stacks/templates/trialFixture.ts'
+import { ownTemplates } from '../../src/main/stacks/templates/own/index.ts'
+
+const image = process.env['SWARMDECK_TEMPLATE_IMAGE']
+/** Includes the download of the images, which the lab's own registry does not need. */
+const TIMEOUT_MS = image === undefined ? 15 * 60_000 : 60_000
+const STABLE_MS = 30_000
+
+let lab: LabApp
+beforeAll(async () => {
+  if (hasLab) lab = await labApp([1])
+})
+afterAll(async () => {
+  if (hasLab) await lab.close()
+})
+
+it.skipIf(!hasLab).each(ownTemplates.map((template) => [template.entry.id, template] as const))(
+  '%s',
+  async (_, template) => {
+    const { outcome, report } = await tryTemplate(lab, template, {
+      image,
+      timeoutMs: TIMEOUT_MS,
+      stableMs: STABLE_MS,
+    })
+    expect(outcome, report).toBe('works')
+  },
+  TIMEOUT_MS + 5 * 60_000,
+)
