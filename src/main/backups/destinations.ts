@@ -28,7 +28,7 @@ interface Parts {
 }
 
 /** Tells the folder of backups from that of a disk that is not mounted. */
-const marker = '.swarmdeck'
+export const marker = '.swarmdeck'
 const markerText = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
 
 export class Destinations {

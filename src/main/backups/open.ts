@@ -1,6 +1,5 @@
 // Backups of volumes and databases, and where their copies are kept.
-import { mkdtempSync } from 'node:fs'
-import { rm } from 'node:fs/promises'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
@@ -21,7 +20,7 @@ import { tellCoverage } from './coverage.ts'
 import { tidyCutOff } from './tidyCutOff.ts'
 import { destinationBook } from './destinationBook.ts'
 import { maskError } from './destinationPrivacy.ts'
-import { Destinations } from './destinations.ts'
+import { Destinations, marker } from './destinations.ts'
 import { backupsHandlers } from './handlers.ts'
 import { belongsTo, claimLegacyBackups, dataIdOfCopy } from './identity.ts'
 import { keptCopies } from './keptCopies.ts'
@@ -74,37 +73,32 @@ export function openBackups(core: Core, parts: Parts) {
     const database = passingDatabase()
     const catalog = openCatalog(core, parts, database, isSeparate)
     const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
-    const ready = catalog.destinations
-      .save({ name: DEMO_DESTINATION, place: { kind: 'folder', path } }, true, core.work.signal)
-      .catch((error: unknown) =>
-        deps.log('warn', 'The demo has no destination for backups', { error: String(error) }),
-      )
-    const close = async (): Promise<void> => {
-      await catalog.close()
-      await ready
-      await rm(path, { recursive: true, force: true }).catch(() => {})
+    // Synchronous, because the action that needs the destination may already be running.
+    writeFileSync(join(path, marker), '')
+    const place = { kind: 'folder', path } as const
+    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: false, seenAt: null, problem: null })
+    const close = (): Promise<void> => {
+      try {
+        rmSync(path, { recursive: true, force: true })
+      } catch (error) {
+        deps.log('warn', 'The backups of the demo could not be removed', { error: String(error) })
+      }
+      return catalog.close()
     }
-    return { ...catalog, ready, close }
+    return { ...catalog, close }
   }
   let demo: ReturnType<typeof openDemo> | undefined
   const catalogOf = (connectionId: string | undefined) =>
     isDemo(connectionId) ? (demo ??= openDemo()) : real
-  const handlersOf = async (connectionId: string | undefined): Promise<Handlers['backups']> => {
-    const catalog = catalogOf(connectionId)
-    if (catalog === demo) await demo.ready
-    return catalog.handlers
-  }
   const handlers: Handlers['backups'] = {
     ...real.handlers,
-    async *read(input, context) {
-      yield* (await handlersOf(input.connectionId)).read(input, context)
-    },
-    newest: async (input, context) => (await handlersOf(input.connectionId)).newest(input, context),
+    read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
+    newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
     previewRetention: async (input, context) =>
-      (await handlersOf(input.connectionId)).previewRetention(input, context),
-    acceptSize: async (input, context) => (await handlersOf(input.connectionId)).acceptSize(input, context),
+      catalogOf(input.connectionId).handlers.previewRetention(input, context),
+    acceptSize: async (input, context) => catalogOf(input.connectionId).handlers.acceptSize(input, context),
     destinations: async (input, context) =>
-      (await handlersOf(input?.connectionId)).destinations(input, context),
+      catalogOf(input?.connectionId).handlers.destinations(input, context),
   }
   return {
     tools: (connection: ActionTools['connection'], caller: Caller) =>
@@ -232,7 +226,7 @@ function openCatalog(
   return {
     tools: toolsOf,
     handlers,
-    destinations,
+    book,
     failures,
     background,
     /** Takes what was cut off when an earlier program ended. */

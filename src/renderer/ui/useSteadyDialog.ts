@@ -45,6 +45,8 @@ export function useSteadyDialog(): RefObject<HTMLDivElement | null> {
     dialog.addEventListener('keydown', note)
     return () => {
       steady.disconnect()
+      // Other content may replace the form in the same dialog. A dialog that closes is removed as a whole.
+      dialog.style.translate = ''
       dialog.removeEventListener('pointerdown', note)
       dialog.removeEventListener('keydown', note)
     }

@@ -107,7 +107,7 @@ export function ActionForm(props: ActionFormProps) {
   const isByLoad = isLater && kind === 'load'
   const title = isByLoad
     ? `Scale ${targetOf(actions[0])} by load`
-    : (preview?.title ?? props.provisional ?? provisionalTitle(actions))
+    : ((isLater ? later.ruleName : null) ?? preview?.title ?? props.provisional ?? provisionalTitle(actions))
   useEffect(() => {
     onTitle(title)
     // The title alone decides; a new callback with the same title changes nothing.

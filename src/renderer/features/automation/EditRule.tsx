@@ -3,7 +3,7 @@ import { ActionIcon, Button, Input, SegmentedControl, Select, TextInput } from '
 import { useWindowEvent } from '@mantine/hooks'
 import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
 import { useMutation } from '@tanstack/react-query'
-import { useEffect, useEffectEvent, useRef, useState, type FormEvent } from 'react'
+import { useEffect, useEffectEvent, useRef, useState, type FormEvent, type ReactNode } from 'react'
 import { commandLine, type Action } from '../../../shared/actions/index.ts'
 import {
   automationRule,
@@ -216,18 +216,20 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     listError ?? (refusedField === 'actions' && refusedAction === undefined ? refusalText : undefined)
   // The schedule is parsed after a pause in typing.
   const isParsing = trigger === 'schedule' && read.when === null && read.error === null
+  const showFirstError = () => {
+    const field = formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"], [role="alert"]')
+    field?.scrollIntoView({ block: 'center' })
+    field?.focus()
+  }
   const submit = (event: FormEvent) => {
     event.preventDefault()
     setSubmitted(true)
     if (read.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
-      save.mutate(read.when)
-    else
-      requestAnimationFrame(() =>
-        formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus(),
-      )
+      save.mutate(read.when, { onError: () => requestAnimationFrame(showFirstError) })
+    else requestAnimationFrame(showFirstError)
   }
   return (
-    <form className={form.form} onSubmit={submit} noValidate ref={formRef}>
+    <form className={`${form.form} ${classes.editor}`} onSubmit={submit} noValidate ref={formRef}>
       <TextInput
         label="Name"
         value={name}
@@ -372,6 +374,13 @@ interface StepDialogProps {
   readonly onCancel: () => void
 }
 
+/** A modal moves the focus only when it opens. This does the same for content that replaces other content. */
+export function Autofocus({ children }: { readonly children: ReactNode }) {
+  const ref = useRef<HTMLDivElement>(null)
+  useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
+  return <div ref={ref}>{children}</div>
+}
+
 const ignore = (): void => {}
 
 /** The action's own dialog, which returns the changed actions instead of running them. */
@@ -383,11 +392,8 @@ function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDia
     const current = picture.services.find(({ name }) => name === action.service)
     return { ...action, image: current?.image ?? action.image }
   })
-  const ref = useRef<HTMLDivElement>(null)
-  // The modal moves the focus only when it opens.
-  useEffect(() => ref.current?.querySelector<HTMLElement>('[data-autofocus]')?.focus(), [])
   return (
-    <div ref={ref}>
+    <Autofocus>
       {first.kind === 'backup.create' ? (
         <BackUpDialog
           connectionId={connectionId}
@@ -413,6 +419,6 @@ function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDia
           </ApplyToRule>
         </FirstWhen>
       )}
-    </div>
+    </Autofocus>
   )
 }

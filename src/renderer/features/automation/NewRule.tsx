@@ -5,7 +5,7 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
-import { EditRule, RULE_DIALOG_WIDTH } from './EditRule.tsx'
+import { Autofocus, EditRule, RULE_DIALOG_WIDTH } from './EditRule.tsx'
 import type { RuleChoice } from './ruleChoices.ts'
 import { RuleName } from './useLater.tsx'
 import { FirstWhen } from './useWhen.ts'
@@ -37,28 +37,30 @@ function NewRule({ control, ...props }: NewRuleProps & { readonly control: Dialo
   const name = choice.name?.(choice.targets?.options.find(({ value }) => value === target)?.label ?? target)
   return (
     <FirstWhen value={choice.trigger ?? 'schedule'}>
-      {action.kind === 'backup.create' ? (
-        <BackUpDialog
-          connectionId={connectionId}
-          wanted={{ kind: 'sources', sources: [] }}
-          control={control}
-        />
-      ) : 'service' in action ? (
-        <RuleName value={name ?? null}>
-          <ActionDialog
+      <Autofocus>
+        {action.kind === 'backup.create' ? (
+          <BackUpDialog
             connectionId={connectionId}
-            actions={[action]}
-            onTitle={control.setTitle}
-            onClose={control.close}
+            wanted={{ kind: 'sources', sources: [] }}
+            control={control}
           />
-        </RuleName>
-      ) : (
-        <EditRule
-          rule={{ name: name ?? choice.label, actions: [action] }}
-          picture={picture}
-          control={control}
-        />
-      )}
+        ) : 'service' in action ? (
+          <RuleName value={name ?? null}>
+            <ActionDialog
+              connectionId={connectionId}
+              actions={[action]}
+              onTitle={control.setTitle}
+              onClose={control.close}
+            />
+          </RuleName>
+        ) : (
+          <EditRule
+            rule={{ name: name ?? choice.label, actions: [action] }}
+            picture={picture}
+            control={control}
+          />
+        )}
+      </Autofocus>
     </FirstWhen>
   )
 }

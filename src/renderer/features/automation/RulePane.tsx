@@ -19,6 +19,7 @@ import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
+import { CommandOutput } from '../terminals/CommandOutput.tsx'
 import { openRule } from './EditRule.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
 import { ProblemNotice } from './ruleProblems.tsx'
@@ -101,7 +102,7 @@ function describeFirstRun({ on, when, nextAt }: RuleRow): string {
 }
 
 function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest: boolean }) {
-  const { outcome, beganAt, endedAt, detail, why, exitCode, log } = run
+  const { outcome, beganAt, endedAt, detail, why, exitCode, log, results = [] } = run
   return (
     <details open={isNewest}>
       <summary>
@@ -121,7 +122,15 @@ function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest
             <dd>{detail}</dd>
           </>
         )}
-        <dt>Output</dt>
+        {results.length > 0 && (
+          <>
+            <dt>Output</dt>
+            <dd>
+              <CommandOutput results={results} />
+            </dd>
+          </>
+        )}
+        <dt>Log</dt>
         <dd>
           {log.length > 0 ? (
             <pre>{log.join('\n')}</pre>

@@ -80,7 +80,7 @@ async function press(name: string): Promise<void> {
   await waitFor(() => expect(button.closest('button')).toBeEnabled())
   await user.click(button)
 }
-async function choose(label: string, option: string): Promise<void> {
+async function choose(label: string, option: string | RegExp): Promise<void> {
   await user.click(screen.getByLabelText(label, { selector: 'input' }))
   await user.click(await screen.findByText(option, { selector: '[role=option] *' }))
 }
@@ -172,6 +172,44 @@ describe('the rule editor', () => {
     await press('Save')
     expect(changes()).toEqual([
       { id: 'r1', to: { actions: [{ kind: 'image.pull', image: 'nginx:1.27', nodes: ['*'] }] } },
+    ])
+  })
+
+  it('edits a command and an image policy in their own dialogs, and keeps their other fields', async () => {
+    const exec = {
+      kind: 'service.exec',
+      service: 'web',
+      command: 'old',
+      user: 'app',
+      tasks: 'all',
+      timeoutSeconds: 5,
+    }
+    const image = {
+      kind: 'service.image',
+      service: 'web',
+      image: 'web:1.0.0',
+      newest: 'patch',
+      except: ['web:1.0.1'],
+      withRegistryAuth: true,
+    }
+    const changes = await edit({ actions: [exec, image] })
+    await user.click(within(screen.getByLabelText('Run a command')).getByText('Change…'))
+    await fill('Command', 'new')
+    await press('Apply')
+    await user.click(within(screen.getByLabelText('Update image')).getByText('Change…'))
+    await choose('Version', /minor/)
+    await press('Apply')
+    await press('Save')
+    expect(changes()).toEqual([
+      {
+        id: 'r1',
+        to: {
+          actions: [
+            { ...exec, command: 'new' },
+            { ...image, newest: 'minor' },
+          ],
+        },
+      },
     ])
   })
 

@@ -52,7 +52,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   {
     id: 'name',
     label: 'What it does',
-    width: 220,
+    width: 200,
     grow: true,
     hideable: false,
     sortBy: ({ name }) => name,
@@ -66,7 +66,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   {
     id: 'when',
     label: 'When',
-    width: 280,
+    width: 260,
     sortBy: ({ when }) => whenInWords(when, alerts),
     text: ({ when }) => whenInWords(when, alerts),
     cell: ({ when }) => <span title={whenInWords(when, alerts)}>{whenInWords(when, alerts)}</span>,
@@ -74,7 +74,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   {
     id: 'last',
     label: 'Last run',
-    width: 190,
+    width: 170,
     priority: 1,
     highestFirst: true,
     sortBy: ({ last }) => last?.beganAt ?? null,

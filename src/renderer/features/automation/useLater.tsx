@@ -19,6 +19,8 @@ export const RuleName = createContext<string | null>(null)
 export interface Later {
   /** Whether the dialog edits the actions of a rule. */
   readonly isEditing: boolean
+  /** Replaces the name that the dialog proposes. */
+  readonly ruleName: string | null
   readonly read: WhenRead
   readonly busy: boolean
   readonly error: AppErrorData | null
@@ -43,6 +45,7 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
     },
   })
   return {
+    ruleName,
     isEditing: apply !== null,
     read,
     busy: add.isPending,

@@ -1,5 +1,5 @@
 // The page of images, and what is chosen to free space.
-import { screen, within } from '@testing-library/react'
+import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -110,6 +110,12 @@ describe('freeing space', () => {
         'images.read': () => [reading()],
         'images.newer': () => [[]],
         'metrics.watch': () => [],
+        'automation.readSchedule': () => ({
+          cron: '0 3 * * *',
+          words: 'daily at 03:00',
+          timeZone: 'UTC',
+          next: [],
+        }),
         'actions.run': ({ action }: { readonly action: Operation['action'] }) =>
           sampleOperation({ action, title: 'Freeing space' }),
       },
@@ -133,6 +139,18 @@ describe('freeing space', () => {
     await user.click(dialog.getByRole('button', { name: 'Free 200 MiB' }))
     expect(cluster.inputsOf('actions.run')).toMatchObject([
       { action: { kind: 'image.prune', nodes: ['n1'], images: 'unused', volumes: false, keepHours: 1 } },
+    ])
+  })
+
+  it('names a rule after its nodes, and lists every kind that later runs remove', async () => {
+    const { user, cluster, dialog } = await open()
+    await user.click(await dialog.findByText('On a schedule'))
+    await dialog.findByText('Free space on all nodes')
+    await user.click(dialog.getByLabelText(/^Unused networks/))
+    await waitFor(() => expect(dialog.getByText('Create rule').closest('button')).toBeEnabled())
+    await user.click(dialog.getByText('Create rule'))
+    expect(cluster.inputsOf('automation.add')).toMatchObject([
+      { name: 'Free space on all nodes', actions: [{ nodes: ['*'], networks: false }] },
     ])
   })
 
