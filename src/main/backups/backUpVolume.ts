@@ -1,6 +1,6 @@
 // Backs up the files of one volume, while the services that use it run, are paused or are stopped.
 import { AppError } from '../../shared/errors.ts'
-import type { Service } from '../../shared/model/service.ts'
+import { isIdleRunOnce, type Service } from '../../shared/model/service.ts'
 import type { NodeVolume } from '../../shared/model/volume.ts'
 import { pause } from '../../shared/pause.ts'
 import type { ActionTools, StepTools } from '../actions/accepted.ts'
@@ -36,7 +36,8 @@ const POLL_INTERVAL_MS = 500
 const MAX_READERS = 3
 
 /** Other services cannot be scaled to 0, so they are paused. */
-export const isStoppable = ({ mode }: Service): boolean => mode.kind === 'replicated' && mode.replicas > 0
+export const isStoppable = (service: Service): boolean =>
+  service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
 
 /** Throws if a stopped service does not return to its node, even if the backup was written. */
 export async function backUpVolume(

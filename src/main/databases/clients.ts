@@ -1,7 +1,7 @@
 // The services that can write to a database, and how they are kept from it while it is dumped.
 import { reaches } from '../../shared/databaseRecord.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { Service } from '../../shared/model/service.ts'
+import { isIdleRunOnce, type Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { pause } from '../../shared/pause.ts'
 import type { StepTools } from '../actions/accepted.ts'
@@ -55,9 +55,11 @@ export function clientsToStop(
       `${listed(others.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
       { hint: `${lost} Wait until jobs have ended, and take global services off its network.` },
     )
-  return clients.flatMap(({ id, name: client, mode }) =>
-    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name: client, replicas: mode.replicas }] : [],
-  )
+  return clients
+    .filter((each) => !isIdleRunOnce(each))
+    .flatMap(({ id, name: client, mode }) =>
+      mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name: client, replicas: mode.replicas }] : [],
+    )
 }
 
 const isAlive = ({ phase }: Task): boolean => ['running', 'starting', 'stopping'].includes(phase)

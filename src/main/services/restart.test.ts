@@ -1,15 +1,18 @@
-import { afterEach, expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../actions/toolsFixture.ts'
+import { isStoppable } from '../backups/backUpVolume.ts'
+import { clientsToStop } from '../databases/clients.ts'
 import { standInEngine, type EngineStandIn } from '../engine/engineStandIn.ts'
+import { sampleService } from '../live/samples.ts'
 import { restart } from './restart.ts'
 
 let standIn: EngineStandIn
-afterEach(() => standIn.close())
 const sent = () => standIn.requests.find(({ method }) => method === 'POST')?.body
 
 async function run(Mode: object, Condition: string, Labels: object = {}, ruleId?: string) {
   const Spec = { Name: 'report', Labels, Mode, TaskTemplate: { RestartPolicy: { Condition } } }
   standIn = await standInEngine(() => ({ body: { ID: 'id', Version: { Index: 1 }, Spec } }))
+  onTestFinished(() => standIn.close())
   const tools = toolsWith({
     caller: { via: 'rest', user: 'tester', ...(ruleId !== undefined && { ruleId }) },
   })
@@ -36,6 +39,15 @@ test.each([
     UpdateConfig: { Parallelism: 0, FailureAction: 'continue' },
   })
 })
+
+test.each([0, 1])(
+  'with %i running tasks, a backup or upgrade stops and reruns it only if it runs',
+  (running) => {
+    const job = sampleService({ restart: 'none', labels: schedule, running })
+    const stopped = clientsToStop({ name: 'db', service: sampleService({ ports: [] }) }, [job])
+    expect([isStoppable(job), stopped.length]).toEqual([running > 0, running])
+  },
+)
 
 test('a server without restarts is not taken for a job', async () => {
   expect((await run(replicas(2), 'none')).follow.kind).toBe('serviceConverges')

@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isRunOnce, RUN_ONCE_LABEL, runsToCompletion, type Service } from '../../shared/model/service.ts'
+import { shellLine } from '../../shared/shellQuote.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { consequence, counted } from '../actions/consequence.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -27,15 +28,17 @@ export async function restartService(
     return specForRestart(raw)
   }
   const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
-  const { Name: name } = before.Spec
+  const service = normalizeService(before)
+  const { name } = service
   return {
     target: { kind: 'service', id: before.ID, name },
-    follow: runsToCompletion(normalizeService(before))
+    follow: runsToCompletion(service)
       ? { kind: 'jobEnds', serviceId: before.ID }
       : { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
     warnings,
     undo: null,
     action: { ...action, service: name },
+    ...(isRunOnce(service) && { commands: [runOnceCommand(service)] }),
   }
 }
 
@@ -61,6 +64,21 @@ function countRunTasks({ mode, labels }: Service): number | null {
   if (mode.kind !== 'replicated') return null
   const label = labels['swarm.cronjob.replicas'] ?? ''
   return Math.max(1, /^\d+$/.test(label) ? Number(label) : mode.replicas)
+}
+
+function runOnceCommand(service: Service): string {
+  const count = countRunTasks(service)
+  return shellLine([
+    'docker',
+    'service',
+    'update',
+    '--force',
+    ...(count === null ? [] : [`--replicas=${count}`]),
+    `--label-add=${RUN_ONCE_LABEL}=true`,
+    '--update-parallelism=0',
+    '--update-failure-action=continue',
+    service.name,
+  ])
 }
 
 function refuseWithoutTasks(service: Service): void {
@@ -103,6 +121,7 @@ function runOncePreview({ service }: ServiceScene): PreviewBody {
             ),
           ]),
     ],
+    commands: [runOnceCommand(service)],
     confirm: `Run ${name}`,
     destructive: false,
     typedName: null,

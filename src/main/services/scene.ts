@@ -66,5 +66,6 @@ export async function previewOn(
   preview: (scene: ServiceScene) => PreviewBody | Promise<PreviewBody>,
 ): Promise<PreviewBody> {
   const scene = await serviceScene(engine, await tools.picture(signal), wish.service, signal)
-  return { ...(await preview(scene)), commands: commandLine({ ...wish, service: scene.service.name }) }
+  const body = await preview(scene)
+  return { ...body, commands: body.commands ?? commandLine({ ...wish, service: scene.service.name }) }
 }

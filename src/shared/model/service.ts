@@ -186,5 +186,8 @@ export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'res
     labels[RUN_ONCE_LABEL] === 'true' ||
     labels['swarm.cronjob.schedule'] !== undefined)
 
+/** Stopping and starting such a service would run it outside its schedule. */
+export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)
+
 export const runsToCompletion = (service: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
   isJob(service) || isRunOnce(service)
