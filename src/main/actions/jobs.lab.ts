@@ -192,7 +192,7 @@ describe.skipIf(!hasLab)('jobs', () => {
       const draft = (await propose())[0]?.rule ?? expect.fail('no rule was proposed')
       const { id } = await automation.add({ ...draft, connectionId, on: true }, context)
       const run = async (count: number) => {
-        await eventually(() => automation.run({ id }, context))
+        await eventually(async () => void (await automation.run({ id }, context)))
         for await (const { runs } of automation.watch({ connectionId, runsOf: id }, context))
           if (runs.length === count && runs[0]?.outcome !== 'running') return runs[0]
         return undefined
