@@ -176,11 +176,14 @@ async function waitForFollowing(
 const rules = z.array(
   z.object({
     name: z.string(),
-    last: z.object({ outcome: z.string(), commit: z.string().optional() }).nullish(),
+    last: z.object({ outcome: z.string(), detail: z.string(), commit: z.string().optional() }).nullish(),
   }),
 )
 const alerts = z.array(
-  z.object({ because: z.string(), link: z.object({ kind: z.string(), name: z.string() }).nullable() }),
+  z.object({
+    because: z.string().nullable(),
+    link: z.object({ kind: z.string(), name: z.string() }).nullable(),
+  }),
 )
 
 async function readStatus(swarmdeck: Swarmdeck) {
@@ -190,5 +193,8 @@ async function readStatus(swarmdeck: Swarmdeck) {
   const open = alerts.parse(await swarmdeck.data('GET', '/api/alerts?state=open'))
   const alert = open.find(({ link }) => link?.kind === 'stack' && link.name === STACK)
   // The alert of an earlier commit stays open until the alerts are evaluated again.
-  return { last, alert: last?.outcome === 'failed' ? alert?.because : undefined }
+  return {
+    last,
+    alert: last?.outcome === 'failed' && alert?.because?.includes(last.detail) ? last.detail : undefined,
+  }
 }

@@ -1,6 +1,6 @@
 // A real Git repository in a temporary folder, for tests.
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
@@ -13,7 +13,7 @@ export class TestRepository {
   constructor(url = mkdtempSync(join(tmpdir(), 'swarmdeck-repository-'))) {
     this.url = url
     mkdirSync(url, { recursive: true })
-    this.git('init', '-q', '-b', 'main')
+    if (!existsSync(join(url, '.git'))) this.git('init', '-q', '-b', 'main')
   }
 
   git(...args: string[]): string {
