@@ -61,8 +61,9 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       if (job === null || !isJob(job) || signal.aborted) return operation
       const at = new Date().toISOString()
       const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))
-      // A run keeps only the end of its log, which must be the job's output.
-      return { ...operation, log: [...cleanup, ...operation.log] }
+      // The job's output follows its result, and stays at the end of the log.
+      const outputStart = operation.log.findIndex(({ text }) => text === operation.detail) + 1
+      return { ...operation, log: operation.log.toSpliced(outputStart, 0, ...cleanup) }
     },
   }
 }
