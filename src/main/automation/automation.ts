@@ -15,7 +15,7 @@ import type { AutomationDeps, Problem } from './deps.ts'
 import { scaledService, setFollowLabels, syncLabelRules } from './labelTrigger.ts'
 import { LoadTrigger } from './loadTrigger.ts'
 import { lastTimes } from './readSchedule.ts'
-import { disableOrphanedRules } from './ruleOwners.ts'
+import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './runner.ts'
 import { checkSchedule } from './scheduleTrigger.ts'
@@ -39,6 +39,8 @@ export interface RuleFailure {
   readonly because: string
   /** True if a run failed, false if the rule cannot run. */
   readonly hasRun: boolean
+  /** The rule still works, but its owner's token expires soon. */
+  readonly isExpiring?: true
 }
 
 export class Automation {
@@ -165,15 +167,18 @@ export class Automation {
 
   /** Rules that need an alert: their last run failed, or their problem has lasted too long. */
   failures(connectionId: string): RuleFailure[] {
+    const tokens = this.#deps.tokens()
     return this.#deps.book.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
       // The alert lasts while the rule retries, and after a missed run.
       const run = rule.on ? this.#deps.book.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule
-      if (problem === null) return []
       const isDue =
+        problem !== null &&
         Date.now() - Date.parse(problem.since) >= (ALERT_DELAY_MS[problem.code] ?? DEFAULT_ALERT_DELAY_MS)
-      return isDue ? [{ rule, because: problem.text, hasRun: false }] : []
+      if (isDue) return [{ rule, because: problem.text, hasRun: false }]
+      const warning = expiryWarning(rule, tokens)
+      return warning === null ? [] : [{ rule, because: warning, hasRun: false, isExpiring: true }]
     })
   }
 

@@ -164,9 +164,14 @@ export function openAutomation(
   }
 }
 
-function describeFailure({ rule, because, hasRun }: RuleFailure): Failure {
+function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Failure {
   const { id, name, on, actions, problem } = rule
   const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: partsOfRule(rule) }
+  if (isExpiring) {
+    // A separate alert, so that a notification is sent again when the rule is disabled.
+    const text = `The rule “${name}” will be disabled`
+    return { ...common, about: `rule ${id} owner`, what: 'automation', target: name, text }
+  }
   const [action] = actions
   if (action?.kind === 'stack.deployNewest') {
     const { stack } = action

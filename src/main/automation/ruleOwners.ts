@@ -1,8 +1,12 @@
 // A rule belongs to the token that created or last changed it, and is disabled when that token is revoked or expires.
 import type { Caller } from '../../shared/contract/index.ts'
+import type { AutomationRule } from '../../shared/model/automation.ts'
 import type { OwnedRule } from '../../shared/model/person.ts'
+import type { TokenState } from '../people/people.ts'
 import type { AutomationBook } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
+
+const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
 
 /**
  * Earlier releases stored only the creator's name. It is matched once, so that a later token with the same name does not
@@ -24,6 +28,13 @@ export function rulesByToken(book: AutomationBook): Map<string, OwnedRule[]> {
     if (on && tokenId) owned.set(tokenId, [...(owned.get(tokenId) ?? []), { id, name, connectionId }])
   }
   return owned
+}
+
+/** Tokens expire by default, so their rules warn early enough for somebody to take them over. */
+export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
+  const token = tokens.find(({ id }) => id === tokenId)
+  if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null
+  return `The token of ${token.name} expires on ${token.expiresAt.slice(0, 10)}. To take the rule over, switch it off and on with another token.`
 }
 
 export function disableOrphanedRules({ book, tokens, audit }: AutomationDeps, caller: Caller): void {

@@ -195,15 +195,19 @@ it('does not scale without current metrics, and alerts if that lasts', async () 
   expect([problemOf(rule), started]).toEqual([undefined, []])
 })
 
-it('disables the rules of an expired token before they run', async () => {
+it('warns before a token expires, then disables its rules before they run', async () => {
   let isExpired = false
+  let expiresAt = '2026-06-01T00:00:00.000Z'
   const { add, checkAfter, problemOf, alerts, started, book } = await setup({
-    tokens: () => [{ id: 't1', name: 'mia', isExpired }],
+    tokens: () => [{ id: 't1', name: 'mia', expiresAt, isExpired }],
   })
   const rule = add()
   book.save({ ...rule, tokenId: 't1' }, new Date(Date.now() + MINUTE_MS))
   checkAfter(0)
-  expect(book.find(rule.id)?.rule.on).toBe(true)
+  expect(alerts()).toEqual([])
+  expiresAt = '2026-05-04T08:00:00.000Z'
+  checkAfter(0)
+  expect([book.find(rule.id)?.rule.on, alerts()]).toEqual([true, [rule.id]])
   isExpired = true
   checkAfter(1)
   expect(book.find(rule.id)?.rule.on).toBe(false)
@@ -257,12 +261,12 @@ describe('data stored before rules had codes and owners', () => {
 
   it('matches the creator to a valid token by name, once', async () => {
     const tokens = [
-      { id: 't1', name: 'mia', isExpired: false },
-      { id: 't2', name: 'expired', isExpired: true },
+      { id: 't1', name: 'mia', expiresAt: null, isExpired: false },
+      { id: 't2', name: 'expired', expiresAt: '2026-01-01T00:00:00.000Z', isExpired: true },
     ]
     const { deps, book } = await withStoredRules({ tokens: () => tokens })
     assignLegacyOwners(deps)
-    tokens.push({ id: 't3', name: 'ada', isExpired: false })
+    tokens.push({ id: 't3', name: 'ada', expiresAt: null, isExpired: false })
     assignLegacyOwners(deps)
     const owners = Object.fromEntries(book.rules().map(({ rule }) => [rule.id, rule.tokenId]))
     expect(owners).toEqual({ mia: 't1', expired: null, ada: null })

@@ -62,12 +62,18 @@ const isOver = ({ expiresAt }: Kept): boolean => expiresAt !== null && Date.pars
 export interface TokenState {
   readonly id: string
   readonly name: string
+  readonly expiresAt: string | null
   readonly isExpired: boolean
 }
 
 /** All named tokens that have not been revoked. */
 export const tokenStates = (database: DatabaseSync): TokenState[] =>
-  readRows(database, 'TRUE').map((token) => ({ id: token.id, name: token.name, isExpired: isOver(token) }))
+  readRows(database, 'TRUE').map((token) => ({
+    id: token.id,
+    name: token.name,
+    expiresAt: token.expiresAt,
+    isExpired: isOver(token),
+  }))
 
 const readRows = (database: DatabaseSync, where: string, ...values: string[]): Kept[] =>
   inStore('read the tokens', () =>

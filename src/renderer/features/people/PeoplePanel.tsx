@@ -139,10 +139,9 @@ function Revoke({ person, onClose }: { readonly person: Person; readonly onClose
     onSuccess: onClose,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
-  const { name, lastUsedAt, lastUsedFrom } = person
   // The list may be 15 seconds old, and the token may have added a rule since.
   const people = useQuery({ ...peopleQuery(client), refetchOnMount: 'always' })
-  const { rules } = people.data?.find(({ id }) => id === person.id) ?? person
+  const { name, lastUsedAt, lastUsedFrom, rules } = people.data?.find(({ id }) => id === person.id) ?? person
   const { list } = useConnections()
   const describeRule = (rule: OwnedRule): string => {
     const cluster = list?.find(({ connection }) => connection.id === rule.connectionId)?.connection.name
@@ -158,7 +157,7 @@ function Revoke({ person, onClose }: { readonly person: Person; readonly onClose
           : [
               {
                 tone: 'warn' as const,
-                text: rules.length === 1 ? '1 rule is disabled.' : `${rules.length} rules are disabled.`,
+                text: `${rules.length} ${rules.length === 1 ? 'rule' : 'rules'} will be disabled.`,
                 detail: `${rules.map(describeRule).join(', ')}. To keep a rule running, enable it again in Automation. You then own it.`,
               },
             ]),
