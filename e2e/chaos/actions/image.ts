@@ -127,13 +127,13 @@ async function run(
   return {
     outcome,
     async findHarm() {
+      const harm: string[] = []
       // A run goes on if only the request that watched it was cut off.
       await retry(async () => {
         if ((await findRule(swarmdeck, ruleId))?.last?.outcome === 'running')
           throw new Error('The image rule is still running.')
-      })
+      }).catch(() => harm.push('the run did not finish'))
       after = await readSettled(lab, SITE)
-      const harm: string[] = []
       const wasUpdated = after.lastUpdate !== before.lastUpdate
       if (pushed === null ? wasUpdated : ![before.image, pushed].includes(after.image))
         harm.push(`${SITE} was updated from ${before.image} to ${after.image}, although ${events[event]}`)
