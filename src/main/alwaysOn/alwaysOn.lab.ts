@@ -17,11 +17,11 @@ import { gitServer } from './gitServerFixture.ts'
 import { waitForEnd } from './hostFixture.ts'
 import { removeService, startService } from './labService.ts'
 
-/** @returns the problems of the failed steps */
+/** @returns the problems that the steps report */
 async function move(client: Client, connectionId: string): Promise<string[]> {
   const { id } = await client.actions.run({ connectionId, action: { kind: 'alwaysOn.move' } })
   const { steps } = await waitForEnd(client, id)
-  return steps.flatMap(({ state, detail }) => (state === 'done' ? [] : detail))
+  return steps.flatMap(({ state, detail }) => (state === 'done' && detail === '' ? [] : detail))
 }
 
 describe.skipIf(!hasLab)('an always-on host', () => {

@@ -78,7 +78,14 @@ export async function readRules(
   client: Client,
   connectionId: string,
 ): Promise<{ readonly rules: readonly AutomationState[]; readonly followsLabels: boolean }> {
-  for await (const current of client.automation.watch({ connectionId })) return current
+  try {
+    for await (const current of client.automation.watch({ connectionId })) return current
+  } catch (error) {
+    // Removing a cluster removes its rules.
+    if (error instanceof AppError && error.code === 'connection.notFound')
+      return { rules: [], followsLabels: false }
+    throw error
+  }
   throw new AppError('cancelled', 'The rules could not be read, because Swarmdeck is shutting down.')
 }
 
@@ -104,10 +111,9 @@ export class Handovers {
     const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
     const entries = local.map((rule) => {
       const replaces = remote.some(({ id }) => id === rule.id)
-      const wanted = stable([rule.when, renameDestinations(rule, options.destinations)])
+      const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
       const twin = remote.find(
-        (other) =>
-          !other.fromLabels && (other.on || !rule.on) && stable([other.when, other.actions]) === wanted,
+        (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,
       )
       return { id: rule.id, wasOn: rule.on, replaces, ...(!replaces && twin && { twinId: twin.id }) }
     })
@@ -231,6 +237,11 @@ export class Handovers {
         const actions = renameDestinations(moved.rule, state.destinations)
         const rule = { ...moved.rule, connectionId: remoteId, on: wasOn, actions }
         await attempt(id, client.alwaysOn.takeRule({ ...moved, rule }))
+      } else {
+        const twin = before.byId.get(twinId)?.actions ?? []
+        const actions = withRejectedImages(twin, moved.rule.actions)
+        if (stable(actions) !== stable(twin))
+          await attempt(id, client.automation.change({ id: twinId, to: { actions } }))
       }
     }
     if (state.followsLabels)
@@ -267,6 +278,24 @@ export class Handovers {
     return { moved, problems }
   }
 }
+
+/** Equal for rules that do the same, whatever their names are and whatever they remember. */
+const describeWork = ({ when, actions }: AutomationRule): string =>
+  stable([
+    when,
+    actions.map((action) =>
+      action.kind === 'service.image' ? { ...action, lastImage: '', except: [] } : action,
+    ),
+  ])
+
+/** The rule that takes over must not retry an image that was rolled back here. */
+const withRejectedImages = (twin: AutomationRule['actions'], local: AutomationRule['actions']) =>
+  twin.map((action, index) => {
+    const source = local[index]
+    if (action.kind !== 'service.image' || source?.kind !== 'service.image' || !source.except?.length)
+      return action
+    return { ...action, except: [...new Set([...(action.except ?? []), ...source.except])] }
+  })
 
 const renameDestinations = (
   { actions }: AutomationRule,

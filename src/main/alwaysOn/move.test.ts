@@ -215,6 +215,27 @@ describe('moving a cluster', () => {
     expect(runs).toMatchObject([{ commit: 'bbb' }, { commit: 'aaa' }])
   })
 
+  it.each([false, true])(
+    'takes along the images that were rolled back; the host has a twin: %s',
+    async (hasTwin) => {
+      const add = ({ client, connection }: Side, except: string[]) =>
+        client.automation.add({
+          connectionId: connection.id,
+          name: 'Update',
+          on: true,
+          when,
+          actions: [{ kind: 'service.image', service: 'web', image: 'web:1', newest: 'patch', except }],
+        })
+      if (hasTwin) await add(host, [])
+      await add(here, ['web:1.0.1'])
+      expect(await move()).toEqual([])
+      expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([
+        [],
+        [{ actions: [{ except: ['web:1.0.1'] }] }],
+      ])
+    },
+  )
+
   it('completes a move that was interrupted after the rule had been added', async () => {
     const rule = await addRule(here)
     await host.client.automation.add({

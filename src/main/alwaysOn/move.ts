@@ -296,7 +296,12 @@ export async function prepareMove(
   const summary = (): string => `${counted(moved, 'rule')} moved to ${host.name}`
   return {
     steps: [
-      step(`Connect ${host.name} to the cluster`, connect),
+      // A node that the host cannot log in to does not keep the cluster from working there.
+      moveStep(
+        `Connect ${host.name} to the cluster`,
+        (signal) => connect(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal),
+        'done',
+      ),
       ...(planned.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
       step('Copy stacks and credentials', copyStacks),
       step('Copy alert channels and alert rules', copyAlerts),
@@ -313,14 +318,21 @@ export async function prepareMove(
   }
 }
 
-/** @param run returns the problems that do not prevent later steps */
-export const moveStep = (title: string, run: (signal: AbortSignal) => Promise<string[]>): Step => ({
+/**
+ * @param run returns the problems that do not prevent later steps
+ * @param withProblems the state of the step if there are any
+ */
+export const moveStep = (
+  title: string,
+  run: (signal: AbortSignal) => Promise<string[]>,
+  withProblems: 'done' | 'failed' = 'failed',
+): Step => ({
   title,
   async *take(_, signal) {
     yield { detail: '' }
     return await run(signal).then(
       (problems): Outcome => ({
-        state: problems.length === 0 ? 'done' : 'failed',
+        state: problems.length === 0 ? 'done' : withProblems,
         detail: problems.join('\n'),
       }),
       (error: unknown): Outcome => {
@@ -480,7 +492,7 @@ async function letIn(
     [...onWay, ...onNodes].map(({ where, reach }) =>
       reach().then(
         () => [],
-        (error: unknown) => [`${where} does not accept the key of ${name}: ${saidBy(error)}`],
+        (error: unknown) => [`The key of ${name} was not added to ${where}: ${saidBy(error)}`],
       ),
     ),
   )

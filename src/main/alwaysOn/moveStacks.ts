@@ -5,6 +5,7 @@ import type { CarriedRevision } from '../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../shared/model/automation.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { registryNamed } from '../../shared/model/registry.ts'
+import { lastReadFromGit } from '../../shared/model/stack.ts'
 import { maxClientFrameLength } from '../../shared/rpc/frames.ts'
 import { shellQuote } from '../../shared/shellQuote.ts'
 import type { ActionTools } from '../actions/accepted.ts'
@@ -24,6 +25,8 @@ export interface PlannedStacks {
   readonly swarmId: string
   /** The newest revision of each stack here. */
   readonly newest: ReadonlyMap<string, KeptRevision>
+  /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
+  readonly repositories: ReadonlyMap<string, string>
   /** Stacks with revisions that are newer than the host's, and when its newest one began. */
   readonly ahead: ReadonlyMap<string, string>
   /** Servers with a login here and none there. */
@@ -44,21 +47,21 @@ export async function planStacks(
     client.registries.list(),
   ])
   const newest = new Map<string, KeptRevision>()
+  const repositories = new Map<string, string>()
   const ahead = new Map<string, string>()
   for (const { stack } of stacks.revisions.newest(swarmId)) {
     const history = stacks.revisions.list(swarmId, stack)
     const since = theirs.find((each) => each.stack === stack)?.at ?? ''
     if (history[0] !== undefined) newest.set(stack, history[0])
+    const origin = lastReadFromGit(history.map(({ document }) => document.source))
+    if (origin !== undefined) repositories.set(stack, origin.url)
     if (endedSince(history, since).length > 0) ahead.set(stack, since)
   }
   const documents = [...newest.values()].map(({ document }) => document)
   const picture = clusters.picture(id)
   const services = [...(picture?.services.values() ?? [])]
   const apps = appsOf(services, picture?.nodes.values() ?? [])
-  const urls = [
-    ...documents.flatMap(({ source }) => source.git?.url ?? []),
-    ...apps.map(({ source }) => source.url),
-  ]
+  const urls = [...repositories.values(), ...apps.map(({ source }) => source.url)]
   const images = [
     ...documents.flatMap((document) => Object.values(document.images)),
     ...apps.flatMap(({ name, registry }) => (registry === '' ? [] : `${registry}/${name}`)),
@@ -67,6 +70,7 @@ export async function planStacks(
   return {
     swarmId,
     newest,
+    repositories,
     ahead,
     gitLogins: [...new Set(urls.flatMap((url) => gitServerOf(url) ?? []))].filter(
       (server) =>
@@ -86,9 +90,9 @@ const endedSince = (history: readonly KeptRevision[], since: string): KeptRevisi
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 
 /** Why no other machine can follow the branch of this stack, and what to do; null where one can. */
-export function whyNotFollowed(stack: string, { newest }: PlannedStacks): string | null {
+export function whyNotFollowed(stack: string, { newest, repositories }: PlannedStacks): string | null {
   const kept = newest.get(stack)
-  const url = kept?.document.source.git?.url
+  const url = repositories.get(stack)
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
   if (isLocalRepository(url))
     return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
@@ -153,10 +157,10 @@ function inFrames(all: readonly CarriedRevision[]): CarriedRevision[][] {
 /** Asks the host to read the repository of a stack. @returns why it cannot, and what to do; null where it can */
 export async function whyNotRead(
   stack: string,
-  { newest }: PlannedStacks,
+  { repositories }: PlannedStacks,
   { client, name, account, key }: FarHost,
 ): Promise<string | null> {
-  const url = newest.get(stack)?.document.source.git?.url ?? ''
+  const url = repositories.get(stack) ?? ''
   try {
     await client.apps.refs({ url })
     return null

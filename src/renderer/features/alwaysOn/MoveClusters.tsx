@@ -68,9 +68,8 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
   return (
     <div className={classes.content}>
       <p>
-        {host} connects these clusters itself, and runs their rules also while this computer is off. They stay
-        here as well. Passwords and variables travel through the SSH link, and are encrypted with the key of{' '}
-        {host}.
+        {host} connects to these clusters and runs their rules, even while this computer is off. The clusters
+        also stay here. Passwords and variables are sent over SSH, and stored encrypted on {host}.
       </p>
       {plans.isPending && <LoadingRows label={`Asking ${host}`} rows={3} />}
       {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}
@@ -183,7 +182,7 @@ function Notifications({ plans, host, heartbeat, onHeartbeat }: NotificationsPro
       {first.heartbeat === 'moves' && (
         <Checkbox
           label="Move the heartbeat"
-          description={`${host} sends it and this computer stops, so it fails when ${host} is down.`}
+          description={`${host} sends it instead of this computer, so your monitor reports when ${host} is down.`}
           checked={heartbeat}
           onChange={({ currentTarget }) => onHeartbeat(currentTarget.checked)}
         />

@@ -33,7 +33,7 @@ export function RunsOn({ missed, children }: { readonly missed: number; readonly
           {alwaysOn?.reachable === true && (
             <>
               {' '}
-              Rules on <b>{alwaysOn.name}</b> run without it.
+              Rules on <b>{alwaysOn.name}</b> do not depend on it.
             </>
           )}
           {alwaysOn?.reachable === false && (
