@@ -103,6 +103,7 @@ export const hints = {
   'stack.planGone': 'Make the plan again: it was too old, or what it rests on has changed.',
   'stack.fileUnchanged': 'Change it in the file of the stack by hand.',
   'stack.blocked': 'Settle what the plan marks as an error first.',
+  'stack.jobRunning': 'Wait for the job to finish, or deploy the plan manually.',
   'stack.revisionNotFound': 'Look at the history again; that revision is no longer kept.',
   'standalone.noCompose':
     'Install Compose on that machine (docker-compose-plugin, or docker-compose), or join it to a swarm.',

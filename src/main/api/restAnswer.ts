@@ -36,6 +36,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   'registry.refused': 400,
   'stack.planGone': 409,
   'stack.blocked': 409,
+  'stack.jobRunning': 409,
   'stack.fileUnchanged': 409,
   'swarm.none': 409,
   'swarm.notManager': 409,

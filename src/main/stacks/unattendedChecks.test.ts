@@ -29,7 +29,12 @@ function plan(wanted: Spec, running: Spec, update: UpdateState, task: Partial<Ta
     Spec: running,
     ...('ReplicatedJob' in running.Mode && { JobStatus: { JobIteration: { Index: 1 } } }),
   })
-  const service = sampleService({ id: 's1', update: { ...sampleService().update, state: update } })
+  const service = sampleService({
+    id: 's1',
+    running: 1,
+    ...('ReplicatedJob' in running.Mode && { mode: { kind: 'replicated-job', total: 1, concurrent: 1 } }),
+    update: { ...sampleService().update, state: update },
+  })
   const state = {
     ...emptyClusterState({ state: 'idle' }),
     services: new Map([['s1', service]]),
@@ -70,42 +75,51 @@ describe('an unchanged job', () => {
   })
 })
 
-describe('after a rollback', () => {
-  const check = (wanted: Spec, deployed: Spec, outcome: Outcome, update: UpdateState) => () => {
-    const planOf = (spec: Spec) => plan(spec, specOf(GOOD), update, { phase: 'failed', image: BROKEN ?? '' })
-    const { wanted: services, digests, items, state } = planOf(wanted)
-    const images = { shop_web: deployed.TaskTemplate.ContainerSpec.Image }
-    const held: HeldPlan = {
-      plan: stackPlan.parse({
-        id: 'p',
-        connectionId: 'c',
-        stack: 'shop',
-        items,
-        findings: [],
-        blocked: false,
-        prune: true,
-        resolveImage: 'always',
-        commands: [],
-        revision: null,
-        asOf: '2026-01-01T00:00:00.000Z',
-      }),
-      swarmId: '',
-      source: revisionFixture(1).document.source,
-      secretFiles: [],
-      networks: [],
-      listedNetworks: [],
-      objects: [],
-      services,
-      removed: [],
-      removedFirst: new Set(),
-      digests,
-    }
-    checkUnattendedPlan(
-      held,
-      revisionFixture(1, { digests: planOf(deployed).digests, images }, outcome),
-      state,
-    )
+const check = (wanted: Spec, deployed: Spec, outcome: Outcome, update: UpdateState) => () => {
+  const planOf = (spec: Spec) =>
+    plan(spec, specOf(GOOD, { isJob: 'ReplicatedJob' in spec.Mode }), update, {
+      phase: 'failed',
+      image: BROKEN ?? '',
+    })
+  const { wanted: services, digests, items, state } = planOf(wanted)
+  const images = { shop_web: deployed.TaskTemplate.ContainerSpec.Image }
+  const held: HeldPlan = {
+    plan: stackPlan.parse({
+      id: 'p',
+      connectionId: 'c',
+      stack: 'shop',
+      items,
+      findings: [],
+      blocked: false,
+      prune: true,
+      resolveImage: 'always',
+      commands: [],
+      revision: null,
+      asOf: '2026-01-01T00:00:00.000Z',
+    }),
+    swarmId: '',
+    source: revisionFixture(1).document.source,
+    secretFiles: [],
+    networks: [],
+    listedNetworks: [],
+    objects: [],
+    services,
+    removed: [],
+    removedFirst: new Set(),
+    digests,
   }
+  checkUnattendedPlan(held, revisionFixture(1, { digests: planOf(deployed).digests, images }, outcome), state)
+}
+
+it('a running job is stopped only by a commit that changes it', () => {
+  const job = (image?: string, env = 'A=1') => specOf(image, { env, isJob: true })
+  expect(check(job(FIXED), job(GOOD), 'converged', 'none')).toThrow(
+    expect.objectContaining({ code: 'stack.jobRunning' }),
+  )
+  expect(check(job(GOOD, 'A=2'), job(GOOD), 'converged', 'none')).not.toThrow()
+})
+
+describe('after a rollback', () => {
   const badSetting = specOf(GOOD, { env: 'A=bad' })
 
   it.each([

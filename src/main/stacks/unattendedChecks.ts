@@ -1,6 +1,7 @@
 // The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
 import { AppError } from '../../shared/errors.ts'
 import { stable } from '../../shared/json.ts'
+import { runsToCompletion } from '../../shared/model/service.ts'
 import { listed } from '../actions/consequence.ts'
 import { imageOf } from '../compose/convert/updateSpec.ts'
 import type { ClusterState } from '../live/clusterState.ts'
@@ -48,6 +49,15 @@ export function checkUnattendedPlan(
       )
     const upgrade = live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)
     if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    const current = state.services.get(live?.id ?? '')
+    const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
+    // A commit that changes the job itself may be the fix for a run that hangs.
+    const isUnrelated = settingsOf(held.digests[name]) === settingsOf(last.document.digests[name])
+    if (service.changes && isJobRunning && isUnrelated)
+      throw new AppError(
+        'stack.jobRunning',
+        `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
+      )
     if (repeatsRollback(service, held.digests[name], last, state))
       throw heldBack(
         plan.stack,
