@@ -71,6 +71,7 @@ export function ActionPicker(props: ActionPickerProps) {
         data-autofocus
         autoFocus={isForExistingRule}
         data={groups}
+        openOnFocus={false}
         maxDropdownHeight={340}
         value={label}
         allowDeselect={false}

@@ -133,6 +133,14 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     formRef.current?.querySelector<HTMLElement>(focusNext.current)?.focus()
     focusNext.current = null
   })
+  // The schedule is parsed after a pause in typing. A submit before that waits for the result.
+  const isParsing = trigger === 'schedule' && read.when === null && read.error === null
+  const submitsWhenParsed = useRef(false)
+  useEffect(() => {
+    if (isParsing || !submitsWhenParsed.current) return
+    submitsWhenParsed.current = false
+    formRef.current?.requestSubmit()
+  }, [isParsing])
   const isDirty =
     name !== rule.name ||
     overlap !== rule.overlap ||
@@ -214,8 +222,6 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   const otherError = remove.error === null ? (isAtField ? null : refusal) : errorData(remove.error)
   const actionsError =
     listError ?? (refusedField === 'actions' && refusedAction === undefined ? refusalText : undefined)
-  // The schedule is parsed after a pause in typing.
-  const isParsing = trigger === 'schedule' && read.when === null && read.error === null
   const showFirstError = () => {
     const field = formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"], [role="alert"]')
     field?.scrollIntoView({ block: 'center' })
@@ -223,13 +229,21 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   }
   const submit = (event: FormEvent) => {
     event.preventDefault()
+    submitsWhenParsed.current = isParsing
+    if (isParsing) return
     setSubmitted(true)
     if (read.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
       save.mutate(read.when, { onError: () => requestAnimationFrame(showFirstError) })
     else requestAnimationFrame(showFirstError)
   }
   return (
-    <form className={`${form.form} ${classes.editor}`} onSubmit={submit} noValidate ref={formRef}>
+    <form
+      className={`${form.form} ${classes.editor}`}
+      onSubmit={submit}
+      onChange={() => (submitsWhenParsed.current = false)}
+      noValidate
+      ref={formRef}
+    >
       <TextInput
         label="Name"
         value={name}
@@ -338,7 +352,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
         <Button variant="default" size="md" onClick={control.close}>
           Cancel
         </Button>
-        <Button type="submit" size="md" disabled={isParsing} loading={save.isPending}>
+        <Button type="submit" size="md" loading={save.isPending}>
           {rule.id === undefined ? 'Create rule' : 'Save'}
         </Button>
       </div>

@@ -142,6 +142,19 @@ describe('the rule editor', () => {
     expect(changes()).toEqual([{ id: 'r1', to: { name: 'Daily' } }])
   })
 
+  it('saves a corrected schedule on Enter, without waiting for it to be parsed', async () => {
+    const readSchedule = ({ schedule }: { schedule: string }) =>
+      schedule === 'whenever'
+        ? Promise.reject(new AppError('input.invalid', 'Not understood.'))
+        : { ...when, words: schedule, next: [] }
+    const changes = await edit({}, { 'automation.readSchedule': readSchedule })
+    await fill('Schedule', 'whenever')
+    await screen.findByText(/^Not understood/)
+    await fill('Schedule', 'hourly')
+    await user.keyboard('{Enter}')
+    await waitFor(() => expect(changes()).toMatchObject([{ to: { when: { words: 'hourly' } } }]))
+  })
+
   it('changes the time zone, the services and the replicas, also without a preview', async () => {
     const unreachable = () => Promise.reject(new AppError('connection.notConnected', 'Not connected.'))
     const changes = await edit({}, { 'actions.preview': unreachable })
@@ -160,7 +173,7 @@ describe('the rule editor', () => {
   it('adds and removes actions, and keeps the draft on Escape', async () => {
     const changes = await edit()
     await press('Add action…')
-    await user.keyboard('{Escape}{Escape}')
+    await user.keyboard('{Escape}')
     await press('Add action…')
     await choose('What it does', 'Pull an image')
     await press('Next')

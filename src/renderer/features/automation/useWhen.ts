@@ -70,6 +70,7 @@ export function useWhen(before?: AutomationRule['when']): WhenRead {
     change: (part) => setTyped((now) => ({ ...now, ...part })),
     when: readWhen(),
     next: typed.kind === 'schedule' ? next : [],
-    error: typed.kind === 'schedule' && read.error !== null ? errorData(read.error) : null,
+    error:
+      typed.kind === 'schedule' && text === typed.text && read.error !== null ? errorData(read.error) : null,
   }
 }
