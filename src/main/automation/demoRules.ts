@@ -94,9 +94,10 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
 
   const start = (connectionId: string) => {
-    const { endpoint, readOnly } = clusters.connection(connectionId)
+    const connection = clusters.all().find(({ id }) => id === connectionId)
     // The samples name services of the standard demo.
-    const hasSamples = endpoint.kind === 'demo' && endpoint.services === 12 && !readOnly
+    const hasSamples =
+      connection?.endpoint.kind === 'demo' && connection.endpoint.services === 12 && !connection.readOnly
     if (!hasSamples || deps.worksInBackground !== true || isClosed) return undefined
     if (!started.has(connectionId)) {
       const created = create(connectionId).catch(report)
