@@ -50,7 +50,11 @@ export function withEarlierVariables(
  * is lost; of a revision that is gone, one that has no value.
  * @param asked names that the files take values of
  */
-export function refuseLost(lost: LostVariables, asked: ReadonlySet<string>, { variables }: StackCheck): void {
+export function refuseLost(
+  lost: LostVariables,
+  asked: ReadonlySet<string>,
+  { variables }: Pick<StackCheck, 'variables'>,
+): void {
   const names =
     lost.revision === null
       ? variables.flatMap(({ name, from }) => (from === 'missing' ? [name] : []))

@@ -10,7 +10,7 @@ import { askedFor, compareRequests } from './compareRevisions.ts'
 import { driftOfStack } from './driftOfStack.ts'
 import { itemsWithout, secretValues, textWithout } from './filledIn.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { withEarlierVariables, withOrigin } from './earlierVariables.ts'
+import { refuseLost, withEarlierVariables, withOrigin } from './earlierVariables.ts'
 import { keptRevision, planRevision, sourceThen } from './planRevision.ts'
 import { invalidFiles, planSource, type PlanSurroundings } from './planSource.ts'
 import type { BranchChanges } from './branchChanges.ts'
@@ -130,11 +130,15 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }:
       const before = await lastDeployed(ask.connectionId, ask.stack, signal)
       if (before?.template === undefined) return { source: await newestSource(surroundings, ask, signal) }
       const { template } = before
+      const earlier = withEarlierVariables(before, stacks)
+      // The template would generate a new password in place of a lost one, which the stack's database does not know.
+      if (earlier.lost !== null && earlier.lost.revision !== null)
+        refuseLost(earlier.lost, new Set(earlier.lost.names), { variables: [] })
       const source = await newestOfTemplate(
         await shelf.find(template),
         { ...before, template },
         ask.stack,
-        withEarlierVariables(before, stacks).source.env,
+        earlier.source.env,
         await shelf.ground(ask.connectionId, ask.stack, template.answers.domain, signal),
         stacks.git,
         signal,

@@ -136,7 +136,7 @@ export const stacksContract = {
   /**
    * The files of the newest commit, or of the newest version of its template, with what was changed of them here since they came from there. Secrets and configs that hold
    * something else now have a new name. With `from`, they are read from another repository, branch or path, which the stack follows
-   * once they are deployed. Errors: `git.*`, `input.invalid`.
+   * once they are deployed. Errors: `git.*`, `input.invalid`; `compose.invalid` if the variables of a template's stack are lost.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
     stacks: named('stack'),
