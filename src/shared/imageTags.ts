@@ -24,7 +24,7 @@ const tags = {
   matomo: '5.13.0-apache',
   'miniflux/miniflux': '2.3.3',
   mysql: '8.4.11',
-  'n8nio/n8n': '2.30.4',
+  'n8nio/n8n': '2.30.8',
   nextcloud: '33.0.8-apache',
   nginx: '1.30.4-alpine',
   postgres: '17.11-alpine',

@@ -10,7 +10,7 @@ export const templatesHandlers = (shelf: Shelf, catalogues: Catalogues): Handler
     catalogues.refreshOld(added)
     const templates = [...(await loadBuiltInTemplates()), ...added.flatMap((each) => each.templates)]
     return {
-      templates: templates.map(({ entry }) => entry),
+      templates: templates.flatMap(({ entry, isHidden }) => (isHidden ? [] : [entry])),
       catalogues: added.map((each) => each.catalogue),
     }
   },

@@ -23,8 +23,10 @@ export interface OwnTemplate {
     readonly published?: number
     readonly domain?: 'needed'
   }
-  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag or commit. */
+  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag, commit or package. */
   readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
+  /** Not listed, because its pinned release could not be checked. Deployed stacks and `test:templates` still use it. */
+  readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
   /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
   readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
@@ -43,7 +45,7 @@ const path = 'docker-compose.yml'
 
 export function ownTemplate(definition: OwnTemplate): Template {
   // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
-  const { checkedAgainst: _, firstVisit, openIf, ...template } = definition
+  const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
   const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = toldBy(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
@@ -65,6 +67,7 @@ export function ownTemplate(definition: OwnTemplate): Template {
       creates,
     },
     digest: digestOf(template),
+    isHidden,
     site,
     firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
     make: ({ answers, earlier, address, freePort }: Wish): Made => {

@@ -1,11 +1,12 @@
 // Swarmdeck's own templates with the answers that are proposed: the demo swarm would deploy each as it is.
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { parse } from 'yaml'
 import { pinnedImages } from '../../../shared/imageTags.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { firstVisit, type TemplateAnswers } from '../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../appFixture.ts'
 import { loadStack } from '../../compose/loadStack.ts'
+import * as earlierVariables from '../earlierVariables.ts'
 import { ownTemplates } from './own/index.ts'
 
 let app: TestApp
@@ -170,4 +171,38 @@ it.each([
   const { template: origin } = await fill(id, { values })
   const template = ownTemplates.find(({ entry }) => entry.id === id)
   expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
+})
+
+it('does not list a hidden template, but still fills it in for deployed stacks', async () => {
+  const { templates } = await app.handlers.templates.list(undefined, app.context)
+  const unlisted = ownTemplates.filter(({ entry }) => templates.every(({ id }) => id !== entry.id))
+  expect(unlisted.map(({ entry }) => entry.id)).toEqual(['mealie'])
+  expect((await fill('mealie')).template).toMatchObject({ id: 'mealie' })
+})
+
+it('keeps a generated password in an update, and refuses the update if the password is lost', async () => {
+  const { handlers, context } = app
+  const target = { connectionId, stack: 'blog' }
+  const source = await fill('ghost', { port: 20_082 })
+  const plan = await handlers.stacks.plan({ ...target, source, prune: false, resolveImage: 'never' }, context)
+  await handlers.actions.run(
+    { connectionId, action: { kind: 'stack.deploy', stack: 'blog', plan: plan.id } },
+    context,
+  )
+  await expect
+    .poll(async () => (await handlers.stacks.newestFiles(target, context)).source.env, { timeout: 50_000 })
+    .toEqual({})
+
+  // Without a keychain, a restart loses the variables.
+  const { withEarlierVariables } = earlierVariables
+  const spy = vi
+    .spyOn(earlierVariables, 'withEarlierVariables')
+    .mockImplementation((files, { revisions }) =>
+      withEarlierVariables(files, { revisions, variables: { kept: () => null } }),
+    )
+  onTestFinished(() => spy.mockRestore())
+  await expect(handlers.stacks.newestFiles(target, context)).rejects.toMatchObject({
+    code: 'compose.invalid',
+    message: expect.stringContaining('DB_PASSWORD'),
+  })
 })

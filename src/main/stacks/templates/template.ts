@@ -40,6 +40,8 @@ export interface Template {
   readonly entry: TemplateEntry
   /** Changes with all that the template says. */
   readonly digest: string
+  /** Left out of the list of templates. */
+  readonly isHidden?: boolean
   /** For a deployed stack, which may be more open than `entry.firstVisit` says. */
   readonly firstVisitOf?: (origin: Origin) => FirstVisit
   /** The service and container port of its page. */

@@ -11,7 +11,10 @@ export const ghost = ownTemplate({
   memory: '1 GiB',
   storage: '2 GiB',
   site: { service: 'ghost', port: 2368 },
-  checkedAgainst: [{ repository: 'docker-library/ghost', version: '7edb45d' }],
+  checkedAgainst: [
+    { repository: 'TryGhost/docker-library-ghost', version: '0da6924c7e' },
+    { repository: 'TryGhost/Ghost', version: 'ghost 6.59.0' },
+  ],
   firstVisit: {
     access: 'firstVisitor',
     note: 'Open /ghost right after the deploy and create the owner account. Newsletters and member logins need mail settings in the stack file.',

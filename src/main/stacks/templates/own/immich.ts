@@ -12,7 +12,8 @@ export const immich = ownTemplate({
   storage: '100 GiB or more',
   site: { service: 'immich-server', port: 2283 },
   checkedAgainst: [
-    { repository: 'immich-app/immich', version: '0126ec8f18' },
+    { repository: 'immich-app/immich', version: 'v2.5.6' },
+    { repository: 'immich-app/immich', version: 'server/Dockerfile with base image 202607061334' },
     { repository: 'immich-app/base-images', version: 'ff4be93' },
   ],
   firstVisit: {

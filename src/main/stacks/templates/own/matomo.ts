@@ -11,7 +11,7 @@ export const matomo = ownTemplate({
   memory: '512 MiB',
   storage: '5 GiB',
   site: { service: 'matomo', port: 80, published: 8084 },
-  checkedAgainst: [{ repository: 'matomo-org/docker', version: 'adb618a' }],
+  checkedAgainst: [{ repository: 'matomo-org/docker', version: '901bc242ec' }],
   firstVisit: {
     access: 'firstVisitor',
     note: 'Open it right after the deploy and finish the installer. Its database fields are already filled in.',
@@ -27,7 +27,7 @@ export const matomo = ownTemplate({
     volumes:
       - site:/var/www/html
     healthcheck:
-      # A static file: matomo.php answers 503 until the installer has run.
+      # A static file: matomo.php responds with 503 until the installer has run.
       test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/matomo.js']
       interval: 30s
       timeout: 5s

@@ -11,7 +11,8 @@ export const mealie = ownTemplate({
   memory: '512 MiB',
   storage: '1 GiB',
   site: { service: 'mealie', port: 9000 },
-  checkedAgainst: [{ repository: 'mealie-recipes/mealie', version: '027eaeb596' }],
+  checkedAgainst: [{ repository: 'mealie-recipes/mealie', version: 'v2.0.0' }],
+  isHidden: true,
   firstVisit: {
     access: 'defaultLogin',
     note: 'Log in right after the deploy as changeme@example.com with the password MyPassword, and change both.',

@@ -18,6 +18,7 @@ export const monitoring = ownTemplate({
   checkedAgainst: [
     { repository: 'prometheus/prometheus', version: 'v3.13.2' },
     { repository: 'prometheus/node_exporter', version: 'v1.12.1' },
+    { repository: 'grafana/grafana', version: '7a86cb53b2' },
     { repository: 'grafana/grafana', version: '07754534fb' },
   ],
   firstVisit: {
@@ -72,7 +73,7 @@ export const monitoring = ownTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 5m
 
 volumes:
   prometheus: {}

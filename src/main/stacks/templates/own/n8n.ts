@@ -11,7 +11,7 @@ export const n8n = ownTemplate({
   memory: '512 MiB',
   storage: '1 GiB',
   site: { service: 'n8n', port: 5678, domain: 'needed' },
-  checkedAgainst: [{ repository: 'n8n-io/n8n', version: '003abfdc4f' }],
+  checkedAgainst: [{ repository: 'n8n-io/n8n', version: 'n8n 2.30.8' }],
   firstVisit: {
     access: 'firstVisitor',
     note: 'Open it right after the deploy and create the owner account. Logging in needs HTTPS.',

@@ -15,7 +15,7 @@ export const nextcloud = ownTemplate({
     { name: 'ADMIN_USER', label: 'First login', value: 'admin' },
     { name: 'admin_password', label: 'Password', of: 'password' },
   ],
-  checkedAgainst: [{ repository: 'nextcloud/docker', version: '4de1eed6' }],
+  checkedAgainst: [{ repository: 'nextcloud/docker', version: '40916c0cb9' }],
   firstVisit: {
     access: 'login',
     note: 'Log in with the user name and password that were set when the stack was created. The first start takes a few minutes.',

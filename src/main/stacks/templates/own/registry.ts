@@ -26,6 +26,8 @@ export const registry = ownTemplate({
     image: ${pinnedImage('registry')}
     environment:
       REGISTRY_STORAGE_DELETE_ENABLED: 'true'
+      # Otherwise the registry keeps trying to send traces to localhost.
+      OTEL_TRACES_EXPORTER: none
     secrets: [htpasswd]
     volumes:
       - images:/var/lib/registry

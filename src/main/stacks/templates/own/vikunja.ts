@@ -12,9 +12,10 @@ export const vikunja = ownTemplate({
   storage: '1 GiB',
   site: { service: 'vikunja', port: 3456 },
   checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
+  // The compose file leaves registration unset, so that an update never overwrites a stack's own setting.
   firstVisit: {
     access: 'open',
-    note: 'Anyone can register. Create your accounts, then set VIKUNJA_SERVICE_ENABLEREGISTRATION to false in the stack file and deploy again.',
+    note: 'Anyone can register. Create your accounts, then add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the environment of the vikunja service in the stack file and deploy again.',
   },
   compose: `services:
   vikunja:
@@ -24,7 +25,6 @@ export const vikunja = ownTemplate({
     environment:
       VIKUNJA_SERVICE_PUBLICURL: $SITE_URL
       VIKUNJA_SERVICE_SECRET_FILE: /run/secrets/service_secret
-      VIKUNJA_SERVICE_ENABLEREGISTRATION: 'true'
       VIKUNJA_DATABASE_TYPE: postgres
       VIKUNJA_DATABASE_HOST: db
       VIKUNJA_DATABASE_DATABASE: vikunja
