@@ -3,7 +3,8 @@ import type { Service } from '../../shared/model/service.ts'
 import * as raw from '../live/rawService.ts'
 import { sampleService } from '../live/samples.ts'
 import { engineAt } from '../engine/engineStandIn.ts'
-import { findCronjobLabels, proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
+import { findCronjobLabels } from '../stacks/findOthers.ts'
+import { proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
 
 const cronjob = (schedule: string, labels: Service['labels'] = {}, more: Partial<Service> = {}): Service =>
   sampleService({

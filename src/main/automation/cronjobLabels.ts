@@ -1,10 +1,13 @@
 // Turns the `swarm.cronjob.*` labels of services into proposals for rules.
 import { AppError } from '../../shared/errors.ts'
-import { at, textOf, type Json } from '../../shared/json.ts'
 import type { AutomationRule } from '../../shared/model/automation.ts'
-import type { CronjobProposal, CronjobProposals } from '../../shared/model/cronjob.ts'
+import {
+  findSchedulers,
+  isTrueLabel,
+  type CronjobProposal,
+  type CronjobProposals,
+} from '../../shared/model/cronjob.ts'
 import { runsToCompletion, type Service } from '../../shared/model/service.ts'
-import type { PlanFinding } from '../../shared/model/stack.ts'
 import { listed } from '../actions/consequence.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ClusterState } from '../live/clusterState.ts'
@@ -13,15 +16,8 @@ import { readSchedule } from './readSchedule.ts'
 
 type LabeledService = Pick<Service, 'name' | 'labels' | 'mode' | 'restart'>
 
-/** The spellings that Go's ParseBool accepts. */
-const isTrue = (value: string | undefined): boolean => /^(?:1|t|T|true|True|TRUE)$/.test(value ?? '')
-
 const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
-  isTrue(labels['swarm.cronjob.enable'])
-
-/** The services that run swarm-cronjob itself, from any registry. */
-const findSchedulers = <T extends Pick<Service, 'image' | 'desired'>>(services: Iterable<T>): T[] =>
-  [...services].filter(({ image, desired }) => desired > 0 && /(?:^|\/)swarm-cronjob(?:[:@]|$)/.test(image))
+  isTrueLabel(labels['swarm.cronjob.enable'])
 
 const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
   `swarm-cronjob still runs as ${listed(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
@@ -55,31 +51,6 @@ export async function proposeCronjobRules(
   }
 }
 
-/** For the plan of a stack: the labels alone schedule nothing unless swarm-cronjob runs or is part of the stack. */
-export function findCronjobLabels(
-  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
-  { services }: Pick<ClusterState, 'services'>,
-): PlanFinding[] {
-  const jobs = wanted.filter(({ spec }) => isTrue(textOf(at(spec, 'Labels', 'swarm.cronjob.enable'))))
-  const [first] = jobs
-  if (first === undefined) return []
-  const added = wanted.map(({ spec }) => ({
-    image: textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
-    desired: 1,
-  }))
-  if (findSchedulers([...services.values(), ...added]).length > 0) return []
-  return [
-    {
-      severity: 'note',
-      code: 'plan.cronjobLabels',
-      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${listed(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
-      hint: 'After the deploy, create rules from the labels on the Automation page.',
-      item: first.name,
-      place: null,
-    },
-  ]
-}
-
 async function readTimeZone(engine: Engine, serviceId: string, signal: AbortSignal): Promise<string> {
   const { Spec } = await readService(engine, serviceId, signal)
   const variable = Spec.TaskTemplate.ContainerSpec?.Env?.findLast((each) => each.startsWith('TZ='))
@@ -103,7 +74,7 @@ export function proposeRule(service: LabeledService, defaultTimeZone: string): C
       when: { kind: 'schedule', ...schedule, catchUp: false },
       actions: [{ kind: 'service.restart', service: name }],
       // Without skip-running, swarm-cronjob stops the running task. A rule never does, so it waits instead.
-      overlap: isTrue(labels['swarm.cronjob.skip-running']) ? 'skip' : 'wait',
+      overlap: isTrueLabel(labels['swarm.cronjob.skip-running']) ? 'skip' : 'wait',
     }
     return { service: name, label, rule, problem: null }
   } catch (error) {

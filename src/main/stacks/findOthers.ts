@@ -1,4 +1,5 @@
 // Names that the engine refuses, modes that cannot change, paths of nodes, images nobody could look up, what was changed by hand.
+import { findSchedulers, isTrueLabel } from '../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../shared/model/stack.ts'
 import type { StackRequests } from '../compose/stackRequests.ts'
 import type { ResolvedImage } from '../images/resolveImage.ts'
@@ -12,7 +13,7 @@ import { meshCause, meshRemedy, withoutMesh } from '../live/routingMesh.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import type { PublishedPort } from '../services/findPorts.ts'
 import type { WantedService } from './heldPlans.ts'
-import { at, listOf, numberOf, recordOf, textOf } from '../../shared/json.ts'
+import { at, listOf, numberOf, recordOf, textOf, type Json } from '../../shared/json.ts'
 import { ownLoginOf } from './keepsLogin.ts'
 import type { StandingDeploys } from './standingDeploys.ts'
 
@@ -245,5 +246,30 @@ export function findLeftOver(stays: readonly string[], prune: boolean): PlanFind
       `${listed(stays)} ${stays.length === 1 ? 'is' : 'are'} of this stack and not in the file; ${stays.length === 1 ? 'it stays' : 'they stay'}.`,
       'Prune to remove what the file no longer names.',
     ),
+  ]
+}
+
+/** The labels of swarm-cronjob schedule nothing unless it runs or is part of the stack. */
+export function findCronjobLabels(
+  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  { services }: Pick<ClusterState, 'services'>,
+): PlanFinding[] {
+  const jobs = wanted.filter(({ spec }) => isTrueLabel(textOf(at(spec, 'Labels', 'swarm.cronjob.enable'))))
+  const [first] = jobs
+  if (first === undefined) return []
+  const added = wanted.map(({ spec }) => ({
+    image: textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    desired: 1,
+  }))
+  if (findSchedulers([...services.values(), ...added]).length > 0) return []
+  return [
+    {
+      severity: 'note',
+      code: 'plan.cronjobLabels',
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${listed(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
+      hint: 'After the deploy, create rules from the labels on the Automation page.',
+      item: first.name,
+      place: null,
+    },
   ]
 }

@@ -18,6 +18,7 @@ import { keyIn } from './declaredPlaces.ts'
 import { findHeldPorts } from './findHeldPorts.ts'
 import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
 import {
+  findCronjobLabels,
   findBinds,
   findDrift,
   findForeign,
@@ -184,6 +185,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     ...findSharedNames(wanted, stack, live),
     ...passwords.findings,
     ...findHiddenDatabaseMounts(wanted),
+    ...findCronjobLabels(wanted, state),
     ...mounted.findings,
     ...(goesBackTo === undefined ? [] : findMovedTags(goesBackTo, requests.services, services.digests)),
     ...volumes.findings,

@@ -113,7 +113,7 @@ it('says beforehand what stays, and counts it among nothing that goes', async ()
   const { texts } = await preview(await swarm(['mail_web']))
   expect(texts).toEqual(
     expect.arrayContaining([
-      '1 secret, 1 config and 1 network of the stack go too.',
+      '1 secret, 1 config and 1 network of the stack are removed too.',
       'The value of 1 secret is lost.',
       'Secret shop_key stays: mail_web uses it.',
       'Network shop_front stays: mail_web uses it.',

@@ -71,7 +71,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${listed(others)} of the stack go too.`,
+              `${listed(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
               names([...secrets, ...configs, ...networks]),
             ),
           ]),

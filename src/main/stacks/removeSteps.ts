@@ -2,6 +2,7 @@
 import { AppError } from '../../shared/errors.ts'
 import { readTasks } from '../actions/readTasks.ts'
 import { removalSighting } from '../actions/followRemoval.ts'
+import { onNodes } from '../actions/troubleInWords.ts'
 import type { Sighting } from '../actions/sighting.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { ActionTools, StepTools } from '../actions/accepted.ts'
@@ -95,7 +96,7 @@ export function awaitingTasks(stack: string, services: readonly LiveService[]): 
           )
           const left = held.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
           total = Math.max(total, left.length)
-          return removalSighting(left.length, total, held.length - left.length)
+          return removalSighting(left.length, total, held.length - left.length, onNodes(left, nodes))
         },
       })
       if (ended === null) return { state: 'stopped' }

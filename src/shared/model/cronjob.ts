@@ -1,6 +1,7 @@
 // Rules that Swarmdeck offers for services with the labels of swarm-cronjob.
 import { z } from 'zod'
 import { automationDraft } from './automation.ts'
+import type { Service } from './service.ts'
 
 export const cronjobProposal = z.object({
   service: z.string(),
@@ -19,3 +20,11 @@ export const cronjobProposals = z.object({
   warning: z.string().nullable(),
 })
 export type CronjobProposals = z.infer<typeof cronjobProposals>
+
+/** The spellings that Go's ParseBool accepts. */
+export const isTrueLabel = (value: string | undefined): boolean =>
+  /^(?:1|t|T|true|True|TRUE)$/.test(value ?? '')
+
+/** The services that run swarm-cronjob itself, from any registry. */
+export const findSchedulers = <T extends Pick<Service, 'image' | 'desired'>>(services: Iterable<T>): T[] =>
+  [...services].filter(({ image, desired }) => desired > 0 && /(?:^|\/)swarm-cronjob(?:[:@]|$)/.test(image))
