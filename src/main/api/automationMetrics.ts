@@ -52,8 +52,8 @@ export const AUTOMATION_GAUGES: readonly Gauge[] = [
   { name: 'rule_enabled', help: 'Whether a rule is enabled.', samples: perRule(({ on }) => Number(on)) },
   {
     name: 'rule_failed',
-    help: 'Whether the last run of a rule failed.',
-    samples: perRule(({ last }) => Number(last?.outcome === 'failed')),
+    help: 'Whether the last finished run of a rule failed.',
+    samples: perRule(({ isFailing }) => Number(isFailing === true)),
   },
   {
     name: 'rule_blocked',

@@ -191,9 +191,12 @@ async function readTrigger(
   }
   const before = current?.kind === 'schedule' ? current : undefined
   const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body
-  if (body.schedule === undefined) return before && { ...before, timeZone, catchUp }
+  // The start of an interval is a local date, so it has to be read again in another time zone.
+  const movesInterval = before?.interval !== undefined && timeZone !== before.timeZone
+  const text = body.schedule ?? (movesInterval ? before.words : undefined)
+  if (text === undefined) return before && { ...before, timeZone, catchUp }
   const { next: _, ...schedule } = await client.automation.readSchedule(
-    { schedule: body.schedule, timeZone },
+    { schedule: text, timeZone },
     { signal },
   )
   return { kind: 'schedule', ...schedule, catchUp, ...(before?.once === true && { once: true }) }

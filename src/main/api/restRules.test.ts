@@ -123,6 +123,16 @@ it('PATCH changes each setting of a trigger and keeps the others', async () => {
   expect(await whenAfter({ commits: true, actions })).toEqual({ kind: 'commit' })
 })
 
+it('PATCH keeps the start date of an interval in another time zone', async () => {
+  const rule = await add({
+    schedule: 'every other monday at 3 starting 2026-01-05',
+    timeZone: 'Europe/Berlin',
+  })
+  expect(await request('PATCH', rule, { timeZone: 'America/New_York' })).toMatchObject(
+    withData({ when: { interval: { start: '2026-01-05T08:00:00.000Z' } }, nextAt: expect.any(String) }),
+  )
+})
+
 it('POST adds a load rule', async () => {
   const load = { service: 'shop_web', target: 60, min: 2, max: 5 }
   expect(await request('POST', '', { name: 'Autoscale', on: false, load })).toMatchObject({

@@ -125,10 +125,14 @@ export class Automation {
   }
 
   stateOf({ rule, nextAt }: KeptRule): AutomationState {
+    const { book } = this.#deps
+    const last = book.latest(rule.id)
+    const result = last?.outcome === 'running' || last?.outcome === 'missed' ? book.lastResult(rule.id) : last
     return {
       ...rule,
       nextAt: rule.on && rule.when.kind === 'schedule' ? (nextAt?.toISOString() ?? null) : null,
-      last: this.#deps.book.latest(rule.id),
+      last,
+      isFailing: result?.outcome === 'failed',
     }
   }
 

@@ -1,5 +1,5 @@
 // Rules and their runs in the database, where the desktop and the browser host both find them.
-import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { z } from 'zod'
 import {
   automationRule,
@@ -31,7 +31,8 @@ export interface AutomationBook {
   note(id: string, problem: AutomationRule['problem']): void
   /** Notes a run and when the rule is due next or which alerts it has answered, all or nothing: what was begun is never begun again. */
   begin(rule: AutomationRule, reason: Reason, nextAt: Date | null, ended?: Outcome): number
-  end(runId: number, outcome: Outcome): void
+  /** Needs the rule's id too, because SQLite reuses the ids of runs that were removed with their rule. */
+  end(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: Outcome): void
   /** Newest first. */
   runs(connectionId: string, most: number, ruleId?: string): AutomationRun[]
   /** The latest runs of these rules, newest first. */
@@ -48,10 +49,11 @@ export interface AutomationBook {
   endLeftovers(outcome: Outcome): void
 }
 
-/** Of each rule. */
+/** For each rule. A run in progress and the last result are kept even if they are older. */
 export const mostRuns = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
+const runFields = z.looseObject({})
 const runRow = z.object({
   id: z.number(),
   rule_id: z.string(),
@@ -60,6 +62,8 @@ const runRow = z.object({
   ended_at: z.string().nullable(),
   document: z.string(),
 })
+
+const HAS_RESULT = "document ->> 'outcome' IN ('done', 'failed')"
 
 /** Runs stored by earlier releases have only `why`. These values are frozen, whatever newer runs say. */
 function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
@@ -71,12 +75,18 @@ function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun[
 
 export function automationBook(database: DatabaseSync, lives?: (pid: number) => boolean): AutomationBook {
   const own = thisProgram()
+  // The same few queries run for every rule every two seconds.
+  const statements = new Map<string, StatementSync>()
+  const prepare = (sql: string): StatementSync => {
+    const statement = statements.get(sql) ?? database.prepare(sql)
+    statements.set(sql, statement)
+    return statement
+  }
   const write = (about: string, sql: string, ...values: SQLInputValue[]): number =>
-    inStore(about, () => Number(database.prepare(sql).run(...values).lastInsertRowid))
+    inStore(about, () => Number(prepare(sql).run(...values).lastInsertRowid))
   const rules = (where: string, ...values: SQLInputValue[]): KeptRule[] =>
     inStore('read the rules', () =>
-      database
-        .prepare(`SELECT next_at, document FROM automation_rules WHERE ${where}`)
+      prepare(`SELECT next_at, document FROM automation_rules WHERE ${where}`)
         .all(...values)
         .flatMap((each) => {
           const { next_at: nextAt, document } = ruleRow.parse(each)
@@ -87,10 +97,10 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
     )
   const runs = (where: string, ...values: SQLInputValue[]) =>
     inStore('read the runs of rules', () =>
-      database
-        .prepare(
-          `SELECT automation_runs.* FROM automation_runs JOIN automation_rules ON rule_id = automation_rules.id WHERE ${where}`,
-        )
+      // Sorts and limits the ids alone, because the documents can hold long output.
+      prepare(
+        `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
+      )
         .all(...values)
         .flatMap((each) => {
           const {
@@ -101,7 +111,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
             ended_at: endedAt,
             document,
           } = runRow.parse(each)
-          const fields = z.looseObject({}).parse(JSON.parse(document))
+          const fields = runFields.parse(JSON.parse(document))
           const { data } = automationRun.safeParse({
             trigger: legacyTrigger(fields),
             ...fields,
@@ -113,13 +123,14 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
           return data === undefined ? [] : [{ run: data, program }]
         }),
     )
-  const end = (runId: number, outcome: Outcome): void =>
+  const end: AutomationBook['end'] = ({ id, ruleId }, outcome) =>
     void write(
       'end a run',
-      'UPDATE automation_runs SET ended_at = ?, document = json_patch(document, ?) WHERE id = ?',
+      'UPDATE automation_runs SET ended_at = ?, document = json_patch(document, ?) WHERE id = ? AND rule_id = ?',
       new Date().toISOString(),
       JSON.stringify(outcome),
-      runId,
+      id,
+      ruleId,
     )
   return {
     rules: (connectionId) =>
@@ -173,8 +184,9 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
           )
           write(
             'forget old runs',
-            `DELETE FROM automation_runs WHERE rule_id = ?1 AND id NOT IN
-             (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${mostRuns})`,
+            `DELETE FROM automation_runs WHERE rule_id = ?1 AND ended_at IS NOT NULL
+             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${mostRuns})
+             AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ?1 AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,
             rule.id,
           )
           database.exec('COMMIT')
@@ -187,27 +199,22 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
     end,
     runs: (connectionId, most, ruleId) =>
       runs(
-        'connection_id = ? AND rule_id = coalesce(?, rule_id) ORDER BY automation_runs.id DESC LIMIT ?',
+        'rule_id IN (SELECT id FROM automation_rules WHERE connection_id = ? AND id = coalesce(?, id)) ORDER BY id DESC LIMIT ?',
         connectionId,
         ruleId ?? null,
         most,
       ).map(({ run }) => run),
     runsOf: (ruleIds, limit) =>
       runs(
-        'rule_id IN (SELECT value FROM json_each(?)) ORDER BY automation_runs.id DESC LIMIT ?',
+        'rule_id IN (SELECT value FROM json_each(?)) ORDER BY id DESC LIMIT ?',
         JSON.stringify(ruleIds),
         limit,
       ).map(({ run }) => run),
     lastResult: (ruleId) =>
-      runs(
-        "rule_id = ? AND automation_runs.document ->> 'outcome' IN ('done', 'failed') ORDER BY automation_runs.id DESC LIMIT 1",
-        ruleId,
-      )[0]?.run ?? null,
+      runs(`rule_id = ? AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1`, ruleId)[0]?.run ?? null,
     latest: (ruleId) =>
-      runs(
-        "rule_id = ? AND automation_runs.document ->> 'outcome' <> 'skipped' ORDER BY automation_runs.id DESC LIMIT 1",
-        ruleId,
-      )[0]?.run ?? null,
+      runs("rule_id = ? AND document ->> 'outcome' <> 'skipped' ORDER BY id DESC LIMIT 1", ruleId)[0]?.run ??
+      null,
     isRunning: (ruleId) => runs('rule_id = ? AND ended_at IS NULL', ruleId).length > 0,
     followingLabels: () =>
       inStore(
@@ -230,7 +237,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
       ),
     endLeftovers: (outcome) => {
       for (const { run, program } of runs('ended_at IS NULL'))
-        if (isGone({ program, at: run.beganAt }, own, lives)) end(run.id, outcome)
+        if (isGone({ program, at: run.beganAt }, own, lives)) end(run, outcome)
     },
   }
 }

@@ -26,7 +26,7 @@ interface Parts {
   readonly book: AutomationBook
 }
 
-/** What a rule does is written down as done by `a rule`: these entries say who made it do so. */
+/** The audit log lists a rule's actions under the user `a rule`. These entries name the person behind the rule. */
 export function recordRuleChange(
   { clusters, audit }: Pick<Parts, 'clusters' | 'audit'>,
   { user: who, via }: Caller,
@@ -125,7 +125,7 @@ export function automationHandlers(
 }
 
 /**
- * Editing, enabling or running a rule needs the same access as creating it. The contract cannot check that, because the
+ * Changing what a rule does, enabling it or running it needs the same access as creating it. The contract cannot check that, because the
  * request contains only the rule's id.
  */
 async function authorize(

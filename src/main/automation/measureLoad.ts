@@ -3,7 +3,7 @@ import type { ByLoad } from '../../shared/model/automation.ts'
 import { isLive } from '../../shared/model/connection.ts'
 import { oldMs, shareOf } from '../alerts/observe.ts'
 import type { Clusters } from '../live/clusters.ts'
-import type { Metrics } from '../metrics/metrics.ts'
+import type { Measured } from '../metrics/clusterMeter.ts'
 import { roomFor } from '../services/roomFor.ts'
 import type { Load, Problem } from './deps.ts'
 import { findService } from './findService.ts'
@@ -11,7 +11,7 @@ import { CLUSTER_UNREACHABLE } from './runner.ts'
 
 interface Sources {
   readonly clusters: Pick<Clusters, 'picture' | 'completePicture'>
-  readonly metrics: Pick<Metrics, 'latest'>
+  readonly metrics: { latest(connectionId: string): Pick<Measured, 'at' | 'tasksOf'> | null }
 }
 
 /** Null if the service is scaled to 0, which a load rule leaves alone. */

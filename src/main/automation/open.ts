@@ -1,9 +1,10 @@
-// Rules: what runs by itself, on a schedule or when an alert begins.
+// Connects the automation rules to clusters, operations, alerts and tokens.
 import { isLive } from '../../shared/model/connection.ts'
 import { highestRole } from '../../shared/access.ts'
 import { roleOf } from '../../shared/actions/index.ts'
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
+import { partsOfRule } from '../../shared/model/automation.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
 import { ruleUser, type Failure } from '../alerts/failures.ts'
@@ -25,7 +26,6 @@ import { jobRuns } from './jobRuns.ts'
 import { labelledIn } from './labelledIn.ts'
 import { measureLoad } from './measureLoad.ts'
 import { previewLoad } from './previewLoad.ts'
-import { partsOfRule } from '../../shared/model/automation.ts'
 import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOwners.ts'
 import { runOperation } from './runOperation.ts'
 

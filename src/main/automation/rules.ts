@@ -15,6 +15,7 @@ import { ignoringPastAlerts } from './alertTrigger.ts'
 import type { KeptRule } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
 import { withImageMemory } from './imageRuns.ts'
+import { invalidSchedule } from './parseSchedule.ts'
 import { nextOf } from './readSchedule.ts'
 
 export class Rules {
@@ -125,8 +126,9 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw new AppError('input.invalid', 'A load rule needs exactly one action, which scales a service.', {
       field: 'actions',
     })
-  // Throws for an invalid expression or time zone, which a disabled rule would otherwise keep until it is enabled.
-  if (when.kind === 'schedule') nextOf(when, new Date())
+  // `nextOf` also throws for an invalid expression or time zone.
+  if (when.kind === 'schedule' && nextOf(when, new Date()) === null)
+    throw invalidSchedule('This date never comes.')
 }
 
 /** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */

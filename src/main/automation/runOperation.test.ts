@@ -70,7 +70,7 @@ it.each([
   })
 })
 
-it('lets a job run silently for a day, and stops it when the run is cancelled', async () => {
+it('lets a job run silently for a day, and stops it when the run is canceled', async () => {
   const { result, detach, update, cancellation } = start({ kind: 'service.restart', service: 'job' })
   await vi.advanceTimersByTimeAsync(24 * 60 * MINUTE_MS)
   expect(detach).not.toHaveBeenCalled()

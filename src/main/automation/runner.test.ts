@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Action } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { AutomationDraft } from '../../shared/model/automation.ts'
+import { mostRuns } from './automationBook.ts'
 import { testAutomation, testCaller } from './automationFixture.ts'
 import type { Load, Problem } from './deps.ts'
 import { assignLegacyOwners } from './ruleOwners.ts'
@@ -155,17 +156,73 @@ describe('waits', () => {
   })
 })
 
+describe('recording runs', () => {
+  it('keeps a long run and its result, however many runs are skipped meanwhile', async () => {
+    const { add, checkAfter, started, finish, alerts, book, database } = await setup()
+    database.exec('PRAGMA synchronous = OFF')
+    const { id } = add({ when: { ...hourly, cron: '* * * * *' } })
+    for (let minute = 0; minute < mostRuns + 5; minute += 1) checkAfter(1)
+    expect(started).toHaveLength(1)
+    await finish({ state: 'failed' })
+    checkAfter(1)
+    expect(alerts()).toEqual([id])
+    expect(book.runsOf([id], 2 * mostRuns)).toHaveLength(mostRuns + 1)
+  })
+
+  it('does not record the result of a removed rule in the run that reuses its id', async () => {
+    const { add, deps, automation, book } = await setup()
+    const runner = new Runner(deps)
+    const removed = add()
+    const runId = runner.start(removed, { trigger: 'manual', why: 'by hand' }, null)
+    automation.rules.remove(removed.id)
+    const { id } = add()
+    expect(automation.runNow(id).id).toBe(runId)
+    await runner.cancel(removed.id, 'Stopped')
+    expect(book.latest(id)?.outcome).toBe('running')
+  })
+
+  it('saves a result again if the database was not writable', async () => {
+    vi.useFakeTimers({ toFake: ['Date', 'setTimeout'] })
+    const { add, automation, database, finish, book } = await setup()
+    const { id } = add()
+    automation.runNow(id)
+    database.exec('PRAGMA query_only = ON')
+    await finish()
+    database.exec('PRAGMA query_only = OFF')
+    expect(book.isRunning(id)).toBe(true)
+    vi.advanceTimersByTime(MINUTE_MS)
+    expect(book.latest(id)?.outcome).toBe('done')
+  })
+})
+
+it('fails a commit whose deploy started and then met a conflict', async () => {
+  const { add, automation, finish, alerts } = await setup()
+  const { id } = add({ when: { kind: 'commit' }, actions: [{ kind: 'stack.deployNewest', stack: 'shop' }] })
+  automation.runNow(id)
+  await finish({ state: 'failed', error: new AppError('engine.conflict', 'The secret differs.').toData() })
+  expect(alerts()).toEqual([id])
+})
+
+it('refuses a schedule that is never due', async () => {
+  const { add } = await setup()
+  const everyOtherSunday = { unit: 'days', count: 14, start: '2026-05-03T03:00:00.000Z' } as const
+  expect(() => add({ when: { ...hourly, cron: '0 3 * * 1', interval: everyOtherSunday } })).toThrow(
+    expect.objectContaining({ code: 'input.invalid' }),
+  )
+})
+
 it('keeps the alert of a failed run while the next run is in progress', async () => {
-  const { add, checkAfter, finish, alerts, book } = await setup()
+  const { add, checkAfter, finish, alerts, book, automation } = await setup()
   const { id } = add()
   checkAfter(1)
   const error = new AppError('operation.failed', 'It exited.', { details: { exitCode: 3 } }).toData()
   await finish({ state: 'failed', error })
   expect(book.latest(id)).toMatchObject({ code: 'actionFailed', exitCode: 3 })
   checkAfter(60)
-  expect(alerts()).toEqual([id])
+  const isFailing = () => automation.stateOf(automation.rules.get(id)).isFailing
+  expect([alerts(), isFailing()]).toEqual([[id], true])
   await finish()
-  expect(alerts()).toEqual([])
+  expect([alerts(), isFailing()]).toEqual([[], false])
 })
 
 it('alerts at once if the alert that a rule waits for was removed', async () => {

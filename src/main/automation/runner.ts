@@ -9,6 +9,7 @@ import type { AutomationDeps, Problem } from './deps.ts'
 
 const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
+const RECORD_RETRY_DELAY_MS = 30_000
 
 /** These errors repeat until somebody changes the files or deploys them manually, so the commit is not retried. */
 const PERMANENT_ERRORS = new Set<ErrorCode>([
@@ -110,17 +111,17 @@ export class Runner {
 
   /** Without this problem, a job that never finishes would make the rule skip every run unnoticed. */
   skipping(rule: AutomationRule): Problem | null {
-    const [last] = this.#deps.book.runsOf([rule.id], 1)
-    if (last?.code !== 'overlap' || !this.isBusy(rule)) return null
+    if (!this.isBusy(rule) || this.#deps.book.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
     return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
   }
 
   /** A job whose node is down waits for that node, and so does its run. */
   stall({ id, connectionId, actions }: AutomationRule): Problem | null {
     const { book, isLive, stalled } = this.#deps
-    if (!isLive(connectionId) || !book.isRunning(id)) return null
+    if (!isLive(connectionId)) return null
     const [reason] = actions.flatMap((action) => stalled(connectionId, action) ?? [])
-    return reason === undefined ? null : { code: 'jobStalled', text: `The job is stalled. ${reason}` }
+    if (reason === undefined || !book.isRunning(id)) return null
+    return { code: 'jobStalled', text: `The job is stalled. ${reason}` }
   }
 
   close(): void {
@@ -147,17 +148,25 @@ export class Runner {
     }
   }
 
-  #record(runId: number, { id, when }: AutomationRule, result: Outcome): Outcome {
+  #record(runId: number, rule: AutomationRule, result: Outcome): Outcome {
+    this.#active.delete(rule.id)
+    this.#save(runId, rule, result)
+    return result
+  }
+
+  #save(runId: number, rule: AutomationRule, result: Outcome): void {
     const { book, log } = this.#deps
-    this.#active.delete(id)
+    const { id, when } = rule
     try {
-      book.end(runId, result)
+      book.end({ id: runId, ruleId: id }, result)
       if (when.kind === 'schedule' && when.once && result.outcome === 'done') book.remove(id)
     } catch (error) {
       // After the shutdown deadline the database is closed, and the next start records the run.
-      if (!this.#closing.signal.aborted) log('error', 'A run could not be recorded', { error: String(error) })
+      if (this.#closing.signal.aborted) return
+      log('error', 'A run could not be recorded', { error: String(error) })
+      // The disk may be full. Until the result is saved, the rule counts as running and cannot run again.
+      setTimeout(() => this.#save(runId, rule, result), RECORD_RETRY_DELAY_MS).unref()
     }
-    return result
   }
 
   /** An action that fails, times out or is skipped does not keep the later ones from running. */
@@ -209,8 +218,9 @@ export class Runner {
       failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
-    // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time.
-    const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict'
+    // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time. A conflict after the
+    // deploy started is a failure: its revision already holds the commit, so nothing would retry it.
+    const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
     // A deploy that Docker accepted and that then failed would fail again.
     const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
     return {

@@ -21,6 +21,9 @@ export function checkSchedule(
   schedule: Schedule,
   now: Date,
 ): Problem | null {
+  const upcoming = nextOf(schedule, now)
+  // The usual case, which needs no query.
+  if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
   const next = nextOf(schedule, notBeforeLastRun(book, rule, now))
   // If the clock was ahead and has been corrected, the stored time is too far in the future.
   if (nextAt === null || (next !== null && nextAt > next)) {

@@ -163,6 +163,8 @@ export const automationState = automationRule.extend({
   /** Null where it is off, or waits for an alert. */
   nextAt: z.iso.datetime().nullable(),
   last: automationRun.nullable(),
+  /** The last finished run failed. Unlike `last`, this holds while the next run is in progress. */
+  isFailing: z.boolean().optional(),
 })
 export type AutomationState = z.infer<typeof automationState>
 
