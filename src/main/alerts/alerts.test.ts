@@ -280,7 +280,7 @@ async function chat() {
   return { accepted, refuse, host, target: `http://${host}/hooks/sesame` }
 }
 
-it('does not report a node as resolved while it is down again', async () => {
+it.each([false, true])('does not resolve a node while it is down again; muted: %s', async (isMuted) => {
   const { accepted, target } = await chat()
   const { id } = await add({ kind: 'webhook', name: '#ops', target })
   const check = (down: string[], ...minutes: number[]) => {
@@ -294,10 +294,11 @@ it('does not report a node as resolved while it is down again', async () => {
   check(['w2'], 2, 3)
   check(['w1', 'w2'], 3.1, 4.1, 4.5)
   await soon(delivered).toBe(true)
+  if (isMuted) book.mute([book.newestId()], untilOver)
   check(['w1', 'w2'], 6)
   check([], 10, 11)
   await soon(() => accepted.map(({ state }) => state)).toEqual(['firing', 'firing', 'resolved'])
-  expect(accepted[2]).toMatchObject({ total: 3 })
+  expect(accepted[2]).toMatchObject({ total: isMuted ? 2 : 3 })
 })
 
 it('tells a webhook, whose address lies sealed, of one outage with one message, and of its end with one', async () => {

@@ -292,11 +292,14 @@ export class Alerts {
       book.end(alert.id, now, rule?.on === true && !isMuted(alert) && !isOld && !isDowntime)
     }
     if (cluster.demo) return null
-    const loud = [...book.lasting(cluster.id)].flatMap(([key, each]) => {
+    const open = book.lasting(cluster.id)
+    const loud = [...open].flatMap(([key, each]) => {
       const rule = ruleOf(rules, key)
       return rule?.on && !isMuted(each.alert) ? [{ ...each, rule }] : []
     })
-    return { cluster, lasting: loud, ended: book.ended(cluster.id, now) }
+    // A problem that came back is not reported as resolved until it has ended again, even if it is muted.
+    const ended = book.ended(cluster.id, now).filter(({ key }) => !open.has(key))
+    return { cluster, lasting: loud, ended }
   }
 
   /** A channel that cannot be told is an alert itself, for whoever looks here. */

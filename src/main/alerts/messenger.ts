@@ -182,12 +182,8 @@ function dueOf({ cluster, lasting, ended }: ClusterNews, channel: Channel, now: 
       last !== undefined && rule.remindHours > 0 && now - Date.parse(last) >= rule.remindHours * hourMs
     return isDue ? [{ alert, isReminder: true }] : []
   })
-  // A problem that came back is not reported as resolved until it has ended again.
-  const active = new Set(lasting.map(({ key }) => key))
-  const over = ended.flatMap(({ key, alert, told }) =>
-    told[channel.id] === undefined || active.has(key) || isQuiet(channel.quiet, alert, now)
-      ? []
-      : [{ alert }],
+  const over = ended.flatMap(({ alert, told }) =>
+    told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
   )
   const oldestEnd = Math.min(...over.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
   const isLast = lasting.every(({ told }) => told[channel.id] === undefined)

@@ -164,16 +164,18 @@ it('removes nothing that the host does not list afterward', async () => {
   expect(await state()).toEqual(NOT_MOVED)
 })
 
-describe.each(['a crash', 'a lost connection'])('%s', (interruption) => {
+describe('an interruption', () => {
+  // Both lead to the same recovery code, so most requests need only one of the two.
   it.each([
-    ['connections.test before 1', NOT_MOVED],
-    ['alerts.saveRule after 1', NOT_MOVED],
-    ['alerts.addChannel after 1', NOT_MOVED],
-    ['alwaysOn.takeRule before 1', MOVED],
-    ['alwaysOn.takeRule after 1', MOVED],
-    ['automation.followLabels after 1', MOVED],
-    ['heartbeat.set after 1', MOVED],
-  ])('at %s leaves each rule in one place', async (point, expected) => {
+    ['a lost connection', 'connections.test before 1', NOT_MOVED],
+    ['a lost connection', 'alerts.saveRule after 1', NOT_MOVED],
+    ['a crash', 'alerts.addChannel after 1', NOT_MOVED],
+    ['a crash', 'alwaysOn.takeRule before 1', MOVED],
+    ['a crash', 'alwaysOn.takeRule after 1', MOVED],
+    ['a lost connection', 'alwaysOn.takeRule after 1', MOVED],
+    ['a lost connection', 'automation.followLabels after 1', MOVED],
+    ['a crash', 'heartbeat.set after 1', MOVED],
+  ])('by %s at %s leaves each rule in one place', async (interruption, point, expected) => {
     const { desktop, host, link, connectionId, at, move, state, moveAlerts } = await setUp()
     let homeDir: string | undefined
     at(point, () => {

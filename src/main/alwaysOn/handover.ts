@@ -110,7 +110,8 @@ export class Handovers {
     const { rules: remote } = await readRules(far.client, options.remoteId)
     const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
     const entries = local.map((rule) => {
-      const replaces = remote.some(({ id }) => id === rule.id)
+      // A copy that is turned off here must not turn off the one that the host runs.
+      const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
       const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
       const twin = remote.find(
         (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,

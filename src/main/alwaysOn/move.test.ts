@@ -5,6 +5,7 @@ import { contract, type Client } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { backupDestination, type BackupDestination } from '../../shared/model/backupDestination.ts'
 import type { Connection } from '../../shared/model/connection.ts'
+import { personDraft } from '../../shared/model/person.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { takeSteps } from '../actions/steps.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
@@ -191,6 +192,20 @@ describe('moving a cluster', () => {
     expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ id, on: true }], []])
   })
 
+  it.each([
+    ['operator', false],
+    ['admin', true],
+  ] as const)('refuses a rule from an %s token; limited to its cluster: %s', async (role, isLimited) => {
+    const { app, client, connection } = host
+    const clusters = isLimited ? [connection.id] : null
+    const { token } = await client.people.add(personDraft.parse({ name: 'ann', role, clusters }))
+    const caller = { via: 'browser', ...app.people.enter(token, 'a test', () => {})!.caller } as const
+    const moved = { rule: { ...(await addRule(here)), connectionId: connection.id }, nextAt: null, runs: [] }
+    await expect(localClient(contract, app.handlers, caller).alwaysOn.takeRule(moved)).rejects.toMatchObject({
+      code: 'access.denied',
+    })
+  })
+
   it('keeps a rule here while it is running', async () => {
     const rule = await addRule(here)
     automationBook(core.store.database).begin(rule, { trigger: 'manual', why: '' }, null)
@@ -236,16 +251,26 @@ describe('moving a cluster', () => {
     },
   )
 
-  it('completes a move that was interrupted after the rule had been added', async () => {
-    const rule = await addRule(here)
-    await host.client.automation.add({
-      ...rule,
-      keepId: rule.id,
-      connectionId: host.connection.id,
-      on: false,
+  it.each([true, false])('leaves a rule active that both have, and that is on only here: %s', async (on) => {
+    const rule = await addRule(here, on)
+    await host.client.automation.add({ ...rule, keepId: rule.id, connectionId: host.connection.id, on: !on })
+    expect(await move()).toEqual([])
+    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[], [{ id: rule.id, on: true }]])
+  })
+
+  it('keeps a rule here that a custom alert about the host triggers', async () => {
+    const { client, connection } = here
+    const builtIn = (await client.alerts.rules()).rules.find(({ id }) => id === 'host')!
+    await client.alerts.saveRule({ ...builtIn, id: 'custom', minutes: 30 })
+    await client.automation.add({
+      connectionId: connection.id,
+      name: 'Restart the host',
+      on: true,
+      when: { kind: 'alert', rule: 'custom' },
+      actions: [{ kind: 'service.restart', service: 'web' }],
     })
     expect(await move()).toEqual([])
-    expect(await rulesOf(host)).toMatchObject([{ id: rule.id, on: true }])
+    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
   })
 })
 

@@ -105,11 +105,14 @@ export async function planMove(
   const destinations = matchDestinations(ours, await far.client.backups.destinations({}))
   const rulesThere = known === undefined ? [] : (await readRules(far.client, known.id)).rules
   const stacks = await planStacks(connection, [...all, ...rulesThere], far, parts)
+  const hostAlerts = (await own.alerts.rules()).rules.flatMap(({ id: alertId, when }) =>
+    when.kind === 'self' && when.what === 'host' ? alertId : [],
+  )
   const whyStays = (rule: AutomationState): string | null => {
     // Tokens do not move, so the host would run it again.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
       return 'Its owner’s token is no longer valid. Edit the rule to become its owner, and move again.'
-    if (rule.when.kind === 'alert' && rule.when.rule === 'host')
+    if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
       return 'Only this computer can notice that the host is unreachable.'
     const local = usedBy(rule, destinations).find(({ state }) => state === 'local')
     if (local !== undefined)

@@ -25,7 +25,7 @@ const PLAN_TIMEOUT_MS = 60_000
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface Parts extends Pick<MoveParts, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
-  /** This very program. */
+  /** A client of this process. */
   readonly own: () => Client
   readonly adoptLogin: Registries['adopt']
   readonly run: RunAction
@@ -135,7 +135,7 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, j
       heartbeat: heartbeat.check(),
       downtime: downtime.check(hostname(), Date.now()),
     }),
-    /** For whoever asks where rules run. */
+    /** Where rules run. */
     machine: () => {
       if (isService) return { name: hostname(), here: true }
       const known = link.chosen()

@@ -1,4 +1,4 @@
-// The host's side of a move: takes what only the other computer had. The audit log gets names, never values.
+// The host's side of a move: stores the rules, revisions and logins that it receives. The audit log gets names, never values.
 import type { Caller, Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { counted } from '../actions/consequence.ts'

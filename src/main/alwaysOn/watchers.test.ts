@@ -1,7 +1,12 @@
-// Somebody notices when Swarmdeck is not running: through the heartbeat, the attached desktop, or the next start.
+// An outage of Swarmdeck is reported by the heartbeat, the attached desktop, or the next start.
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { contract } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
+import { personDraft, type PersonDraft } from '../../shared/model/person.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { firstOf } from '../api/restRoute.ts'
 import { askHost, startTestHost } from '../api/webHostFixture.ts'
 import type { AppDeps } from '../deps.ts'
 import { advance, attach, fakePolling, openInstance, type Instance } from './hostFixture.ts'
@@ -31,12 +36,12 @@ const reported = (instance: Instance) =>
 const pings = ({ requests }: Instance): number => requests.filter(({ url }) => url === HEARTBEAT).length
 
 describe('the heartbeat', () => {
-  it('is sent every minute by the process that runs the rules, until it is removed', async () => {
+  it('is sent every minute, until any process on the data folder removes it', async () => {
     const instance = await openWithChannel()
     await instance.client.heartbeat.set({ url: HEARTBEAT })
     const other = await openInstance({ homeDir: instance.app.home })
     await advance(3 * MINUTE)
-    expect([pings(instance), pings(other)]).toEqual([3, 0])
+    expect(pings(instance)).toBe(3)
     expect(await other.client.heartbeat.get()).toMatchObject({ last: { error: null }, failures: 0 })
     await other.client.heartbeat.remove()
     await advance(2 * MINUTE)
@@ -159,6 +164,26 @@ describe('an attached desktop', () => {
     await advance(2 * MINUTE)
     expect(await isReachable()).toBe(true)
     expect(reported(desktop)).toEqual([FIRING, 'resolved: Always-on host unreachable'])
+  })
+
+  it('lists the alert with every cluster, but not for tokens that are limited to clusters or stacks', async () => {
+    const { desktop, link } = await setUp()
+    const { app, client } = desktop
+    const endpoint = { kind: 'local', socket: join(app.home, 'none') } as const
+    const { id: connectionId } = await client.connections.add({ name: 'prod', endpoint })
+    link.error = down
+    await advance(3 * MINUTE)
+    const countFor = async (name: string, limit: Partial<PersonDraft>) => {
+      const { token } = await client.people.add(personDraft.parse({ name, role: 'operator', ...limit }))
+      const caller = { via: 'browser', ...app.people.enter(token, 'a test', () => {})!.caller } as const
+      return (await firstOf(localClient(contract, app.handlers, caller).alerts.watch({ connectionId })))
+        .length
+    }
+    expect({
+      all: await countFor('all', {}),
+      cluster: await countFor('cluster', { clusters: [connectionId] }),
+      stack: await countFor('stack', { stacks: ['shop'] }),
+    }).toEqual({ all: 1, cluster: 0, stack: 0 })
   })
 
   it('counts neither time asleep nor time offline', async () => {

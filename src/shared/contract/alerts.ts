@@ -1,5 +1,6 @@
 // Alerts: one set of rules and channels for all clusters, watched by one program at a time.
 import { z } from 'zod'
+import { maySee } from '../access.ts'
 import {
   alert,
   alertChannel,
@@ -17,6 +18,8 @@ import { parts } from '../stackParts.ts'
 export const alertsContract = {
   /** Those of a cluster that last, and the latest that ended; newest first. Again with each change. */
   watch: stream('latest', onConnection, z.array(alert), {
+    // Alerts about Swarmdeck itself name hosts that a token for some clusters cannot otherwise see, and it cannot mute them.
+    show: (all, access) => all.filter(({ connectionId }) => maySee(access, connectionId)),
     stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alerted(each))) },
   }),
   /**
