@@ -285,7 +285,10 @@ const describeWork = ({ when, actions }: AutomationRule): string =>
   stable([
     when,
     actions.map((action) =>
-      action.kind === 'service.image' ? { ...action, lastImage: '', except: [] } : action,
+      // With `newest`, the image is only the tag that the service had when the rule was saved.
+      action.kind === 'service.image'
+        ? { ...action, lastImage: '', except: [], ...(action.newest !== undefined && { image: '' }) }
+        : action,
     ),
   ])
 

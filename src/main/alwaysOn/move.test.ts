@@ -233,16 +233,16 @@ describe('moving a cluster', () => {
   it.each([false, true])(
     'takes along the images that were rolled back; the host has a twin: %s',
     async (hasTwin) => {
-      const add = ({ client, connection }: Side, except: string[]) =>
+      const add = ({ client, connection }: Side, image: string, except: string[]) =>
         client.automation.add({
           connectionId: connection.id,
           name: 'Update',
           on: true,
           when,
-          actions: [{ kind: 'service.image', service: 'web', image: 'web:1', newest: 'patch', except }],
+          actions: [{ kind: 'service.image', service: 'web', image, newest: 'patch', except }],
         })
-      if (hasTwin) await add(host, [])
-      await add(here, ['web:1.0.1'])
+      if (hasTwin) await add(host, 'web:1.0.2', [])
+      await add(here, 'web:1.0.0', ['web:1.0.1'])
       expect(await move()).toEqual([])
       expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([
         [],

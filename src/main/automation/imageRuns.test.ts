@@ -314,6 +314,44 @@ describe('a rule that names a tag', () => {
   })
 })
 
+describe('a database without a digest', () => {
+  const scaleUp = { kind: 'service.scale', replicas: 2 }
+  const run = (fields: object, image: string, more: Partial<ActionTools> = { caller }) => {
+    deploy(image)
+    service.Spec.Mode = { Replicated: { Replicas: 1 } }
+    const tools = toolsWith(more)
+    return runAction(action.parse({ service: 'web', ...fields }), { engine: engine.engine, tools, signal })
+  }
+
+  test.each([scaleUp, { kind: 'service.restart' }])(
+    'is protected from $kind by a rule if its tag floats',
+    async (fields) => {
+      await expect(run(fields, 'postgres:latest')).rejects.toMatchObject({
+        code: 'input.invalid',
+        hint: expect.stringContaining('postgres:17'),
+      })
+      expect(updates()).toBe(0)
+      await run(fields, 'postgres:latest', {})
+      for (const image of ['postgres:17', pinned('postgres:latest', 'a'), 'web:latest'])
+        await run(fields, image)
+      expect(updates()).toBe(4)
+    },
+  )
+
+  test('can be restarted by a rule if it is a job, such as a dump', async () => {
+    deploy('postgres:latest')
+    service.Spec.Mode = { ReplicatedJob: { TotalCompletions: 1 } }
+    const restart = action.parse({ kind: 'service.restart', service: 'web' })
+    await runAction(restart, { engine: engine.engine, tools: toolsWith({ caller }), signal })
+    expect(updates()).toBe(1)
+  })
+
+  test('can be scaled down by a rule', async () => {
+    await run({ ...scaleUp, replicas: 0 }, 'postgres:latest')
+    expect(updates()).toBe(1)
+  })
+})
+
 describe('a manual update', () => {
   const update = (fields: Fields) =>
     runAction(imageAction(fields), {

@@ -3,9 +3,10 @@
 import type { Action, ActionOf } from '../../shared/actions/index.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
-import type { RawService, RawSpec } from '../live/rawService.ts'
+import { replicasOf, type RawService, type RawSpec } from '../live/rawService.ts'
+import { normalizeService } from '../live/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
-import { keepingMajor } from './databaseVersion.ts'
+import { checkFloatingDatabase, keepingMajor } from './databaseVersion.ts'
 import { previewOn, type ServiceScene } from './scene.ts'
 
 type Wish = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
@@ -36,9 +37,14 @@ export async function changeWithFile(asked: Asked, wish: Wish, change: Change): 
     wish.service,
     {
       registryAuth: image?.login,
-      apply: ({ Spec: spec }) => {
-        const changed = sent(spec)
-        image?.check(spec)
+      apply: (service) => {
+        const changed = sent(service.Spec)
+        image?.check(service.Spec)
+        const addsTasks = (replicasOf(changed) ?? 0) > (replicasOf(service.Spec) ?? 0)
+        if (addsTasks && asked.tools.caller.ruleId !== undefined) {
+          const error = checkFloatingDatabase(changed, normalizeService(service))
+          if (error !== null) throw error
+        }
         return changed
       },
     },

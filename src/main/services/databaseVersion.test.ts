@@ -21,6 +21,8 @@ test.each([
   ['supabase/postgres:15.8.1.060', 'supabase/postgres:15.14.1.002'],
   ['mariadb:11.4.2', 'mariadb:11.4.12'],
   ['redis:7.2', 'redis:7.4'],
+  ['neo4j:5.25', 'neo4j:5.26'],
+  ['cockroachdb/cockroach:latest-v25.4', 'cockroachdb/cockroach:latest-v25.4'],
   ['nginx:latest', 'nginx:latest'],
   ['prometheuscommunity/postgres-exporter:latest', 'prometheuscommunity/postgres-exporter:latest'],
 ])('%s may become %s unattended', (from, to) => {
@@ -37,6 +39,7 @@ test.each([
   ['mariadb:11.4.2', 'mariadb:11.8.8', '11.4', '11.8'],
   ['mysql:8.0', 'mysql:8.4', '8.0', '8.4'],
   ['mongo:8.0', 'mongo:8.2', '8.0', '8.2'],
+  ['neo4j:4.3.6', 'neo4j:4.4.41', '4.3', '4.4'],
   ['influxdb:2.7', 'influxdb:3.0', '2', '3'],
   ['postgres:latest', 'postgres:latest', null, null],
   ['postgres:17', 'postgres:alpine', '17', null],
@@ -62,8 +65,8 @@ test('the backup label marks a custom image as a database', () => {
 })
 
 test('a minor update of a database outside an app stays within its major version', () => {
-  const steps = ['mysql:8.0.36', 'bitnami/mongodb:8.0.4', 'postgres:17.6', 'web:1.2.3'].map((image) =>
-    stepFor(specOf(image), 'minor'),
-  )
-  expect(steps).toEqual(['patch', 'patch', 'minor', 'minor'])
+  const stepOf = (image: string) => stepFor(specOf(image), 'minor')
+  for (const image of ['mysql:8.0.36', 'bitnami/mongodb:8.0.4', 'postgres:9.5.25', 'neo4j:4.3.6'])
+    expect(stepOf(image)).toBe('patch')
+  for (const image of ['postgres:17.6', 'neo4j:5.25.1', 'web:1.2.3']) expect(stepOf(image)).toBe('minor')
 })

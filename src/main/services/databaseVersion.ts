@@ -5,6 +5,7 @@ import { databaseIn } from '../../shared/databaseRecord.ts'
 import { databaseKindOf } from '../../shared/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'
 import { stable } from '../../shared/json.ts'
+import { runsToCompletion, type Service } from '../../shared/model/service.ts'
 import { withoutDigest } from '../../shared/words.ts'
 import { parseImage } from '../images/imageReference.ts'
 import { imageOf, type RawSpec } from '../live/rawService.ts'
@@ -49,6 +50,8 @@ export function refuseRollback(now: RawSpec, previous: RawSpec): void {
 interface Versioning {
   /** How many leading numbers of a version make up the major version. */
   readonly majorParts: 1 | 2
+  /** Versions before this one need two numbers instead. */
+  readonly twoPartsBefore?: number
   /** A tag that names a major version. */
   readonly example: string
   readonly isPostgres?: true
@@ -56,7 +59,7 @@ interface Versioning {
   readonly isExtension?: true
 }
 
-const POSTGRES: Versioning = { majorParts: 1, example: '17', isPostgres: true }
+const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
 const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
 /** MySQL 8.0 and 8.4, MariaDB 11.4 and 11.8, and MongoDB 8.0 and 8.2 each need an upgrade of the data. */
 const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
@@ -71,17 +74,18 @@ const BY_KIND = {
 
 /** Images that backups do not know, or that differ from their kind. Matched against the image's path. */
 const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
-  [/\/timescaledb$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
-  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha|paradedb|citus)$/, POSTGRES_EXTENSION],
+  [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
+  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
+  [/\/citus$/, { ...POSTGRES_EXTENSION, example: 'VERSION-pg17' }],
   [/\/postgis$/, { ...POSTGRES, example: '17-3.5' }],
   [/\/(?:pgautoupgrade|pgrouting|percona-distribution-postgresql)$/, POSTGRES],
   [/\/mariadb(?:-galera)?$/, MARIADB],
   [/\/percona-xtradb-cluster$/, MYSQL],
-  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|neo4j|keydb)$/, { majorParts: 1, example: 'MAJOR' }],
-  [
-    /\/(?:cassandra|scylla|cockroach|clickhouse(?:-server)?|arangodb)$/,
-    { majorParts: 2, example: 'MAJOR.MINOR' },
-  ],
+  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
+  // Each minor version of Neo4j 4 needs a store upgrade.
+  [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
+  [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
+  [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],
   [/\/mssql\/server$/, { majorParts: 1, example: '2022-latest' }],
 ]
 
@@ -94,15 +98,18 @@ function findVersioning(spec: RawSpec, image: string): Versioning | null {
 /** Null if the tag can point to more than one major version, as `latest`, `lts` and `mariadb:11` do. */
 function readMajor(versioning: Versioning, image: string): string | null {
   const tag = parseImage(image).tag ?? ''
-  const leading = /^v?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
+  const leading = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
   const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   const numbers = (suffix ?? (versioning.isExtension ? undefined : leading))?.split('.') ?? []
   const first = Number(numbers[0])
-  // A lower number is the version of something that is built on PostgreSQL. Up to 9.6, a major version had two numbers.
+  // A lower number is the version of something that is built on PostgreSQL.
   if (versioning.isPostgres && first < 9) return null
-  const parts = versioning.isPostgres && first === 9 ? 2 : versioning.majorParts
+  const parts = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
   return numbers.length < parts ? null : numbers.slice(0, parts).join('.')
 }
+
+const exampleImage = (image: string, { example }: Versioning): string =>
+  `${image.replace(/:[^:/]+$/, '')}:${example}`
 
 /**
  * For unattended work: returns an error if the new image changes, or may change, the major version of a database.
@@ -129,10 +136,9 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
       },
     )
   const floating = withoutDigest(from === null ? current : image)
-  const example = `${floating.replace(/:[^:/]+$/, '')}:${versioning.example}`
   return new AppError(
     'input.invalid',
-    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${example}.`,
+    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floating, versioning)}.`,
     {
       hint: 'Check which version the database runs, then change the service to the tag of that version yourself.',
       details,
@@ -140,7 +146,29 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
   )
 }
 
+/**
+ * For unattended work that starts new tasks. Without a digest, a node pulls the tag again for each task, so a floating tag can
+ * bring another major version. A job is exempt, because it uses the image for a client such as pg_dump.
+ */
+export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError | null {
+  const image = imageOf(spec)
+  if (parseImage(image).digest !== null || runsToCompletion(service)) return null
+  const versioning = findVersioning(spec, image)
+  if (versioning === null || readMajor(versioning, image) !== null) return null
+  return new AppError(
+    'input.invalid',
+    `${spec.Name} was not changed: ${image} names no major version and has no digest, so a new task could start another major version of the database.`,
+    {
+      hint: `Check which version the database runs, then change the service to a tag in the form ${exampleImage(image, versioning)}.`,
+      details: { majorVersion: { from: null, to: null } },
+    },
+  )
+}
+
 /** Limits how far an update to the newest version goes, so that a database stays within its major version. */
 export function stepFor(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
-  return findVersioning(spec, imageOf(spec))?.majorParts === 2 ? 'patch' : step
+  const image = imageOf(spec)
+  const versioning = findVersioning(spec, image)
+  if (versioning === null) return step
+  return versioning.majorParts === 2 || readMajor(versioning, image)?.includes('.') ? 'patch' : step
 }

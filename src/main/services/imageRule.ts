@@ -101,6 +101,11 @@ export async function findReasonToSkip(
     throw new AppError(
       'image.unresolved',
       `${name} was not updated, because ${withoutDigest(image)} could not be looked up: ${failure.reason}`,
+      failure.kind === 'refused'
+        ? {
+            hint: 'Save credentials for the registry in Settings ▸ Registries. Docker does not reveal those of a service.',
+          }
+        : {},
     )
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // A task that finishes soon and is not restarted also pauses an update, although nothing is wrong.

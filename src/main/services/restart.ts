@@ -9,6 +9,7 @@ import type { Engine } from '../engine/engine.ts'
 import type { RawService, RawSpec } from '../live/rawService.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
+import { checkFloatingDatabase } from './databaseVersion.ts'
 import { defineAction, type PreviewBody } from '../actions/define.ts'
 import { previewOn, type ServiceScene } from './scene.ts'
 import { replacement } from './replacement.ts'
@@ -16,7 +17,7 @@ import { specFacts } from './specFacts.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
-/** Errors: `operation.failed` if the restart is unattended and would start no task. */
+/** Errors if it is unattended: `operation.failed` if no task would start, `input.invalid` for a database with a floating tag. */
 export async function restartService(
   engine: Engine,
   action: RestartAction,
@@ -24,7 +25,12 @@ export async function restartService(
   isUnattended = false,
 ): Promise<Accepted> {
   const apply = (raw: RawService): RawSpec => {
-    if (isUnattended) refuseWithoutTasks(normalizeService(raw))
+    if (isUnattended) {
+      const service = normalizeService(raw)
+      refuseWithoutTasks(service)
+      const error = checkFloatingDatabase(raw.Spec, service)
+      if (error !== null) throw error
+    }
     return specForRestart(raw)
   }
   const { before, warnings } = await changeService(engine, action.service, { apply }, signal)

@@ -45,9 +45,13 @@ const runRule = () => run({ kind: 'stack.deployNewest', stack }, 'rule')
 
 async function deployFirst(files: Record<string, string>, edit = (source: StackSource) => source) {
   repository.commit('Start', files)
+  await deployBranch('always', edit)
+}
+
+async function deployBranch(resolveImage: 'always' | 'never', edit = (source: StackSource) => source) {
   const location = { url: repository.url, ref: '', path: 'shop' }
   const source = edit(await app.handlers.stacks.readGit(location, app.context))
-  const ask = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
+  const ask = { connectionId, stack, source, prune: false, resolveImage } as const
   const { id: plan } = await app.handlers.stacks.plan(ask, app.context)
   expect(await run({ kind: 'stack.deploy', stack, plan })).toMatchObject({ state: 'converged' })
 }
@@ -79,6 +83,36 @@ it.each([
   expect(await liveFile()).toBe(before)
   await run({ kind: 'stack.deployNewest', stack })
   expect(await liveFile()).not.toBe(before)
+})
+
+it('deploys images that only the nodes have, and says how to deploy new tags of them', async () => {
+  await deployFirst({ 'shop/compose.yml': compose('web:1-missing') })
+  repository.commit('Rename', { 'shop/compose.yml': compose('web:1-missing', '    hostname: renamed\n') })
+  await runRule()
+  expect(await liveFile()).toContain('renamed')
+
+  repository.commit('Update', { 'shop/compose.yml': compose('web:2-missing') })
+  await expect(runRule()).rejects.toMatchObject({ hint: expect.stringContaining('Resolve no image') })
+  await deployBranch('never')
+  repository.commit('Update again', { 'shop/compose.yml': compose('web:3-missing') })
+  await runRule()
+  expect(await liveFile()).toContain('web:3-missing')
+})
+
+it('does not restart a database whose tag the nodes could resolve to another major version', async () => {
+  repository.commit('Start', { 'shop/compose.yml': compose('postgres:latest') })
+  await deployBranch('never')
+  repository.commit('Add', {
+    'shop/compose.yml': compose('postgres:latest', '  web: { image: web:1, deploy: { replicas: 0 } }\n'),
+  })
+  await runRule()
+  repository.commit('Rename', {
+    'shop/compose.yml': compose(
+      'postgres:latest',
+      '    hostname: renamed\n  web: { image: web:1, deploy: { replicas: 0 } }\n',
+    ),
+  })
+  await expect(runRule()).rejects.toMatchObject({ details: { reason: 'majorVersion' } })
 })
 
 it('deploys rewritten history, and adds no revision if nothing differs', async () => {

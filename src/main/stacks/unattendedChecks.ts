@@ -6,7 +6,7 @@ import { listed } from '../actions/consequence.ts'
 import { imageOf } from '../compose/convert/updateSpec.ts'
 import type { ClusterState } from '../live/clusterState.ts'
 import { rawSpec } from '../live/rawService.ts'
-import { checkMajorVersion } from '../services/databaseVersion.ts'
+import { checkFloatingDatabase, checkMajorVersion } from '../services/databaseVersion.ts'
 import type { FieldDigests } from '../services/fieldDiff.ts'
 import type { HeldPlan, WantedService } from './heldPlans.ts'
 import type { KeptRevision } from './revisionTable.ts'
@@ -14,6 +14,8 @@ import type { KeptRevision } from './revisionTable.ts'
 type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
+const LOOKUP_HINT =
+  'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Resolve no image”; later commits keep that choice.'
 
 /** `stack.blocked`, with the reason in `details.reason`. */
 export const heldBack = (stack: string, reason: HoldReason, because: string, hint = REVIEW_HINT): AppError =>
@@ -46,10 +48,15 @@ export function checkUnattendedPlan(
       throw new AppError(
         'image.unresolved',
         `The newest commit of ${plan.stack} is held back: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,
+        { hint: LOOKUP_HINT },
       )
-    const upgrade = live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)
-    if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
     const current = state.services.get(live?.id ?? '')
+    const item = plan.items.find((each) => each.kind === 'service' && each.name === name)
+    const startsTasks = item !== undefined && (item.restarts || item.tasks > 0)
+    const upgrade =
+      (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
+      (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
+    if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
     // A commit that changes the job itself may be the fix for a run that hangs.
     const isUnrelated = settingsOf(held.digests[name]) === settingsOf(last.document.digests[name])
