@@ -98,7 +98,21 @@ describe('deadlines', () => {
     })
   })
 
+  test('a slow image pull gets an hour more, and the job can still start after it', () => {
+    const [look, stuck] = [follow(), follow()]
+    const pulling = [task('a', 'preparing')]
+    look(pulling)
+    expect(look(pulling, 50 * MINUTE_MS).state).toBe('running')
+    expect(look([task('a', 'starting')]).state).toBe('running')
+    stuck(pulling)
+    expect(stuck(pulling, 70 * MINUTE_MS)).toMatchObject({
+      state: 'failed',
+      detail: expect.stringMatching(/70 min.*node1/),
+    })
+  })
+
   test.each([
+    ['whose node went down during the pull', [task('a', 'preparing', { nodeId: 'n3' })], 'node3'],
     ['whose node is down', [task('a', 'running', { nodeId: 'n3' })], 'node3'],
     [
       'that no node can take',

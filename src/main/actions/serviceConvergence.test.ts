@@ -117,6 +117,17 @@ test('the engine’s own word that an update is complete is enough', () => {
   expect(look(running(3), { state: 'completed' })).toMatchObject({ state: 'converged' })
 })
 
+test('a slow image pull gets an hour more', () => {
+  const look = watching({ replicas: 1 })
+  const pulling = [task('a', 1, 'preparing')]
+  look(pulling)
+  expect(look(pulling, { after: 65 * 60_000 }).state).toBe('running')
+  expect(look(pulling, { after: 6 * 60_000 })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/70 min.*node1/),
+  })
+})
+
 test('a scale down waits until the surplus has stopped, unless its node is down', () => {
   const look = watching({ replicas: 1 })
   const surplus = task('x', 2, 'running', { desiredState: 'remove' })

@@ -82,7 +82,7 @@ export class ServiceConvergence {
     if (this.#spec === undefined) this.#begin(look)
     const counted = this.#count(look)
     const seen = this.#evaluate(look, counted)
-    const timeoutMs = STALL_TIMEOUT_MS + look.monitorMs + look.delayMs
+    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + look.monitorMs + look.delayMs
     if (seen.state !== 'running' || counted.idleMs < timeoutMs) return seen
     return ended(
       'failed',
@@ -207,7 +207,7 @@ export class ServiceConvergence {
     return {
       progress: { done: Math.min(done, total), total },
       log,
-      idleMs: this.#stall.check(key, look.nowMs),
+      idleMs: this.#stall.check(key, look.nowMs, reachable),
       why: missing ? troubleOf(look) : null,
       settled: !missing && running <= total && stopping === 0,
       runningTasks: wanted

@@ -1,7 +1,9 @@
 // What one look at the cluster says about an operation.
 import type { OperationState } from '../../shared/model/operation.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
+import type { Task } from '../../shared/model/task.ts'
 import type { Engine } from '../engine/engine.ts'
+import { PULL_ALLOWANCE_MS } from './deadlines.ts'
 
 export interface Sighting {
   /** `running` while there is more to wait for. */
@@ -33,10 +35,25 @@ export class StallTimer {
   readonly #states = new Set<string>()
   #progressAt: number | null = null
   #checkedAt = 0
+  #pullMs = 0
 
-  /** @param state null counts as progress @returns the time since the last progress */
-  check(state: string | null, nowMs: number): number {
-    if (this.#progressAt === null || state === null || !this.#states.has(state)) this.#progressAt = nowMs
+  /** The time spent on image pulls since the last progress. Callers add it to their timeout. */
+  get pullMs(): number {
+    return Math.min(this.#pullMs, PULL_ALLOWANCE_MS)
+  }
+
+  /** @param state null counts as progress @param tasks those on reachable nodes @returns the time since the last progress */
+  check(
+    state: string | null,
+    nowMs: number,
+    tasks: ReadonlyArray<Pick<Task, 'state' | 'phase'>> = [],
+  ): number {
+    if (this.#progressAt === null || state === null || !this.#states.has(state)) {
+      this.#progressAt = nowMs
+      this.#pullMs = 0
+    } else if (tasks.some((task) => task.state === 'preparing' && task.phase === 'starting')) {
+      this.#pullMs += nowMs - this.#checkedAt
+    }
     if (state !== null) this.#states.add(state)
     this.#checkedAt = nowMs
     return nowMs - this.#progressAt

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { readTasks } from '../actions/readTasks.ts'
+import { StallTimer } from '../actions/sighting.ts'
 import type { Engine } from '../engine/engine.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
 import { hasEnded } from '../live/taskPhase.ts'
@@ -81,7 +82,7 @@ export async function runBefore(
       for (const line of lines.slice(told)) say(line)
       told = Math.max(told, lines.length)
     }
-    const startedAt = Date.now()
+    const stall = new StallTimer()
     for (;;) {
       await pause(everyMs, signal)
       signal.throwIfAborted()
@@ -90,8 +91,9 @@ export async function runBefore(
       if (task !== undefined && task.phase !== 'pending') await tell()
       if (task === undefined || !hasEnded(task.phase)) {
         const isRunning = task?.phase === 'running'
-        const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS
-        if (Date.now() - startedAt < timeoutMs) continue
+        const waitedMs = stall.check(isRunning ? 'running' : 'starting', Date.now(), task && [task])
+        const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS + stall.pullMs
+        if (waitedMs < timeoutMs) continue
         const reason = task?.error ?? task?.message ?? 'it has no task'
         const limit = formatTimeout(timeoutMs)
         const problem = isRunning

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { databaseStorage } from '../../shared/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Service } from '../../shared/model/service.ts'
+import { runToEnd } from '../actions/steps.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { standInEngine, type EngineStandIn } from '../engine/engineStandIn.ts'
 import { emptyClusterState } from '../live/clusterState.ts'
@@ -29,6 +30,8 @@ const action: planning.RestoreAction = {
   into: { kind: 'inPlace' },
   stackFile: true,
 }
+
+const idleJob = serviceOf('web', { restart: 'none', labels: { 'swarmdeck.run-once': 'true' }, running: 0 })
 
 let fake: EngineStandIn
 let replicas: number
@@ -143,6 +146,12 @@ describe('the swap on a share', () => {
     expect(replicas).toBe(1)
   })
 
+  it('does not run an idle job', async () => {
+    planFor(idleJob)
+    expect((await restore({})).error).toBe('')
+    expect(fake.requests.filter(({ path }) => path.startsWith('/services/'))).toEqual([])
+  })
+
   it('is not followed by a start after a crash', async () => {
     expect(await restore({})).toEqual({
       duringSwap: { journal: [], leftovers: [expect.stringMatching(STAYS_STOPPED)] },
@@ -164,4 +173,12 @@ it('needs confirmation to restart a database whose data is in an anonymous volum
   })
   const accepted = await restoreCopy({ ...action, acceptDataLoss: true }, context())
   expect(accepted.action).toEqual(action)
+})
+
+it('does not wait for a job to keep running after the restore', async () => {
+  planFor(idleJob)
+  vi.mocked(verifyRestore.verifyingServices).mockRestore()
+  const step = verifyRestore.verifyingServices(await planning.restorePlan(action, context()), context().tools)
+  const tools = { engine: async () => fake.engine, state: () => ({ ...state, services: byId([idleJob]) }) }
+  expect(await runToEnd(step.take(tools, signal))).toMatchObject({ state: 'done' })
 })

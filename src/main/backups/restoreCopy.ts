@@ -14,6 +14,7 @@ import { atRisk } from '../services/atRisk.ts'
 import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
 import { startingAgain, stopping, suspendRecovery, type StoppedService } from '../storage/stopServices.ts'
 import { createVolume, holdersOf, removeVolume } from '../storage/volumeVerbs.ts'
+import { isStoppable } from './backUpVolume.ts'
 import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './loadCopy.ts'
 import {
   findLostDatabases,
@@ -59,9 +60,11 @@ export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<
   const risks = findLostDatabases(plan)
   const isRule = tools.caller.ruleId !== undefined
   if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw atRisk(risks, isRule)
-  const stops = users.flatMap(({ id, name, mode }) =>
-    mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name, replicas: mode.replicas }] : [],
-  )
+  const stops = users
+    .filter(isStoppable)
+    .flatMap(({ id, name, mode }) =>
+      mode.kind === 'replicated' ? [{ id, name, replicas: mode.replicas }] : [],
+    )
   const restore = new Restore(plan, stops, tools)
   const steps = [
     restore.loading(),

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { mountHolding } from '../../shared/databaseStorage.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { Service } from '../../shared/model/service.ts'
+import { runsToCompletion, type Service } from '../../shared/model/service.ts'
 import { pause } from '../../shared/pause.ts'
 import type { ActionTools, StepTools } from '../actions/accepted.ts'
 import { passes } from '../actions/follow.ts'
@@ -109,6 +109,10 @@ export function verifyingServices(plan: RestorePlan, tools: ActionTools): Step {
     async *take(steps: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
       const details: string[] = []
       for (const service of plan.users) {
+        if (runsToCompletion(service)) {
+          details.push(`${service.name} runs as a job, so it was not checked`)
+          continue
+        }
         if (!shouldRun(service) || !steps.state().services.has(service.id)) {
           details.push(`${service.name} is not running, so it was not checked`)
           continue

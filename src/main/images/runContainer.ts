@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { pause } from '../../shared/pause.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '../actions/deadlines.ts'
+import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/deadlines.ts'
 import { passes } from '../actions/follow.ts'
 import type { Glimpse } from '../actions/steps.ts'
 import { engineRequest } from '../engine/engineRequest.ts'
@@ -21,6 +21,8 @@ interface Job {
 
 const everyMs = 500
 const removingMs = 20_000
+/** A copy reports no progress, can take days for a large volume, and is discarded if it times out. */
+const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const inspected = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
 
 /**
@@ -38,8 +40,8 @@ export async function* runContainer(
   try {
     const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
     await engineRequest(await host.engine(signal), start, signal)
-    let isAway = false
-    const deadline = Date.now() + JOB_TIMEOUT_MS
+    let awaySince: number | null = null
+    const deadline = Date.now() + RUN_TIMEOUT_MS
     for (;;) {
       await pause(everyMs, signal)
       signal.throwIfAborted()
@@ -50,17 +52,18 @@ export async function* runContainer(
       } catch (error) {
         signal.throwIfAborted()
         // It goes on by itself over there.
-        if (!passes(error) || Date.now() > deadline) throw error
-        if (!isAway) yield { detail: `${what}; waiting for ${host.address}` }
-        isAway = true
+        if (!passes(error)) throw error
+        if (awaySince === null) yield { detail: `${what}; waiting for ${host.address}` }
+        awaySince ??= Date.now()
+        if (Date.now() - awaySince > RETRY_TIMEOUT_MS) throw error
         continue
       }
-      if (isAway) yield { detail: what }
-      isAway = false
+      if (awaySince !== null) yield { detail: what }
+      awaySince = null
       const { State } = parseRecord(inspected, answer, about)
       if (State.Status !== 'exited' && State.Status !== 'dead') {
         if (Date.now() <= deadline) continue
-        const limit = formatTimeout(JOB_TIMEOUT_MS)
+        const limit = formatTimeout(RUN_TIMEOUT_MS)
         throw new AppError(
           'timeout',
           `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,

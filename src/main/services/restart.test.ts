@@ -26,7 +26,7 @@ const replicas = (Replicas: number) => ({ Replicated: { Replicas } })
 const schedule = { 'swarm.cronjob.schedule': '@daily' }
 
 test.each([
-  ['0 replicas', replicas(0), {}, replicas(1)],
+  ['0 replicas and a schedule label', replicas(0), schedule, replicas(1)],
   ['an earlier run', replicas(1), { 'swarmdeck.run-once': 'true' }, replicas(1)],
   ['a replicas label', replicas(1), { ...schedule, 'swarm.cronjob.replicas': '3' }, replicas(3)],
   ['a schedule label in global mode', { Global: {} }, schedule, { Global: {} }],
@@ -54,8 +54,14 @@ test('a server without restarts is not taken for a job', async () => {
   expect(sent()).not.toHaveProperty('UpdateConfig')
 })
 
+test('a person can run an unlabeled service with 0 replicas as a job', async () => {
+  expect((await run(replicas(0), 'none')).follow.kind).toBe('jobEnds')
+  expect(sent()).toMatchObject({ Mode: replicas(1), Labels: { 'swarmdeck.run-once': 'true' } })
+})
+
 test.each([
   ['service', replicas(0), 'any'],
+  ['stopped server without restarts', replicas(0), 'none'],
   ['job', { ReplicatedJob: { TotalCompletions: 0, MaxConcurrent: 0 } }, 'none'],
 ])('a rule that restarts a %s with 0 replicas fails and sends nothing', async (_, mode, condition) => {
   await expect(run(mode, condition, {}, 'rule')).rejects.toMatchObject({ code: 'operation.failed' })

@@ -1,10 +1,17 @@
 // Restart: every task is replaced though nothing else changes. A job, or a service that is used as a job, runs once.
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import { isRunOnce, RUN_ONCE_LABEL, runsToCompletion, type Service } from '../../shared/model/service.ts'
+import {
+  hasJobLabel,
+  isRunOnce,
+  RUN_ONCE_LABEL,
+  runsToCompletion,
+  type Service,
+} from '../../shared/model/service.ts'
 import { shellLine } from '../../shared/shellQuote.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import { consequence, counted } from '../actions/consequence.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../actions/deadlines.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { RawService, RawSpec } from '../live/rawService.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
@@ -17,7 +24,10 @@ import { specFacts } from './specFacts.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
 
-/** Errors if it is unattended: `operation.failed` if no task would start, `input.invalid` for a database with a floating tag. */
+/**
+ * Errors if it is unattended: `operation.failed` if no task would start or the service may be a stopped server,
+ * `input.invalid` for a database with a floating tag.
+ */
 export async function restartService(
   engine: Engine,
   action: RestartAction,
@@ -91,11 +101,22 @@ function refuseWithoutTasks(service: Service): void {
   const { name, mode } = service
   const count =
     mode.kind === 'replicated' ? mode.replicas : mode.kind === 'replicated-job' ? mode.total : null
-  if (count !== 0 || isRunOnce(service)) return
+  if (count !== 0) return
+  if (isRunOnce(service)) {
+    if (hasJobLabel(service)) return
+    // Without a label, this may be a server that someone stopped on purpose.
+    throw new AppError(
+      'operation.failed',
+      `${name} has 0 replicas and is not labeled as a job, so the rule did not start it.`,
+      {
+        hint: `If it is a job, add the service label ${RUN_ONCE_LABEL}=true. Otherwise scale it up or turn the rule off.`,
+      },
+    )
+  }
   throw new AppError('operation.failed', `${name} has 0 replicas, so a restart would run nothing.`, {
     hint:
       mode.kind === 'replicated'
-        ? 'Scale it up or turn the rule off. To run it as a job, set its restart condition to none.'
+        ? `Scale it up or turn the rule off. To run it as a job, set its restart condition to none and add the service label ${RUN_ONCE_LABEL}=true.`
         : 'Set its replicas to at least 1, or turn the rule off.',
   })
 }
@@ -114,8 +135,17 @@ function runOncePreview({ service }: ServiceScene): PreviewBody {
       consequence(
         'busy',
         `${tasks} to completion.`,
-        'Swarmdeck reports the exit code and the last lines of output.',
+        `Swarmdeck waits up to ${formatTimeout(JOB_TIMEOUT_MS)} for the exit code and the last lines of output.`,
       ),
+      ...(hasJobLabel(service)
+        ? []
+        : [
+            consequence(
+              'warn',
+              `If ${name} is a server, scale it up instead.`,
+              `A rule runs it only while it has the label ${RUN_ONCE_LABEL}=true.`,
+            ),
+          ]),
       ...(running > 0 ? [consequence('warn', 'The current run is stopped first.')] : []),
       ...(labels[RUN_ONCE_LABEL] === 'true'
         ? []

@@ -1,4 +1,4 @@
-// A rule deploys a real repository to the demo engine. The services have no replicas, so each deploy finishes at once.
+// A rule deploys a real repository to the demo engine. Most services have no replicas, so their deploys finish at once.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
@@ -114,6 +114,14 @@ it('does not restart a database whose tag the nodes could resolve to another maj
   })
   await expect(runRule()).rejects.toMatchObject({ details: { reason: 'majorVersion' } })
 })
+
+it('fails with the exit code of a job that the commit adds', async () => {
+  await deployFirst({ 'shop/compose.yml': compose('web:1') })
+  const job =
+    '  migrate:\n    image: migrate:broken\n    deploy: { mode: replicated-job, restart_policy: { condition: none } }\n'
+  repository.commit('Add a migration', { 'shop/compose.yml': compose('web:1', job) })
+  expect(await runRule()).toMatchObject({ state: 'failed', exitCode: 1 })
+}, 30_000)
 
 it('deploys rewritten history, and adds no revision if nothing differs', async () => {
   await deployFirst({ 'shop/compose.yml': compose('web:1') })

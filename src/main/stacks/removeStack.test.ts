@@ -25,7 +25,7 @@ const listedAs = (name: string, more = {}) => ({
 })
 
 /** A swarm with the stack `shop`, and beside it `users`, which use its secret `key` and its network `front`. */
-async function swarm(users: readonly string[], secrets = ['key', 'pin']) {
+async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs = ['motd']) {
   const uses = {
     Networks: [{ Target: 'id-front' }],
     ContainerSpec: { Secrets: [{ SecretID: 'id-key' }], Mounts: [{ Type: 'volume', Source: 'media' }] },
@@ -36,7 +36,7 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin']) {
       ...users.map((Name) => ({ ...listedAs(Name), Spec: { Name, TaskTemplate: uses } })),
     ],
     '/secrets': secrets.map((name) => listedAs(name)),
-    '/configs': [listedAs('motd')],
+    '/configs': configs.map((name) => listedAs(name)),
     '/networks': ['front', 'back'].map((name) => ({ Id: `id-${name}`, Name: `shop_${name}`, Labels: own })),
     '/tasks': [],
   }
@@ -119,6 +119,11 @@ it('says beforehand what stays, and counts it among nothing that goes', async ()
       'Network shop_front stays: mail_web uses it.',
     ]),
   )
+})
+
+it('uses the singular if only one network is removed with the services', async () => {
+  const { texts } = await preview(await swarm(['mail_web'], ['key'], []))
+  expect(texts).toContain('1 network of the stack is removed too.')
 })
 
 it('names who else mounts a volume that was chosen, and counts it among nothing that goes', async () => {

@@ -1,6 +1,6 @@
 // Migrations of volumes on a stand-in engine that is manager and only node: what is written down before something is stopped,
 // and what they leave alone.
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../shared/actions/storage.ts'
@@ -35,6 +35,7 @@ const signal = new AbortController().signal
 let stand: EngineStandIn
 let volumes: Set<string>
 let replicas: number
+let isJob: boolean
 let mounted: string
 let oldOptions: object
 let otherMounts: object[]
@@ -55,6 +56,7 @@ let notedThen: object[][]
 beforeEach(async () => {
   volumes = new Set(['data'])
   replicas = 2
+  isJob = false
   mounted = 'data'
   oldOptions = {}
   otherMounts = []
@@ -88,7 +90,7 @@ const service = (): object => ({
         ],
       },
     },
-    Mode: { Replicated: { Replicas: replicas } },
+    Mode: isJob ? { ReplicatedJob: { TotalCompletions: 1 } } : { Replicated: { Replicas: replicas } },
   },
   ...(mounted === 'data' ? {} : { UpdateStatus: { State: moved, Message: 'a task failed' } }),
 })
@@ -191,6 +193,29 @@ describe('a migration that stops services for its copy', () => {
     expect(replicas).toBe(2)
     expect(noted.size).toBe(0)
   })
+})
+
+it('does not wait for a job that it moved, because other services may be stopped meanwhile', async () => {
+  isJob = true
+  copy = { Status: 'exited', ExitCode: 0 }
+  expect(await taken(wish)).toBeNull()
+  expect(mounted).toBe('data-2')
+})
+
+it('lets a copy run for more than a day', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  let polls = 0
+  copy = {
+    get Status() {
+      if (++polls > 1) return 'exited'
+      vi.setSystemTime(Date.now() + 48 * 3_600_000)
+      return 'running'
+    },
+    ExitCode: 0,
+  }
+  await taken(wish)
+  expect(mounted).toBe('data-2')
 })
 
 describe('a migration keeps a service on its node', () => {

@@ -61,7 +61,8 @@ export function moving(
       }
       let ended: Sighting | null = null
       try {
-        ended = yield* watch(tools, signal, followService(id, false))
+        // A job may take hours, or need a service that is stopped until all services are moved.
+        ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
       } finally {
         kept.ended?.(ended?.state ?? 'detached', ended?.detail ?? 'It was not followed to its end')
       }

@@ -178,13 +178,14 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
 /** Marks a service that Swarmdeck has run as a job, because it no longer has 0 replicas afterward. */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
+export const hasJobLabel = ({ labels }: Pick<Service, 'labels'>): boolean =>
+  labels[RUN_ONCE_LABEL] === 'true' || labels['swarm.cronjob.schedule'] !== undefined
+
 /** A regular service that is used as a job, in the style of swarm-cronjob: Docker never restarts it, and each restart is one run. */
 export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
   restart === 'none' &&
   !isJob({ mode }) &&
-  ((mode.kind === 'replicated' && mode.replicas === 0) ||
-    labels[RUN_ONCE_LABEL] === 'true' ||
-    labels['swarm.cronjob.schedule'] !== undefined)
+  ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
 
 /** Stopping and starting such a service would run it outside its schedule. */
 export const isIdleRunOnce = (service: Service): boolean => service.running === 0 && isRunOnce(service)

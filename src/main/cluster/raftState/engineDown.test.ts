@@ -1,5 +1,5 @@
 // Work with an engine down, on a machine that is played: when it counts as running again, and when nobody may say so.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { fakeHost } from '../../engine/hosts/fakeHost.ts'
 import type { Glimpse } from '../../actions/steps.ts'
 import { EngineDown, type Reached } from './engineDown.ts'
@@ -81,6 +81,24 @@ describe('an engine that is down for some work', () => {
       expect(await end(down.close(never))).toBe(true)
     },
   )
+
+  it('is asked to stop if a phase lasts for an hour, and stays open until it runs again', async () => {
+    const { down, asked, afterStop } = machine('changing')
+    afterStop('failed stopped')
+    await begun(down)
+    vi.useFakeTimers({ toFake: ['Date'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const following = down.follow('started', never)
+    await following.next()
+    vi.setSystemTime(Date.now() + 60 * 60_000)
+    await expect(end(following)).rejects.toMatchObject({
+      code: 'timeout',
+      message: expect.stringContaining('node2'),
+    })
+    expect([asked(), down.unsettled]).toEqual([1, true])
+    await end(down.settle(never))
+    expect(down.unsettled).toBe(false)
+  })
 
   it('that the user stops stays open until the machine says that it runs', async () => {
     const { down, asked, afterStop } = machine('changing')

@@ -1,6 +1,7 @@
 // One piece of work with the engine of a machine down: begun, followed, asked to end, and settled, over losses of the link.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
+import { formatTimeout } from '../../actions/deadlines.ts'
 import type { Glimpse } from '../../actions/steps.ts'
 import type { Shell } from '../../engine/hosts/host.ts'
 import type { Job } from './jobScript.ts'
@@ -86,7 +87,7 @@ export class EngineDown {
 
   /**
    * Until the job is so far. When `signal` aborts, the job is asked to end and this throws the signal's reason.
-   * @throws AppError `docker.notRunning` where the engine does not start
+   * @throws AppError `docker.notRunning` if the engine does not start, `timeout` if a phase does not end
    */
   async *follow(
     until: 'changing' | 'starting' | 'trying' | 'started' | 'packed',
@@ -96,6 +97,15 @@ export class EngineDown {
     if (place === null) return { kind: 'running', error: null }
     try {
       const end = yield* followJob(place, until, { machine: this.machine, signal, limitMs: awayMs })
+      if (end.kind === 'stalled') {
+        // As after a stop by the user, the machine undoes the change and starts its engine.
+        await this.#ask(place)
+        throw new AppError(
+          'timeout',
+          `The work on ${this.machine} made no progress for ${formatTimeout(PHASE_TIMEOUT_MS)}. Last status: ${words[end.phase] ?? end.phase}.`,
+          { hint: 'Log in there and check the disk and the engine: systemctl status docker.' },
+        )
+      }
       this.#onTrial = end.kind === 'reached' && end.status.phase === 'trying'
       this.#stays = end.kind === 'reached' && runsAgain.has(end.status.phase)
       // A job that failed or was stopped says so only once its engine runs.
@@ -180,6 +190,8 @@ const order: readonly Phase[] = [
 const everyMs = 500
 /** A job that says nothing for so long never began. */
 const beginMs = 30_000
+/** Each phase normally takes seconds or minutes. */
+const PHASE_TIMEOUT_MS = 60 * 60_000
 
 const words: Readonly<Partial<Record<Phase, string>>> = {
   stopping: 'Waiting for the engine to stop',
@@ -197,6 +209,8 @@ type JobEnd =
   | { readonly kind: 'stopped' }
   /** The same, but something went wrong. */
   | { readonly kind: 'failed'; readonly error: AppError }
+  /** It is still in this phase, and the engine may be down. */
+  | { readonly kind: 'stalled'; readonly phase: Phase }
 
 /**
  * @param machine its name, for messages
@@ -211,6 +225,7 @@ async function* followJob(
 ): AsyncGenerator<Glimpse, JobEnd> {
   const began = Date.now()
   let shown: Phase | null = null
+  let phaseStartedAt = began
   for (;;) {
     const status = yield* patiently((each) => place.status(each), { signal, limitMs })
     switch (status.phase) {
@@ -247,7 +262,11 @@ async function* followJob(
       default:
         if (order.indexOf(status.phase) >= order.indexOf(until)) return { kind: 'reached', status }
     }
-    if (status.phase !== shown) yield { detail: words[status.phase] ?? 'Beginning' }
+    if (status.phase !== shown) {
+      phaseStartedAt = Date.now()
+      yield { detail: words[status.phase] ?? 'Beginning' }
+    } else if (Date.now() - phaseStartedAt >= PHASE_TIMEOUT_MS)
+      return { kind: 'stalled', phase: status.phase }
     shown = status.phase
     await pause(everyMs, signal)
     signal.throwIfAborted()

@@ -26,7 +26,7 @@ const portRecord = z.object({
   PublishMode: oneOf(['ingress', 'host'], 'ingress'),
 })
 const attachments = list(z.object({ Target: text, Aliases: list(z.string()) }))
-const replicatedJob = z.object({ MaxConcurrent: whole, TotalCompletions: whole })
+const replicatedJob = z.object({ MaxConcurrent: whole.nullish(), TotalCompletions: whole.nullish() })
 
 /** Durations in nanoseconds; 0 leaves it to the image, then to the engine. */
 const healthCheck = z.object({
@@ -183,8 +183,9 @@ function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): 
 function modeOf(record: ServiceRecord): ServiceMode {
   const mode = record.Spec.Mode
   if (mode?.ReplicatedJob) {
-    const { MaxConcurrent, TotalCompletions } = mode.ReplicatedJob
-    return { kind: 'replicated-job', total: TotalCompletions, concurrent: MaxConcurrent }
+    // Docker's defaults. A total of 0 would make a job count as done without running.
+    const concurrent = mode.ReplicatedJob.MaxConcurrent ?? 1
+    return { kind: 'replicated-job', total: mode.ReplicatedJob.TotalCompletions ?? concurrent, concurrent }
   }
   if (mode?.GlobalJob) return { kind: 'global-job' }
   if (mode?.Global) return { kind: 'global' }
