@@ -1,7 +1,7 @@
 // The demo swarm as an object: its keys and tokens, its CA, and leaving it, as a real engine answers.
 import { X509Certificate } from 'node:crypto'
 import { request } from 'node:http'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import type { DemoEngine } from './engine.ts'
 import { startDemoEngine } from './engine.ts'
@@ -120,6 +120,9 @@ describe('the swarm', () => {
   })
 
   it('gives one node after the other a certificate of a new root, then trusts only that', async () => {
+    // The demo follows the system clock, which this test moves itself so that it sees every step.
+    vi.useFakeTimers({ toFake: ['Date'] })
+    onTestFinished(() => void vi.useRealTimers())
     const before = await swarm()
     await update({ CAConfig: { ...before.Spec.CAConfig, ForceRotate: 1 } })
     const during = await swarm()
@@ -133,6 +136,7 @@ describe('the swarm', () => {
         (await nodes()).filter(({ Description }) => Description.TLSInfo.CertIssuerPublicKey === issuer)
           .length,
       )
+      vi.setSystemTime(Date.now() + 10)
     }
     expect(counts.size).toBeGreaterThan(1)
     const after = await swarm()
