@@ -1,3 +1,5 @@
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sampleService, sampleTask } from '../../shared/model/samples.ts'
 import type { Service } from '../../shared/model/service.ts'
@@ -53,6 +55,19 @@ describe.skipIf(process.platform === 'win32')('comparing a branch with the deplo
     const { git } = await read()
     repository.commit(subject, files)
     expect(await waiting(git)).toEqual([subject])
+  })
+
+  it('does not take one failed fetch of the deployed commit for a change', async () => {
+    const { git } = await read()
+    repository.commit('Darken green', { 'green/site.env': 'COLOR=olive' })
+    const folder = join(repository.url, '.git')
+    const failOnce = `#!/bin/sh
+case "$*" in *fetch*) mkdir '${folder}/failed' 2>/dev/null && exit 1 ;; esac
+PATH=\${PATH#*:} exec git "$@"`
+    writeFileSync(join(folder, 'git'), failOnce, { mode: 0o755 })
+    branches = new BranchChanges({ env: { ...deps.env, PATH: `${folder}:${deps.env.PATH}` } })
+    expect(await waiting(git)).toEqual([])
+    expect(existsSync(join(folder, 'failed'))).toBe(true)
   })
 
   it('finds a forced push to an earlier commit and to a new history', async () => {

@@ -60,14 +60,16 @@ export async function readEarlierCommit(
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryStack | null> {
-  try {
-    return await readRepository({ url, path, ref: commit }, deps, signal)
-  } catch (error) {
-    if (!(error instanceof AppError) || signal.aborted) throw error
-    // Each server words a missing commit differently, so check whether the repository responds at all.
-    await refsOf(url, deps, signal)
-    return null
-  }
+  // The second attempt keeps a brief outage from looking like a missing commit.
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    try {
+      return await readRepository({ url, path, ref: commit }, deps, signal)
+    } catch (error) {
+      if (!(error instanceof AppError) || signal.aborted) throw error
+      // Each server words a missing commit differently, so check whether the repository responds at all.
+      await refsOf(url, deps, signal)
+    }
+  return null
 }
 
 export function digestComposeFiles({ compose, files }: StackSource): string {
