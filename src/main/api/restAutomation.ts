@@ -181,7 +181,9 @@ async function readTrigger(
   current?: AutomationRule['when'],
 ): Promise<AutomationRule['when'] | undefined> {
   const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
-  if (second !== undefined) throw invalid(second, `Give either ${first} or ${second}, not both.`)
+  // A new rule has always accepted several of the first three: `alert` wins, then `commits`.
+  if (second !== undefined && (current !== undefined || 'load' in body))
+    throw invalid(second, `Give either ${first} or ${second}, not both.`)
   if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
   if (body.commits !== undefined) return { kind: 'commit' }
   if (body.load !== undefined) {

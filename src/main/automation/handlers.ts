@@ -87,7 +87,6 @@ export function automationHandlers(
     },
     add: async (draft, { caller, signal }) => {
       refuseReadOnly(clusters.connection(draft.connectionId))
-      // A rule that moves here is accepted as it is, even if its service is missing at the moment.
       if (draft.keepId === undefined) await rejectMissingServices(clusters, draft, [], signal)
       const rule = rules.add(draft, caller)
       recordRuleChange(parts, caller, rule, 'rule.add', 'rule created')

@@ -39,14 +39,12 @@ export class Rules {
   ): AutomationRule {
     const { book } = this.#deps
     validateRule(draft)
-    // A rule that moves here is accepted as it is. If its alert is missing, the trigger reports that.
     const when = keepId === undefined ? this.#resolveAlert(draft.when) : draft.when
     const id = keepId ?? randomUUID()
     if (book.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = ignoringPastAlerts(this.#deps, {
       ...draft,
-      // A rule that moves here brings its memory along.
       ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
       when,
       id,

@@ -111,7 +111,8 @@ export const automationContract = {
   /** Whether services with the label `swarm.autoscaler=true` are scaled by load. Errors: `connection.readOnly` */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
   /**
-   * `keepId` is the id of a rule that moves here from another Swarmdeck. It needs an admin, because it claims that rule's backups.
+   * With `keepId`, the rule gets this id and is stored as given, without a check that its service or alert exists. That needs an
+   * admin, because the rule owns all backups that have this id.
    * Errors: `input.invalid` if an action cannot run automatically or its service or alert does not exist, `engine.conflict` if the id is taken, `connection.readOnly`
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
