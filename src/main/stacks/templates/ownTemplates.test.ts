@@ -7,6 +7,8 @@ import { firstVisit, type TemplateAnswers } from '../../../shared/model/template
 import { testApp, type TestApp } from '../../appFixture.ts'
 import { loadStack } from '../../compose/loadStack.ts'
 import * as earlierVariables from '../earlierVariables.ts'
+import { revisionFixture } from '../revisionFixture.ts'
+import { findDeployedOrigin } from './firstVisit.ts'
 import { ownTemplates } from './own/index.ts'
 
 let app: TestApp
@@ -171,6 +173,14 @@ it.each([
   const { template: origin } = await fill(id, { values })
   const template = ownTemplates.find(({ entry }) => entry.id === id)
   expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
+})
+
+it('describes the revision that runs, not an update that was rolled back', async () => {
+  const source = await fill('ntfy')
+  const older = { ...source, template: source.template && { ...source.template, files: {} } }
+  const first = revisionFixture(1, { source: older })
+  expect(findDeployedOrigin([revisionFixture(2, { source }, 'rolledBack'), first])).toBe(older.template)
+  expect(findDeployedOrigin([revisionFixture(2, { source }), first])).toBe(source.template)
 })
 
 it('does not list a hidden template, but still fills it in for deployed stacks', async () => {

@@ -7,7 +7,7 @@ import type { AllNodeLinks } from '../../engine/nodeLinks/allNodeLinks.ts'
 import type { RevisionTable } from '../revisionTable.ts'
 import type { Catalogues } from './catalogues.ts'
 import type { Ground } from './fillTemplate.ts'
-import { describeFirstVisit } from './firstVisit.ts'
+import { describeFirstVisit, findDeployedOrigin } from './firstVisit.ts'
 import type { Template } from './template.ts'
 
 interface Parts {
@@ -54,7 +54,7 @@ export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts)
   },
   firstVisit: async (connectionId, stack, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)
-    const origin = revisions.list(state.info?.swarmId ?? '', stack)[0]?.document.source.template
+    const origin = findDeployedOrigin(revisions.list(state.info?.swarmId ?? '', stack))
     if (origin === undefined) return null
     const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []
     const template = builtIn.find(({ entry }) => entry.id === origin.id)
