@@ -70,8 +70,11 @@ it.each([
   })
 })
 
-it('lets a job run silently for a day, and stops it when the run is canceled', async () => {
-  const { result, detach, update, cancellation } = start({ kind: 'service.restart', service: 'job' })
+it.each([
+  { kind: 'service.restart', service: 'job' },
+  { kind: 'node.drain', node: 'node2' },
+])('lets $kind wait for a job for a day, and stops it when the run is canceled', async (requested) => {
+  const { result, detach, update, cancellation } = start(action.parse(requested))
   await vi.advanceTimersByTimeAsync(24 * 60 * MINUTE_MS)
   expect(detach).not.toHaveBeenCalled()
   cancellation.abort(new AppError('cancelled', 'Replaced.'))

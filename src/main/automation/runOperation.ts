@@ -9,10 +9,10 @@ import type { Operations } from '../operations/operations.ts'
 const STOP_TIMEOUT_MS = 10 * 60_000
 
 /**
- * The limit is on time without progress, so a large backup can take as long as it needs. Service and stack actions have
- * their own deadlines, which allow a job or a command to run silently for a day.
+ * The limit is on time without progress, so a large backup can take as long as it needs. Service, stack and node actions
+ * have their own deadlines, which allow a job or a command to run silently for a day.
  */
-const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack)\./.test(kind) ? 25 : 1)
+const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
 
 /** Aborting `signal` with an AppError stops the operation. Shutdown stops all operations on its own. */
 export async function runOperation(
