@@ -91,6 +91,15 @@ describe('one rule or action does not block the others', () => {
     expect(book.latest(id)).toMatchObject({ outcome: 'failed', code: 'timeout', trigger: 'schedule' })
   })
 
+  it('does not report the last of several actions as the result of the run', async () => {
+    const { add, checkAfter, finish, book } = await setup()
+    const { id } = add({ actions: ['web', 'api'].map(restart) })
+    checkAfter(1)
+    await finish({ detail: 'Updated' })
+    await finish({ detail: 'Nothing changed' })
+    expect(book.latest(id)).toMatchObject({ outcome: 'done', detail: expect.stringContaining('2 actions') })
+  })
+
   it('cancels a run without starting its remaining actions or raising an alert', async () => {
     const { add, deps, started, book, alerts } = await setup()
     const runner = new Runner(deps)

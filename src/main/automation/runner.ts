@@ -206,7 +206,12 @@ export class Runner {
     const results = storedResults(operations.flatMap(commandResults))
     const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
     const [first] = failures
-    if (first === undefined) return { outcome: 'done', detail: operations.at(-1)?.detail ?? '', ...output }
+    if (first === undefined) {
+      // The last action's result alone would hide what the others changed.
+      const detail =
+        operations.length > 1 ? `${operations.length} actions succeeded` : (operations[0]?.detail ?? '')
+      return { outcome: 'done', detail, ...output }
+    }
     const retry = when.kind === 'commit' ? { again: true } : {}
     if (this.#closing.signal.aborted) {
       const detail = 'Interrupted because Swarmdeck quit'
