@@ -10,6 +10,11 @@ test(
     await page.getByRole('button', { name: 'Open the demo swarm' }).click()
     await expect(page).toHaveURL(/\/overview$/)
     const screen = new Screen(page, /\/c\/([^/]+)\//.exec(page.url())?.[1] ?? '')
+    // The demo's sample rule would also cover the new database.
+    await screen.goTo('automation')
+    const backupRule = screen.main.getByRole('switch', { name: 'Run “Back up all data”' })
+    await backupRule.click({ force: true })
+    await expect(backupRule).not.toBeChecked()
     await screen.goTo('apps')
     await screen.table('Apps').row('shop_web').getByRole('link', { name: 'shop_web' }).click()
     const { dialog } = screen

@@ -171,19 +171,22 @@ describe('the simulated swarm', () => {
   it.each([
     [{ Condition: 'none' }, 1],
     [{ Condition: 'on-failure', MaxAttempts: 2 }, 3],
-  ])('retries a failed job as the policy %j says, and runs it again with each update', (RestartPolicy, attempts) => {
-    const simulation = calm(2)
-    const { cluster, orchestrator } = simulation
-    const TaskTemplate = { ContainerSpec: { Image: 'migrate:broken' }, RestartPolicy }
-    const spec = serviceSpec.parse({ Name: 'job', Mode: { ReplicatedJob: {} }, TaskTemplate })
-    const job = createService(cluster, orchestrator, spec)
-    for (const iteration of [0, 1]) {
-      simulation.later(60)
-      const tasks = [...cluster.tasksOf(job.ID)].filter((task) => task.jobIteration === iteration)
-      expect(tasks.map(({ state }) => state)).toEqual(Array.from({ length: attempts }, () => 'failed'))
-      change(simulation, job, () => {})
-    }
-  })
+  ])(
+    'retries a failed job as the policy %j says, and runs it again with each update',
+    (RestartPolicy, attempts) => {
+      const simulation = calm(2)
+      const { cluster, orchestrator } = simulation
+      const TaskTemplate = { ContainerSpec: { Image: 'migrate:broken' }, RestartPolicy }
+      const spec = serviceSpec.parse({ Name: 'job', Mode: { ReplicatedJob: {} }, TaskTemplate })
+      const job = createService(cluster, orchestrator, spec)
+      for (const iteration of [0, 1]) {
+        simulation.later(60)
+        const tasks = [...cluster.tasksOf(job.ID)].filter((task) => task.jobIteration === iteration)
+        expect(tasks.map(({ state }) => state)).toEqual(Array.from({ length: attempts }, () => 'failed'))
+        change(simulation, job, () => {})
+      }
+    },
+  )
 
   it('forgets a removed service and all its tasks', () => {
     const simulation = calm()
