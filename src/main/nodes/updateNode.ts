@@ -8,11 +8,17 @@ import { movedMeanwhile } from '../services/changeService.ts'
 import { patiently } from '../live/leaderless.ts'
 import { listNodes } from '../live/nodes.ts'
 import { commandsOnNode } from './nodeInCommands.ts'
-import { changeNode, hostnameOf, type RawNode } from './rawNode.ts'
+import { changeNode, hostnameOf, readNode, type RawNode } from './rawNode.ts'
+import { stable } from '../../shared/json.ts'
 
 export type AvailabilityAction = ActionOf<'node.availability'>
 export type LabelsAction = ActionOf<'node.labels'>
 type Labels = Readonly<Record<string, string>>
+
+const changeIfDifferent: typeof changeNode = async (engine, reference, apply, signal) => {
+  const node = await readNode(engine, reference, signal)
+  return stable(apply(node)) === stable(node.Spec) ? node : changeNode(engine, reference, apply, signal)
+}
 
 /** Changes Spec.Availability only. Errors: `engine.conflict` where it is another than `from` by now. */
 export async function setAvailability(
@@ -21,7 +27,7 @@ export async function setAvailability(
   signal: AbortSignal,
 ): Promise<Accepted> {
   const nodes = await patiently(() => listNodes(engine, signal), signal)
-  const before = await changeNode(
+  const before = await changeIfDifferent(
     engine,
     action.node,
     (node) => {
@@ -69,7 +75,7 @@ export async function setLabels(
 ): Promise<Accepted> {
   const nodes = await patiently(() => listNodes(engine, signal), signal)
   let after: Labels = {}
-  const before = await changeNode(
+  const before = await changeIfDifferent(
     engine,
     action.node,
     (node) => {

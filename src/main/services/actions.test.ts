@@ -348,3 +348,17 @@ test('a label named __proto__ survives every change of its node', async () => {
   // What is told of it must be an action again.
   expect(action.safeParse(done).success).toBe(true)
 })
+
+test.each([
+  [2, 0],
+  [3, 1],
+])('a rule that scales from 2 to %i sends %i updates', async (replicas, count) => {
+  const { engine } = await serviceEngine({ version: 5, spec: startingSpec() })
+  const tools = toolsWith({ caller: { via: 'rest', user: 'rule', ruleId: 'rule' } })
+  await runAction(action.parse({ kind: 'service.scale', service: 'web', replicas }), {
+    engine,
+    tools,
+    signal,
+  })
+  expect(updates()).toHaveLength(count)
+})

@@ -3,11 +3,12 @@
 import type { Action, ActionOf } from '../../shared/actions/index.ts'
 import type { Accepted } from '../actions/accepted.ts'
 import type { Asked, PreviewBody } from '../actions/define.ts'
-import { replicasOf, type RawService, type RawSpec } from '../live/rawService.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../live/rawService.ts'
 import { normalizeService } from '../live/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { checkFloatingDatabase, keepingMajor } from './databaseVersion.ts'
 import { previewOn, type ServiceScene } from './scene.ts'
+import { stable } from '../../shared/json.ts'
 
 type Wish = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
@@ -30,8 +31,25 @@ interface Change {
 export async function changeWithFile(asked: Asked, wish: Wish, change: Change): Promise<Accepted> {
   const { image } = change
   const apply = (spec: RawSpec): RawSpec => keepingMajor(spec, change.apply(spec))
-  const keepFile = await asked.tools.stackFile.keeper(asked, wish, apply)
   const sent = (spec: RawSpec): RawSpec => image?.into(apply(spec)) ?? apply(spec)
+  // Even an identical update overwrites PreviousSpec, which a rollback needs. Image rules make their own comparison.
+  if (
+    asked.tools.caller.ruleId !== undefined &&
+    wish.kind !== 'service.image' &&
+    image?.login === undefined
+  ) {
+    const { ID: id, Spec: spec } = await readService(asked.engine, wish.service, asked.signal)
+    if (stable(sent(spec)) === stable(spec))
+      return {
+        target: { kind: 'service', id, name: spec.Name },
+        follow: { kind: 'nothing', detail: `${spec.Name} needs no change` },
+        warnings: [],
+        undo: null,
+        action: change.done(spec),
+        commands: [],
+      }
+  }
+  const keepFile = await asked.tools.stackFile.keeper(asked, wish, apply)
   const { before, warnings } = await changeService(
     asked.engine,
     wish.service,
