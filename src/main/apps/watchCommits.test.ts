@@ -2,13 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { claimLabel, waitingCommits } from '../../shared/appRecord.ts'
 import type { App } from '../../shared/model/app.ts'
 import { appBook, type AppBook } from '../store/appBook.ts'
 import { openStore, type Store } from '../store/store.ts'
 import { cutOff } from './recordBuild.ts'
-import { CommitWatch, type WatchedApp } from './watchCommits.ts'
+import { CommitWatch, type FollowedBranch, type WatchedApp } from './watchCommits.ts'
 
 const minute = 60_000
 const began = Date.now()
@@ -47,6 +47,7 @@ let looks: number
 let pushedAt: number
 let refusal: Error | null
 let watched: WatchedApp
+let branches: FollowedBranch[]
 let watch: CommitWatch
 
 beforeEach(async () => {
@@ -67,6 +68,7 @@ beforeEach(async () => {
   listed = 0
   refusal = null
   looks = 0
+  branches = []
   pushedAt = 0
   watched = { connectionId: 'lab', app: shop, service: { labels: {}, update: settled }, readOnly: false }
   watch = new CommitWatch({
@@ -90,6 +92,7 @@ beforeEach(async () => {
       deployed.push(app.name)
     },
     followed: () => [
+      ...branches,
       {
         id: 'rule',
         repository: { connectionId: 'lab', url: '/srv/stack', follower: 'stack' },
@@ -227,4 +230,30 @@ it('says why a deploy was refused, and tries again after half an hour', async ()
   expect(book.commits('lab')[0]?.problem).toContain('No node of this swarm is ready')
   await watch.takeTurn(began + 30 * minute)
   expect(deployed).toEqual(['shop'])
+})
+
+it.each([
+  ['never resolves', () => new Promise<void>(() => {}), 1],
+  ['throws', () => Promise.reject(new Error('broken')), 3],
+])('keeps checking other branches if one check %s', async (_, check, calls) => {
+  vi.useFakeTimers()
+  const look = vi.fn<() => Promise<void>>(check)
+  branches = [{ id: 'bad', look }]
+  const stop = watch.start(() => true)
+  await vi.advanceTimersByTimeAsync(3 * minute)
+  stop()
+  vi.useRealTimers()
+  expect(looks).toBe(3)
+  expect(look).toHaveBeenCalledTimes(calls)
+})
+
+it('runs at most four checks at a time, across turns', async () => {
+  const finishers: Array<() => void> = []
+  const look = () => new Promise<void>((resolve) => void finishers.push(resolve))
+  branches = Array.from({ length: 8 }, (_, index) => ({ id: `slow${index}`, look }))
+  void watch.takeTurn(began)
+  void watch.takeTurn(began + minute)
+  await expect.poll(() => finishers.length).toBe(4)
+  finishers[0]?.()
+  await expect.poll(() => finishers.length).toBe(5)
 })

@@ -7,7 +7,6 @@ import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
 import type { AppBook } from '../store/appBook.ts'
-import { each } from '../stacks/several.ts'
 import { isCutOff } from './recordBuild.ts'
 
 export interface WatchedApp {
@@ -60,8 +59,7 @@ const turnMs = 10_000
 const everyMs = { autoDeploy: 60_000, other: 10 * 60_000 }
 /** What was refused before it was built, as by a node that is away, is tried again. */
 const againMs = 30 * 60_000
-/** Repositories that are asked at the same time. */
-const atOnce = 4
+const MAX_CONCURRENT_CHECKS = 4
 
 export class CommitWatch {
   readonly #parts: CommitWatchParts
@@ -72,9 +70,10 @@ export class CommitWatch {
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
   readonly #ending = new AbortController()
-  #isBusy = false
-  /** A webhook came during the turn that is under way. */
-  #isBehind = false
+  /** The ids of the checks that are running or queued. */
+  readonly #inProgress = new Set<string>()
+  readonly #queue: Array<() => void> = []
+  #webhookCount = 0
   #isOurs = (): boolean => false
 
   constructor(parts: CommitWatchParts) {
@@ -91,24 +90,17 @@ export class CommitWatch {
     }
   }
 
-  /** Takes the next turn now, or right after the one that is under way. */
+  /** Checks now. A repository that is being checked is checked again afterward. */
   hurry(): void {
-    this.#isBehind = true
+    this.#webhookCount++
     this.#turn()
   }
 
   #turn(): void {
-    if (!this.#isOurs() || this.#isBusy || this.#ending.signal.aborted) return
-    this.#isBusy = true
-    this.#isBehind = false
-    this.takeTurn()
-      .catch((error: unknown) =>
-        this.#parts.log('error', 'New commits could not be looked up', { error: String(error) }),
-      )
-      .finally(() => {
-        this.#isBusy = false
-        if (this.#isBehind) this.#turn()
-      })
+    if (!this.#isOurs() || this.#ending.signal.aborted) return
+    this.takeTurn().catch((error: unknown) =>
+      this.#parts.log('error', 'New commits could not be looked up', { error: String(error) }),
+    )
   }
 
   /** All that are watched. */
@@ -130,22 +122,44 @@ export class CommitWatch {
       const at = askedAt(keyOf(connectionId, app))
       return now - at >= every || pushedAt(connectionId, app.source.url) > at
     })
-    await each(due, atOnce, async (watched) => {
-      const commits = await this.look(watched.connectionId, watched.app, this.#ending.signal)
-      this.#askedAt.set(keyOf(watched.connectionId, watched.app), now)
-      await this.#deployNew(watched, commits, now)
+    const checks = due.map((watched) => {
+      const key = keyOf(watched.connectionId, watched.app)
+      return this.#runCheck(`app ${key}`, async () => {
+        const commits = await this.look(watched.connectionId, watched.app, this.#ending.signal)
+        this.#askedAt.set(key, now)
+        await this.#deployNew(watched, commits, now)
+      })
     })
-    await each(followed(), atOnce, async ({ id, repository, look }) => {
+    const branchChecks = followed().map(async ({ id, repository, look }) => {
       const isPushed =
         repository !== undefined && pushedAt(repository.connectionId, repository.url) > askedAt(id)
       if (!isPushed && now - askedAt(id) < everyMs.autoDeploy) return
-      this.#askedAt.set(id, now)
-      // One failing branch must not keep the others from being checked.
-      await look(this.#ending.signal, isPushed).catch((error: unknown) => {
-        this.#ending.signal.throwIfAborted()
-        this.#parts.log('error', 'A followed branch could not be checked', { id, error: String(error) })
+      await this.#runCheck(`branch ${id}`, () => {
+        this.#askedAt.set(id, now)
+        return look(this.#ending.signal, isPushed)
       })
     })
+    await Promise.all([...checks, ...branchChecks])
+  }
+
+  /** Skips a check that is already in progress, so a slow repository occupies only one slot. */
+  async #runCheck(id: string, check: () => Promise<void>): Promise<void> {
+    if (this.#inProgress.has(id)) return
+    this.#inProgress.add(id)
+    const webhookCount = this.#webhookCount
+    if (this.#inProgress.size > MAX_CONCURRENT_CHECKS)
+      await new Promise<void>((resolve) => void this.#queue.push(resolve))
+    try {
+      this.#ending.signal.throwIfAborted()
+      await check()
+    } catch (error) {
+      if (!this.#ending.signal.aborted)
+        this.#parts.log('error', 'A followed branch could not be checked', { id, error: String(error) })
+    } finally {
+      this.#inProgress.delete(id)
+      this.#queue.shift()?.()
+      if (webhookCount !== this.#webhookCount) this.#turn()
+    }
   }
 
   /** Asks one repository now. What keeps it from answering is told in `problem`. */
