@@ -58,7 +58,7 @@ export async function deployNewest(
         },
       )
     refuseRemovals(held.plan)
-    if (isUnattended) checkUnattendedPlan(held, last, state)
+    if (isUnattended) checkUnattendedPlan(held, [last, ...history.slice(1)], state)
   } catch (error) {
     stacks.plans.drop(held.plan.id)
     throw error

@@ -75,41 +75,52 @@ describe('an unchanged job', () => {
   })
 })
 
-const check = (wanted: Spec, deployed: Spec, outcome: Outcome, update: UpdateState) => () => {
-  const planOf = (spec: Spec) =>
-    plan(spec, specOf(GOOD, { isJob: 'ReplicatedJob' in spec.Mode }), update, {
-      phase: 'failed',
-      image: BROKEN ?? '',
-    })
-  const { wanted: services, digests, items, state } = planOf(wanted)
-  const images = { shop_web: deployed.TaskTemplate.ContainerSpec.Image }
-  const held: HeldPlan = {
-    plan: stackPlan.parse({
-      id: 'p',
-      connectionId: 'c',
-      stack: 'shop',
-      items,
-      findings: [],
-      blocked: false,
-      prune: true,
-      resolveImage: 'always',
-      commands: [],
-      revision: null,
-      asOf: '2026-01-01T00:00:00.000Z',
-    }),
-    swarmId: '',
-    source: revisionFixture(1).document.source,
-    secretFiles: [],
-    networks: [],
-    listedNetworks: [],
-    objects: [],
-    services,
-    removed: [],
-    removedFirst: new Set(),
-    digests,
+const check =
+  (wanted: Spec, deployed: Spec, outcome: Outcome, update: UpdateState, ...earlier: Array<[Spec, Outcome]>) =>
+  () => {
+    const planOf = (spec: Spec) =>
+      plan(spec, specOf(GOOD, { isJob: 'ReplicatedJob' in spec.Mode }), update, {
+        phase: 'failed',
+        image: BROKEN ?? '',
+      })
+    const { wanted: services, digests, items, state } = planOf(wanted)
+    const revisionOf = (spec: Spec, result: Outcome) =>
+      revisionFixture(
+        1,
+        { digests: planOf(spec).digests, images: { shop_web: spec.TaskTemplate.ContainerSpec.Image } },
+        result,
+      )
+    const held: HeldPlan = {
+      plan: stackPlan.parse({
+        id: 'p',
+        connectionId: 'c',
+        stack: 'shop',
+        items,
+        findings: [],
+        blocked: false,
+        prune: true,
+        resolveImage: 'always',
+        commands: [],
+        revision: null,
+        asOf: '2026-01-01T00:00:00.000Z',
+      }),
+      swarmId: '',
+      source: revisionFixture(1).document.source,
+      secretFiles: [],
+      networks: [],
+      listedNetworks: [],
+      objects: [],
+      services,
+      removed: [],
+      removedFirst: new Set(),
+      digests,
+    }
+    checkUnattendedPlan(
+      held,
+      [revisionOf(deployed, outcome), ...earlier.map((each) => revisionOf(...each))],
+      state,
+    )
   }
-  checkUnattendedPlan(held, revisionFixture(1, { digests: planOf(deployed).digests, images }, outcome), state)
-}
 
 it('a running job is stopped only by a commit that changes it', () => {
   const job = (image?: string, env = 'A=1') => specOf(image, { env, isJob: true })
@@ -138,5 +149,28 @@ describe('after a rollback', () => {
     ['a revert', specOf(GOOD)],
   ])('%s can be deployed', (_, wanted) => {
     expect(check(wanted, specOf(BROKEN), 'rolledBack', 'rollback_completed')).not.toThrow()
+  })
+})
+
+describe.each([
+  ['an image', specOf(BROKEN)],
+  ['a setting', specOf(GOOD, { env: 'A=bad' })],
+])('%s from an earlier revision that was rolled back', (_, spec) => {
+  const after = (...outcomes: Outcome[]) =>
+    check(
+      spec,
+      specOf(GOOD),
+      'converged',
+      'completed',
+      ...outcomes.map((each): [Spec, Outcome] => [spec, each]),
+    )
+  it('is held back', () => {
+    expect(after('rolledBack')).toThrow('was rolled back')
+  })
+  it('is deployed if it converged later', () => {
+    expect(after('converged', 'rolledBack')).not.toThrow()
+  })
+  it('is deployed if that revision did not change the service', () => {
+    expect(after('rolledBack', 'converged')).not.toThrow()
   })
 })

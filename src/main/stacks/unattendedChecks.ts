@@ -24,12 +24,13 @@ export const heldBack = (stack: string, reason: HoldReason, because: string, hin
     details: { reason },
   })
 
-/** @param last the stack's newest revision */
+/** @param history the stack's revisions, newest first */
 export function checkUnattendedPlan(
   held: HeldPlan,
-  last: KeptRevision,
+  history: readonly [KeptRevision, ...KeptRevision[]],
   state: Pick<ClusterState, 'services' | 'tasks'>,
 ): void {
+  const [last] = history
   const { plan, services, unsetVariables = [] } = held
   if (unsetVariables.length > 0)
     throw heldBack(
@@ -65,7 +66,10 @@ export function checkUnattendedPlan(
         'stack.jobRunning',
         `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
       )
-    if (repeatsRollback(service, held.digests[name], last, state))
+    if (
+      repeatsRollback(service, held.digests[name], last, state) ||
+      repeatsEarlierRollback(service, held.digests[name], history)
+    )
       throw heldBack(
         plan.stack,
         'rolledBack',
@@ -91,6 +95,25 @@ function repeatsRollback(
   if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
   if (wasDeployed && revision.outcome !== 'converged') return true
   return isNewImage && [...tasks.values()].some((task) => task.serviceId === live.id && task.image === image)
+}
+
+/** Docker forgets a rollback with the next update, so only the history shows an earlier one. */
+function repeatsEarlierRollback(
+  { name, live, spec, changes }: WantedService,
+  fields: FieldDigests[string] | undefined,
+  history: readonly KeptRevision[],
+): boolean {
+  if (live === null || !changes) return false
+  const matches = ({ document }: KeptRevision): boolean =>
+    document.images[name] === imageOf(spec) && settingsOf(document.digests[name]) === settingsOf(fields)
+  const index = history.findIndex(
+    (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
+  )
+  if (history[index]?.revision.outcome !== 'rolledBack') return false
+  // The outcome is the whole stack's. Another service caused it if this one kept its update or had none.
+  if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
+  const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
+  return baseline === undefined || !matches(baseline)
 }
 
 /** The fields that can fix a failed update, except for the image. */
