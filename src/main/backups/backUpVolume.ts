@@ -16,6 +16,7 @@ import type { NodeCompressor } from './nodeCompression.ts'
 import { isScratch, tidyScratch } from './scratch.ts'
 import { readArchive, whileHeld } from './volumeFiles.ts'
 import type { Reading } from './whileReading.ts'
+import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
@@ -54,6 +55,13 @@ export async function backUpVolume(
       : []
   })
   if (stops.length === 0) return readFromAnyNode(item, context, reading, signal)
+  if (tools.caller.ruleId !== undefined)
+    await refuseFloatingDatabases(
+      await steps.engine(signal),
+      stops.map(({ id }) => id),
+      'Or edit the backup rule to pause the service instead of stopping it.',
+      signal,
+    )
   let kept: KeptCopy | undefined
   try {
     for (const service of stops) {

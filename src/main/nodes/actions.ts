@@ -24,6 +24,8 @@ import { removeNode } from './removeNode.ts'
 import { removePreview } from './removePreview.ts'
 import { rolePreview } from './rolePreview.ts'
 import { mergedLabels, setAvailability, setLabels } from './updateNode.ts'
+import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
+import { hasEnded } from '../live/taskPhase.ts'
 
 async function nodeScene(reference: string, { engine, tools, signal }: Asked): Promise<NodeScene> {
   const state = await tools.picture(signal)
@@ -34,6 +36,15 @@ async function nodeScene(reference: string, { engine, tools, signal }: Asked): P
 
 /** Managers that are choosing a leader, as after the last change of a role, are waited for. */
 const onceLed = ({ engine, signal }: Asked) => patiently(() => listNodes(engine, signal), signal)
+
+async function checkUnattendedDrain(reference: string, { engine, tools, signal }: Asked): Promise<void> {
+  if (tools.caller.ruleId === undefined) return
+  const node = await patiently(() => getNode(engine, reference, signal), signal)
+  if (node.availability === 'drain') return
+  const tasks = await listNodeTasks(engine, node.id, signal)
+  const ids = tasks.filter(({ phase }) => !hasEnded(phase)).map(({ serviceId }) => serviceId)
+  await refuseFloatingDatabases(engine, ids, `Until then, a rule cannot drain ${node.hostname}.`, signal)
+}
 
 export const availability = defineAction<'node.availability'>({
   preview: async (wish, asked) => {
@@ -49,7 +60,10 @@ export const availability = defineAction<'node.availability'>({
       commands: commandsOnNode(wish, scene.node, scene.nodes.values()),
     }
   },
-  run: (wish, { engine, signal }) => setAvailability(engine, wish, signal),
+  run: async (wish, asked) => {
+    if (wish.availability === 'drain') await checkUnattendedDrain(wish.node, asked)
+    return setAvailability(asked.engine, wish, asked.signal)
+  },
 })
 
 export const labels = defineAction<'node.labels'>({
@@ -95,6 +109,7 @@ export const drain = defineAction<'node.drain'>({
     inPortions(drainPreview(wish, await readDrainScene(engine, await tools.picture(signal), wish, signal))),
   run: async (wish, asked) => {
     await onceLed(asked)
+    await checkUnattendedDrain(wish.node, asked)
     return drainNode(asked.engine, wish, asked.tools, asked.signal)
   },
 })

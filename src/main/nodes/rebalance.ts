@@ -11,6 +11,7 @@ import { readService } from '../live/rawService.ts'
 import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../actions/steps.ts'
 import { rebalanceCommands, unfit, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceScene } from './rebalanceScene.ts'
+import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
 
 /** Nothing is changed before the first step. Errors: `engine.notFound` where none of the services is there. */
 export async function rebalance(
@@ -20,6 +21,13 @@ export async function rebalance(
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { services } = await readRebalanceScene(engine, await tools.picture(signal), action.services, signal)
+  if (tools.caller.ruleId !== undefined)
+    await refuseFloatingDatabases(
+      engine,
+      services.filter((each) => unfit(each) === null).map(({ id }) => id),
+      'Or remove the service from the rule.',
+      signal,
+    )
   const done: string[] = []
   const names = services.map(({ name }) => name)
   const closing = {
