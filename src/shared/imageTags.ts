@@ -1,10 +1,11 @@
-// The tags of the third-party images that Swarmdeck deploys: templates, the proxy, the registry and databases.
+// The tags of the third-party images that Swarmdeck deploys: templates, the proxy, the registry, databases and the network test.
 
 const tags = {
   alpine: '3.24.1',
   'actualbudget/actual-server': '26.9.0',
   'adguard/adguardhome': 'v0.107.79',
   'binwiederhier/ntfy': 'v2.13.0',
+  busybox: '1.37',
   'deluan/navidrome': '0.63.2',
   'ghcr.io/advplyr/audiobookshelf': '2.36.0',
   'ghcr.io/immich-app/immich-machine-learning': 'v3.0.2',

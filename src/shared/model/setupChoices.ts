@@ -1,6 +1,7 @@
 // What the user chooses for a set-up: machines and how to log in there, what each becomes, and the swarm's own options.
 import { z } from 'zod'
 import { assertNever } from '../errors.ts'
+import { pinnedImage } from '../imageTags.ts'
 import { endpoint, sshAuth, withoutSecrets, type Endpoint } from './connection.ts'
 
 const sshEndpoint = endpoint.options[1]
@@ -85,7 +86,7 @@ export const swarmOptions = z.object({
 const image = z.string().trim().min(1, 'Enter an image.').max(512)
 
 /** Tests the network unless the user names another: it has sh, nc and httpd, and is small. */
-export const usualVerifyImage = 'busybox:1.37'
+export const usualVerifyImage = pinnedImage('busybox')
 
 /** What the user chooses. */
 export const setupChoices = z.object({
