@@ -1,5 +1,7 @@
-import { expect, test } from 'vitest'
-import { jobSpec } from './runBefore.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { jobSpec, runBefore } from './runBefore.ts'
+import { mockClock } from '../actions/deadlinesFixture.ts'
+import { standInEngine } from '../engine/engineStandIn.ts'
 
 test('the job has all that the app has, but for its health check, its names and its restarts', () => {
   const template = {
@@ -34,3 +36,31 @@ test('the job has all that the app has, but for its health check, its names and 
     Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
   })
 })
+
+test.each([
+  ['pending', 11, 'did not start within 10 min'],
+  ['running', 25 * 60, 'did not finish within 24 h'],
+])(
+  'a job that stays %s times out and is removed',
+  async (State, minutes, message) => {
+    const advance = mockClock()
+    const fake = await standInEngine(({ path }) => {
+      if (path.endsWith('/logs')) return { body: Buffer.alloc(0) }
+      if (path !== '/tasks') return { body: { ID: 'job' } }
+      advance(minutes * 60_000)
+      return { body: [{ ID: 't', ServiceID: 'job', DesiredState: 'complete', Status: { State }, Spec: {} }] }
+    })
+    onTestFinished(() => fake.close())
+    const job = { name: 'job', command: 'migrate', template: { ContainerSpec: {} } }
+    await expect(
+      runBefore(
+        async () => fake.engine,
+        job,
+        () => {},
+        new AbortController().signal,
+      ),
+    ).rejects.toThrow(message)
+    expect(fake.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/job' })
+  },
+  20_000,
+)

@@ -6,6 +6,7 @@ import type { StepSighting } from '../actions/accepted.ts'
 import { rawNode, swarmStandIn, type SwarmStandIn } from '../nodes/swarmStandIn.ts'
 import { runAction } from '../actions/registry.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
+import { mockClock } from '../actions/deadlinesFixture.ts'
 
 let swarm: SwarmStandIn | undefined
 afterEach(() => swarm?.close())
@@ -107,4 +108,22 @@ it('is refused with the way on where no other machine is in the swarm', async ()
     code: 'swarm.oldAddress',
     hint: expect.stringContaining('Let one join as a worker first'),
   })
+})
+
+it('times out and restores the roles if the demoted node still acts as a manager', async () => {
+  const advance = mockClock()
+  const scene = await restored(true)
+  await scene.accepted
+  scene.on.before = ({ path }) => {
+    if (path !== '/info') return undefined
+    advance(11 * 60_000)
+    return {
+      body: {
+        Name: 'node1',
+        Swarm: { NodeID: 'id-node1', NodeAddr: now, LocalNodeState: 'active', ControlAvailable: true },
+      },
+    }
+  }
+  await expect(taken(scene)).rejects.toThrow('node1 still acts as a manager')
+  expect(roles(scene.on)).toEqual(['manager', 'worker'])
 })

@@ -14,6 +14,7 @@ import { toolsWith } from '../actions/toolsFixture.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
+import { mockClock } from '../actions/deadlinesFixture.ts'
 
 const wish: MigrateAction & ActionInput = {
   kind: 'volume.migrate',
@@ -336,4 +337,20 @@ describe('a migration with a copy', () => {
     const preview = await previewMigration({ ...wish, copy: false }, asked())
     expect(preview.confirm).toBe('Migrate data')
   })
+})
+
+it.each([
+  ['/containers/json', 'still uses data'],
+  ['/containers/copy/json', 'did not finish within 168 h'],
+])('times out and starts the service again if %s never shows an exit', async (path, message) => {
+  const advance = mockClock()
+  const Labels = { 'com.docker.swarm.task.id': 't1' }
+  if (path === '/containers/json') containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
+  await stand.close()
+  stand = await standInEngine((request) => {
+    if (request.path === path) advance(8 * 24 * 60 * 60_000)
+    return answer(request)
+  })
+  expect(await taken(wish)).toMatchObject({ code: 'timeout', message: expect.stringContaining(message) })
+  expect([replicas, mounted, [...volumes]]).toEqual([2, 'data', ['data']])
 })
