@@ -40,6 +40,16 @@ it('shows a failed rule in the alerts and metrics of its own stack, and of no ot
   expect((await asShop('/metrics')).text).toMatch(
     new RegExp(`^swarmdeck_rule_failed\\{.*rule_id="${id}"\\} 1$`, 'm'),
   )
+  const { text } = await asShop('/metrics')
+  const gauge = (name: string, label = `rule_id="${id}"`) =>
+    Number(new RegExp(`^swarmdeck_${name}\\{.*${label}\\} (\\S+)$`, 'm').exec(text)?.[1])
+  expect(gauge('rule_enabled')).toBe(1)
+  expect(gauge('rule_blocked')).toBe(0)
+  expect(Math.abs(Date.now() / 1000 - gauge('rule_last_run_seconds'))).toBeLessThan(90)
+  expect(gauge('rule_next_run_seconds')).toBe(Date.UTC(new Date().getUTCFullYear() + 1, 0) / 1000)
+  expect(
+    gauge('alerts_open', 'severity="degraded"') + gauge('alerts_open', 'severity="critical"'),
+  ).toBeGreaterThan(0)
   expect((await asOther('/metrics')).text).not.toContain(id)
   await admin.automation.remove({ id })
   expect(await alertsOf(asOther, 'all')).toEqual([])

@@ -7,6 +7,7 @@ import type { BackupsReading } from '../../shared/model/backupReading.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { testApp } from '../appFixture.ts'
 import { DEMO_DESTINATION } from '../backups/open.ts'
+import { askHost, startTestHost } from '../api/webHostFixture.ts'
 
 test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {
   const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-rules-'))
@@ -44,6 +45,16 @@ test('the demo has rules, runs and backups that stay apart from real ones and en
   expect(readdirSync(path)).toEqual(realFiles)
   expect(runningWork).toEqual([])
   expect(app.status()).toMatchObject({ enabledRules: 0, openAlerts: 0 })
+
+  const host = await startTestHost(app.handlers)
+  const { text } = await askHost(host, 'GET', '/metrics')
+  await host.close()
+  const age = /^swarmdeck_backup_age_seconds\{.*data="auth_db".*\} (\S+)$/m.exec(text)?.[1]
+  const times =
+    reading?.data
+      .find(({ name }) => name === 'auth_db')
+      ?.copies.map(({ createdAt }) => Date.parse(createdAt)) ?? []
+  expect(Number(age)).toBeCloseTo((Date.now() - Math.max(...times)) / 1000, -1)
 
   await client.automation.remove({ id: samples[0]?.id ?? '' })
   await client.connections.openDemo(undefined)
