@@ -216,3 +216,10 @@ it('keeps a generated password in an update, and refuses the update if the passw
     message: expect.stringContaining('DB_PASSWORD'),
   })
 })
+
+it('warns about Umami’s default login', () => {
+  expect(ownTemplates.find(({ entry }) => entry.id === 'umami')?.entry.firstVisit).toMatchObject({
+    access: 'defaultLogin',
+    note: expect.stringMatching(/admin.*umami.*change the password/),
+  })
+})

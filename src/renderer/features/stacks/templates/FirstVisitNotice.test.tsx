@@ -1,15 +1,20 @@
 import { cleanup, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
+import { Route, Routes } from 'react-router'
 import { afterEach, expect, it } from 'vitest'
 import { service } from '../../../api/fixtures.ts'
 import { drawCluster } from '../../../testCluster.tsx'
 import { FirstVisitNotice } from './FirstVisitNotice.tsx'
+import { stackSource } from '../../../../shared/model/stack.ts'
+import { operation } from '../../cluster/clusterFixtures.ts'
+import { DeployProgress } from '../plan/DeployProgress.tsx'
+import { StackPage } from '../StackPage.tsx'
 
 afterEach(() => localStorage.clear())
 
 const url = 'https://blog.example.com'
-const draw = (serviceId: string) =>
-  drawCluster(<FirstVisitNotice connectionId="c1" stack="blog" collapsible />, {
+const draw = (serviceId: string, page = <FirstVisitNotice connectionId="c1" stack="blog" collapsible />) =>
+  drawCluster(page, {
     answers: { 'templates.firstVisit': () => ({ access: 'firstVisitor', note: 'Set it up.', urls: [url] }) },
     picture: { services: [service({ id: serviceId, stack: 'blog' })] },
   })
@@ -23,4 +28,33 @@ it('keeps the address when the note is hidden, and shows the note again for a ne
   cleanup()
   draw('second')
   expect(await screen.findByRole('note')).toHaveAttribute('data-open')
+})
+
+it('is shown on the stack’s page', async () => {
+  draw(
+    'first',
+    <Routes location="/blog">
+      <Route path=":stack" element={<StackPage />} />
+    </Routes>,
+  )
+  expect(await screen.findByText('Set it up.')).toBeVisible()
+})
+
+it('is shown after a deploy', async () => {
+  const source = stackSource.parse({
+    files: [{ path: 'compose.yaml', text: '' }],
+    compose: ['compose.yaml'],
+  })
+  draw(
+    'first',
+    <DeployProgress
+      connectionId="c1"
+      stack="blog"
+      operation={operation({ state: 'converged' })}
+      files={{ source, onChange() {} }}
+      onEdit={() => {}}
+      onPlanAgain={() => {}}
+    />,
+  )
+  expect(await screen.findByText('Set it up.')).toBeVisible()
 })
