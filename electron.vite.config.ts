@@ -70,9 +70,9 @@ export const renderer = {
 }
 
 export const threads = {
-  historyWorker: at('src/main/metrics/history/worker.ts'),
-  loadWorker: at('src/main/compose/loadWorker.ts'),
-  ageWorker: at('src/main/backups/ageWorker.ts'),
+  historyWorker: at('src/main/features/metrics/history/worker.ts'),
+  loadWorker: at('src/main/core/compose/loadWorker.ts'),
+  ageWorker: at('src/main/features/backups/ageWorker.ts'),
 }
 
 export default defineConfig({

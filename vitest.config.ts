@@ -5,21 +5,21 @@ import { defineConfig } from 'vitest/config'
 const slow = ['src/**/*.slow.test.ts']
 /** These run the shell scripts that Swarmdeck sends to Linux nodes, or need other POSIX tools. */
 const posixOnly = [
-  'src/main/apps/previews/tendPreviews.test.ts',
-  'src/main/cluster/{detour,newCluster,backups/adoptedBackups}.test.ts',
-  'src/main/cluster/raftState/{job*,look,transfer}.test.ts',
-  'src/main/engine/hosts/{shellOver,sudoPassword}.test.ts',
-  'src/main/live/logs/searchPast.test.ts',
-  'src/main/metrics/readerProgram.test.ts',
-  'src/main/nodes/network/overlay/overlayScript.test.ts',
-  'src/main/operations/cutOffForcing.test.ts',
-  'src/main/standalone/{composeScript,lentLogins,lookThere}.test.ts',
-  'src/main/storage/{copyScript,shareTest/testScript}.test.ts',
+  'src/main/features/apps/previews/tendPreviews.test.ts',
+  'src/main/features/cluster/{detour,newCluster,backups/adoptedBackups}.test.ts',
+  'src/main/features/cluster/raftState/{job*,look,transfer}.test.ts',
+  'src/main/core/hosts/{shellOver,sudoPassword}.test.ts',
+  'src/main/core/logs/searchPast.test.ts',
+  'src/main/features/metrics/readerProgram.test.ts',
+  'src/main/features/nodes/network/overlay/overlayScript.test.ts',
+  'src/main/features/operations/cutOffForcing.test.ts',
+  'src/main/features/standalone/{composeScript,lentLogins,lookThere}.test.ts',
+  'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
-const setUp = ['src/main/setup/**/*.lab.ts']
+const setUp = ['src/main/features/setup/**/*.lab.ts']
 const badDays = [
-  'src/main/setup/{badDays,everyStep}.lab.ts',
-  'src/main/cluster/{raftState,recovery}/**/*.lab.ts',
+  'src/main/features/setup/{badDays,everyStep}.lab.ts',
+  'src/main/features/cluster/{raftState,recovery}/**/*.lab.ts',
 ]
 
 /** Milliseconds, for tests on real machines: a leader may take a minute and a half for what it mostly does at once. */
@@ -50,7 +50,7 @@ export default defineConfig({
           environment: 'node',
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
           exclude: process.platform === 'win32' ? [...slow, ...posixOnly] : slow,
-          setupFiles: ['src/testSetup.ts'],
+          setupFiles: ['src/testing/testSetup.ts'],
         },
       },
       {
@@ -60,7 +60,7 @@ export default defineConfig({
           isolate: false,
           environment: 'jsdom',
           include: ['src/renderer/**/*.test.tsx'],
-          setupFiles: ['src/testSetup.ts', 'src/renderer/testSetup.ts'],
+          setupFiles: ['src/testing/testSetup.ts', 'src/testing/renderer/testSetup.ts'],
         },
       },
       {
@@ -82,7 +82,7 @@ export default defineConfig({
           environment: 'node',
           include: ['src/**/*.lab.ts'],
           exclude: [...setUp, ...badDays],
-          setupFiles: ['src/main/live/lab/wholeSwarm.ts'],
+          setupFiles: ['src/testing/lab/wholeSwarm.ts'],
           fileParallelism: false,
         },
       },

@@ -1,12 +1,12 @@
 // Times the backup of a 1 GB volume over SSH against tar and zstd, on an unlimited link and at 100 Mbit/s.
 // BENCH_BACKUP_MB sets another size for a trial run, which does not replace the recorded results.
-import '../src/main/smallHeap.ts'
+import '../src/main/core/platform/smallHeap.ts'
 import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import type { LabApp } from '../src/main/operations/labApp.ts'
+import type { LabApp } from '../src/testing/lab/labApp.ts'
 import { connectedApp } from './parts/connectedApp.ts'
 import { findLab, type LabInUse } from './parts/findLab.ts'
 import { figuresOf, table } from './parts/figures.ts'

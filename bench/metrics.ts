@@ -5,9 +5,9 @@ import { cpus, loadavg, release, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
-import { askJson } from '../src/main/engine/ask.ts'
-import type { Host } from '../src/main/engine/hosts/host.ts'
-import { openReader, type ContainerOfTask } from '../src/main/metrics/reader.ts'
+import { askJson } from '../src/main/core/docker/ask.ts'
+import type { Host } from '../src/main/core/hosts/host.ts'
+import { openReader, type ContainerOfTask } from '../src/main/features/metrics/reader.ts'
 import { findLab } from './parts/findLab.ts'
 import { figuresOf, milliseconds, table } from './parts/figures.ts'
 
@@ -30,8 +30,8 @@ export async function bench({ rounds = 12 }: { rounds?: number }): Promise<void>
     }).trim()
   process.env['SWARMDECK_LAB'] = lab.folder
   process.env['SWARMDECK_LAB_NET'] = lab.net
-  const { labDeps, sshTo } = await import('../src/main/engine/hosts/labMachines.ts')
-  const { openHost } = await import('../src/main/engine/hosts/openHost.ts')
+  const { labDeps, sshTo } = await import('../src/testing/lab/labMachines.ts')
+  const { openHost } = await import('../src/main/core/hosts/openHost.ts')
   const deps = await labDeps([1, 2])
   const { signal } = new AbortController()
   const traffic = { bytes: 0 }

@@ -9,7 +9,7 @@ import { freshLab, type FreshLab } from '../e2e/lab/freshLab.ts'
 import { installMissing } from '../scripts/debianPackages.ts'
 import { whyNoLab } from '../scripts/labControl.ts'
 import type { App } from '../src/main/app.ts'
-import { testApp } from '../src/main/appFixture.ts'
+import { testApp } from '../src/testing/appFixture.ts'
 import type { Setup } from '../src/shared/model/setup.ts'
 import { figuresOf, milliseconds, table } from './parts/figures.ts'
 

@@ -5,19 +5,12 @@ import { dirname, join, normalize, sep } from 'node:path'
 import { expect, test } from 'vitest'
 import { root } from './nodeVersion.mjs'
 
-const rooms =
-  'activity apps databases services tasks nodes stacks storage secrets networks images cluster setup standalone compose registries metrics terminals forwards alerts backups people alwaysOn'
 /** From top to bottom; the first that a path begins with counts. Files beside the folders are of the hosts, or used by all. */
 const floors: ReadonlyArray<readonly string[]> = [
-  ['app.ts', 'index.ts', 'headless.ts', 'headlessOptions.ts', 'desktop/'],
-  ['api/'],
-  ['operations/', 'automation/'],
-  ['actions/registry.ts'],
-  rooms.split(' ').map((room) => `${room}/`),
-  ['actions/'],
-  ['live/'],
-  ['engine/'],
-  ['store/'],
+  ['app.ts', 'index.ts', 'headless.ts', 'desktop/'],
+  ['server/'],
+  ['features/'],
+  ['core/'],
 ]
 const floorOf = (file: string): number => {
   const found = floors.findIndex((floor) => floor.some((start) => file.startsWith(start)))

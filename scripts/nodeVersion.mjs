@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { runInstead } from '../src/main/endWithParent.mjs'
+import { runInstead } from '../src/main/core/platform/endWithParent.mjs'
 
 /** The first Node with node:sqlite and TypeScript sources, both without a flag. */
 const needed = [22, 18]

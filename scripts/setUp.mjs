@@ -3,7 +3,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { endWithParent } from '../src/main/endWithParent.mjs'
+import { endWithParent } from '../src/main/core/platform/endWithParent.mjs'
 import { requireNode, root } from './nodeVersion.mjs'
 
 /** Installs what is missing or stale, then makes sure of the Node. Ends the process with code 1 where either fails. */

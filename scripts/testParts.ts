@@ -17,9 +17,10 @@ const elsewhere: ReadonlyArray<readonly [start: string, part: string]> = [
   ['apps/traefik', 'traefik'],
   ['cluster/raftState/', 'badDays'],
   ['cluster/recovery/', 'badDays'],
-  ['engine/nodeLinks/', 'nodes'],
-  ['engine/', 'connections'],
-  ['live/', 'services'],
+  ['nodeLinks/', 'nodes'],
+  ['docker/', 'connections'],
+  ['hosts/', 'connections'],
+  ['state/', 'services'],
   ['operations/swarmActions', 'cluster'],
   ['operations/cutOffMigration', 'storage'],
   ['operations/operations', 'services'],
@@ -32,7 +33,7 @@ const elsewhere: ReadonlyArray<readonly [start: string, part: string]> = [
 /** All parts by name. Specs belong to the part that their folder in e2e/specs names, or their file where they lie in none. */
 export function testParts(): readonly TestPart[] {
   const lab = Map.groupBy(labFiles(), (file) => {
-    const place = file.slice('src/main/'.length)
+    const place = file.replace(/^src\/main\/(core\/|features\/)?/, '')
     return elsewhere.find(([start]) => place.startsWith(start))?.[1] ?? firstIn(place)
   })
   const specs = Map.groupBy(filesIn('e2e/specs', /\.spec\.ts$/), (file) =>

@@ -1,8 +1,8 @@
 // The whole application, connected to a lab as it stays connected while somebody works with it.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostKeyOf } from '../../src/main/engine/hostKeys.ts'
-import { appAt, type LabApp } from '../../src/main/operations/labApp.ts'
+import { hostKeyOf } from '../../src/main/core/ssh/hostKeys.ts'
+import { appAt, type LabApp } from '../../src/testing/lab/labApp.ts'
 import type { LabInUse } from './findLab.ts'
 
 /** @param hosts so many of the lab's host keys are known */

@@ -1,9 +1,9 @@
 // The browser host as a process of its own, on a demo engine that runs elsewhere: what it costs is the application's alone.
 // Started by `fork` with the engine's socket (several with commas, for one connection after the other) and, if it is to show them, the folder of the built pages; says its address, and its figures whenever it is asked.
-import '../../src/main/smallHeap.ts'
-import { loadAssets } from '../../src/main/api/assets.ts'
-import { startTestHost } from '../../src/main/api/webHostFixture.ts'
-import { testApp } from '../../src/main/appFixture.ts'
+import '../../src/main/core/platform/smallHeap.ts'
+import { loadAssets } from '../../src/main/server/assets.ts'
+import { startTestHost } from '../../src/testing/server/webHostFixture.ts'
+import { testApp } from '../../src/testing/appFixture.ts'
 
 /** Of the process so far. */
 export interface Spent {

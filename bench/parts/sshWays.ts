@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import Dockerode from 'dockerode'
-import { EngineConnection } from '../../src/main/engine/connection.ts'
-import { hostKeyOf } from '../../src/main/engine/hostKeys.ts'
+import { EngineConnection } from '../../src/main/core/docker/connection.ts'
+import { hostKeyOf } from '../../src/main/core/ssh/hostKeys.ts'
 import { endpoint } from '../../src/shared/model/connection.ts'
 
 const execute = promisify(execFile)

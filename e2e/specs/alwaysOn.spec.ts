@@ -1,6 +1,6 @@
 // The window shows the always-on host: chosen in the settings, given a cluster, used, lost and found again.
 import { join } from 'node:path'
-import { killService, removeService, startService } from '../../src/main/alwaysOn/labService.ts'
+import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { AddressDialog } from '../pages/connectAddressDialog.ts'
 import { FirstContact } from '../pages/connectFirstContact.ts'

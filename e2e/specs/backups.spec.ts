@@ -1,7 +1,7 @@
 // Backups: a destination is chosen on the way to the first one, the copy is listed, tested and restored.
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { hasS3Server, type S3Server, startS3Server } from '../../src/main/backups/places/s3Fixture.ts'
+import { hasS3Server, type S3Server, startS3Server } from '../../src/testing/backups/s3Fixture.ts'
 import { test as base, expect } from '../fixtures/cluster.ts'
 import { runs } from '../fixtures/docker.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'

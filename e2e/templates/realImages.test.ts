@@ -1,9 +1,9 @@
 // Every built-in template with its real images. `npm run test:templates` starts the lab that this needs.
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { hasLab } from '../../src/main/engine/hosts/labMachines.ts'
-import { labApp, type LabApp } from '../../src/main/operations/labApp.ts'
-import { tryTemplate } from '../../src/main/stacks/templates/trialFixture.ts'
-import { ownTemplates } from '../../src/main/stacks/templates/own/index.ts'
+import { hasLab } from '../../src/testing/lab/labMachines.ts'
+import { labApp, type LabApp } from '../../src/testing/lab/labApp.ts'
+import { tryTemplate } from '../../src/testing/stacks/trialFixture.ts'
+import { ownTemplates } from '../../src/main/features/stacks/templates/own/index.ts'
 
 const image = process.env['SWARMDECK_TEMPLATE_IMAGE']
 /** Includes the download of the images, which the lab's own registry does not need. */

@@ -2,7 +2,7 @@
 import type { Page } from '@playwright/test'
 import ssh2 from 'ssh2'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
-import { keyPair } from '../../src/main/engine/keyPairFixture.ts'
+import { keyPair } from '../../src/testing/docker/keyPairFixture.ts'
 
 export interface Stranger {
   readonly port: number

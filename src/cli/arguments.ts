@@ -1,6 +1,6 @@
 // The command line of `swarmdeck`. What belongs to `swarmdeck serve` is read by the browser host itself.
 import { parseArgs } from 'node:util'
-import { nearest } from '../main/compose/validate/suggest.ts'
+import { nearest } from '../main/core/compose/validate/suggest.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)

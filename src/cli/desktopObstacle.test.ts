@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { isWindows } from '../main/platform/platformFixture.ts'
+import { isWindows } from '../testing/platform/platformFixture.ts'
 import { reasonOfFailure, sandboxIsBlocked } from './desktopObstacle.ts'
 
 let root = ''

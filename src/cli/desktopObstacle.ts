@@ -1,7 +1,7 @@
 // Why Electron cannot open a window on this machine, and what to do about it.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { shellQuote } from '../shared/shellQuote.ts'
+import { shellQuote } from '../shared/text/shellQuote.ts'
 
 /** What is known before the start; null where nothing is in the way. */
 export function desktopObstacle(electron: string, args: readonly string[]): string | null {

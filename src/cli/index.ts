@@ -2,8 +2,8 @@
 // The command `swarmdeck`, and what `npm start` and `npm run serve` run: the window where Electron is here, else the page
 // in the browser. Only the browser host needs a new Node: what is imported here must not need one.
 import { resolve } from 'node:path'
-import { endWithParent, runInstead } from '../main/endWithParent.mjs'
-import { version } from '../main/version.ts'
+import { endWithParent, runInstead } from '../main/core/platform/endWithParent.mjs'
+import { version } from '../main/core/version.ts'
 import { readCommand, usage } from './arguments.ts'
 import { desktopObstacle, reasonOfFailure } from './desktopObstacle.ts'
 import { electronPackage, obtainElectron } from './electronBinary.ts'

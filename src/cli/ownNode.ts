@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import nodePackages from '../../scripts/node/package.json' with { type: 'json' }
-import { runInstead } from '../main/endWithParent.mjs'
+import { runInstead } from '../main/core/platform/endWithParent.mjs'
 
 /** The npm packages that hold Node's binary, with their versions. They exist for Linux only. */
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies

@@ -1,6 +1,6 @@
 // What `swarmdeck service install` does, by what is there; that systemd takes the unit was tried on a booted machine.
 import { expect, it } from 'vitest'
-import { isWindows } from '../main/platform/platformFixture.ts'
+import { isWindows } from '../testing/platform/platformFixture.ts'
 import { asScript, installSteps, type Machine } from './service.ts'
 
 const machine: Machine = {

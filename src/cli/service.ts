@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, readFileSync, realpathSync, statSync, writeFileS
 import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { SHUTDOWN_TIMEOUT_MS } from '../main/deps.ts'
-import { forwardCommand } from '../main/openInBrowser.ts'
-import { pause } from '../shared/pause.ts'
-import { shellLine } from '../shared/shellQuote.ts'
+import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
+import { forwardCommand } from '../main/core/platform/openInBrowser.ts'
+import { pause } from '../shared/util/pause.ts'
+import { shellLine } from '../shared/text/shellQuote.ts'
 
 export const usage = `Usage: swarmdeck service install [options]   run Swarmdeck always on this machine, as a systemd service
        swarmdeck service status              whether it runs, and since when

@@ -1,5 +1,5 @@
 // A small simulated shell, so that terminals can be tried without machines. It knows a dozen commands and changes nothing.
-import { shellWords } from '../shared/shellWords.ts'
+import { shellWords } from '../shared/text/shellWords.ts'
 import { filesOf, type DemoFiles } from './files.ts'
 import type { DemoTask } from './objects.ts'
 

@@ -9,7 +9,7 @@ import type { HandlerContext } from '../shared/contract/index.ts'
 import { connectionDraft, type ConnectionDraftInput } from '../shared/model/connection.ts'
 import { serviceDraft } from '../shared/model/serviceSpec.ts'
 import type { App } from './app.ts'
-import { keychain, testApp } from './appFixture.ts'
+import { keychain, testApp } from '../testing/appFixture.ts'
 
 let folder = ''
 let app: App

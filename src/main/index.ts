@@ -3,13 +3,13 @@ import { mkdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { app, BrowserWindow, dialog } from 'electron'
-import { usualDataDir } from './dataDir.ts'
+import { usualDataDir } from './core/platform/dataDir.ts'
 import { startCompileCache } from './desktop/compileCache.ts'
 import { readDesktopOptions, terminalReply } from './desktop/options.ts'
 import { registerAppScheme } from './desktop/session.ts'
 import { startShell } from './desktop/shell.ts'
-import { endWithParent } from './endWithParent.mjs'
-import { version } from './version.ts'
+import { endWithParent } from './core/platform/endWithParent.mjs'
+import { version } from './core/version.ts'
 
 const { platform, env } = process
 const options = readDesktopOptions(process.argv)

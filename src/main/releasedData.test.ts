@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HandlerContext } from '../shared/contract/index.ts'
 import type { App } from './app.ts'
-import { keychain, testApp } from './appFixture.ts'
+import { keychain, testApp } from '../testing/appFixture.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,
@@ -16,7 +16,7 @@ describe.each(['format5', 'format10'])('data of %s', (format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
   let app: App
   beforeAll(async () => {
-    const database = readFileSync(new URL(`./store/fixtures/${format}.db.gz`, import.meta.url))
+    const database = readFileSync(new URL(`../testing/data/store/${format}.db.gz`, import.meta.url))
     mkdirSync(join(folder, 'data'))
     writeFileSync(join(folder, 'data', 'swarmdeck.db'), gunzipSync(database))
     app = await testApp({ homeDir: folder, secrets: keychain })

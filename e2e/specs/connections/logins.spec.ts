@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import ssh2, { type AuthContext } from 'ssh2'
-import { keyPair } from '../../../src/main/engine/keyPairFixture.ts'
+import { keyPair } from '../../../src/testing/docker/keyPairFixture.ts'
 import { engineSocket, expect, know, meet, startAgent, test } from '../../fixtures/connect.ts'
 import type { Lab } from '../../fixtures/lab.ts'
 

@@ -1,5 +1,5 @@
 // Connections that fail or break, through REST: each trouble has its own code within ten seconds, nothing secret gets into a
-// file, and what comes back is taken up again by itself. How logins are refused: src/main/engine/link.lab.ts.
+// file, and what comes back is taken up again by itself. How logins are refused: src/main/core/docker/link.lab.ts.
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

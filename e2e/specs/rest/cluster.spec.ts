@@ -1,5 +1,5 @@
 // The REST contract of the life of nodes: roles, labels, removal. On machines of the test's own; the docker command line is the
-// oracle. The routes that make, join, unlock and end a swarm: src/main/api/restCluster.test.ts.
+// oracle. The routes that make, join, unlock and end a swarm: src/main/server/rest/cluster.test.ts.
 import type { FreshLab } from '../../lab/freshLab.ts'
 import { meet } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'

@@ -2,7 +2,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer } from 'node:http'
 import { pipeline, Readable } from 'node:stream'
-import { demoNodeHeader } from '../../shared/demoNode.ts'
+import { demoNodeHeader } from '../../shared/swarm/demoNode.ts'
 import { Refusal } from '../refusal.ts'
 import { engineVersion } from '../seed/nodes.ts'
 import type { Simulation } from '../simulation.ts'

@@ -1,5 +1,5 @@
 // The demo's apps: services of the shop that say which repository they are built from, with the versions to go back to.
-import { recordLabel } from '../../shared/appRecord.ts'
+import { recordLabel } from '../../shared/apps/appRecord.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 

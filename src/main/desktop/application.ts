@@ -8,11 +8,11 @@ import { localClient } from '../../shared/rpc/localClient.ts'
 import { serve } from '../../shared/rpc/server.ts'
 import type { Wire } from '../../shared/rpc/wire.ts'
 import { createApp, type App } from '../app.ts'
-import type { AppDeps } from '../deps.ts'
-import { osUser } from '../osUser.ts'
-import { loginShellEnvironment } from '../platform/loginShell.ts'
-import { keychainSecrets } from '../store/keychain.ts'
-import { version } from '../version.ts'
+import type { AppDeps } from '../core/deps.ts'
+import { osUser } from '../core/platform/osUser.ts'
+import { loginShellEnvironment } from '../core/platform/loginShell.ts'
+import { keychainSecrets } from '../core/store/keychain.ts'
+import { version } from '../core/version.ts'
 import { systemFetch } from './systemFetch.ts'
 
 /** The V8 flags would slow the start: they cause more garbage collections, and V8 rejects code that was cached without them. */
@@ -49,7 +49,7 @@ export async function openApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   })
-  setTimeout(() => void import('../smallHeap.ts'), SMALL_HEAP_DELAY_MS)
+  setTimeout(() => void import('../core/platform/smallHeap.ts'), SMALL_HEAP_DELAY_MS)
   const onFault = (method: string, error: unknown): void => deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }
   return {

@@ -1,6 +1,6 @@
 // Reflects the application's state in the operating system: tray, badge, notifications and sleep.
 import { app, powerMonitor, powerSaveBlocker } from 'electron'
-import type { Log } from '../deps.ts'
+import type { Log } from '../core/deps.ts'
 import type { DesktopApplication } from './application.ts'
 import { summarizeHealth } from './health.ts'
 import { countBadge } from './icons.ts'

@@ -2,7 +2,7 @@
 // after its wire was closed) starts a new wire.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
 import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
-import type { Log } from '../deps.ts'
+import type { Log } from '../core/deps.ts'
 import { isAppUrl } from './session.ts'
 
 const FRAME_CHANNEL = 'swarmdeck:frame'

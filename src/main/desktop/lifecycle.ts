@@ -1,9 +1,9 @@
 // Decides what closing a window and quitting do, and asks the user before anything is interrupted.
 import { app, Menu, powerMonitor } from 'electron'
 import type { App } from '../app.ts'
-import type { AppStatus } from '../appStatus.ts'
-import type { Log } from '../deps.ts'
-import { formatWork } from '../runningWork.ts'
+import type { AppStatus } from '../core/jobs/appStatus.ts'
+import type { Log } from '../core/deps.ts'
+import { formatWork } from '../core/jobs/runningWork.ts'
 import type { AppWindow } from './appWindow.ts'
 import { showMessage } from './dialogs.ts'
 import type { StatusTray } from './tray.ts'

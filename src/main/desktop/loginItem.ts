@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, isAbsolute, join } from 'node:path'
 import type { App } from 'electron'
 import { AppError } from '../../shared/errors.ts'
-import type { Machine } from '../dataDir.ts'
+import type { Machine } from '../core/platform/dataDir.ts'
 
 export interface LoginItem {
   isEnabled(): boolean

@@ -1,6 +1,6 @@
 // System notifications for alerts.
 import { BrowserWindow, Notification } from 'electron'
-import type { Log } from '../deps.ts'
+import type { Log } from '../core/deps.ts'
 import type { Windows } from './windows.ts'
 
 interface Notice {

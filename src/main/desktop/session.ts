@@ -1,6 +1,6 @@
 // What Chromium may load and do: Swarmdeck's own pages, and nothing else.
 import { protocol, session, type WebContents, type WebPreferences } from 'electron'
-import type { Assets } from '../api/assets.ts'
+import type { Assets } from '../server/assets.ts'
 
 /** Not `file:`, so that the pages have an origin and a content security policy. */
 export const APP_ORIGIN = 'app://swarmdeck'

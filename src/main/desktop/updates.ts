@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { app, type BrowserWindow } from 'electron'
-import { version } from '../version.ts'
+import { version } from '../core/version.ts'
 import { openInBrowser, showMessage } from './dialogs.ts'
 import { systemFetch } from './systemFetch.ts'
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { BrowserWindow, Menu, nativeTheme, screen, type BrowserWindowConstructorOptions } from 'electron'
 import type { DesktopEvent } from '../../shared/contract/desktop.ts'
-import type { Log } from '../deps.ts'
+import type { Log } from '../core/deps.ts'
 import { AppWindow } from './appWindow.ts'
 import { openInBrowser } from './dialogs.ts'
 import { contextMenuTemplate } from './menu.ts'

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { allTasks, applyChanges, emptyPicture } from './applyChanges.ts'
-import { change, node, service, task } from './fixtures.ts'
+import { change, node, service, task } from '../../testing/renderer/apiFixtures.ts'
 
 const apply = (...changes: ClusterChange[]) => applyChanges(emptyPicture, changes)
 

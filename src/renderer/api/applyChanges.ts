@@ -1,6 +1,6 @@
 // How a cluster's live picture grows: a stream of ClusterChange folded into one immutable picture. Pure; the version of
 // each object guards against an older answer that arrives late.
-import { byName } from '../../shared/byName.ts'
+import { byName } from '../../shared/text/byName.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'

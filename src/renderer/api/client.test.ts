@@ -3,7 +3,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import { memoryWirePair } from '../../shared/rpc/memoryWire.ts'
+import { memoryWirePair } from '../../testing/shared/memoryWire.ts'
 import { serve } from '../../shared/rpc/server.ts'
 import type { Wire } from '../../shared/rpc/wire.ts'
 import { connectApi, type ConnectedApi } from './client.ts'

@@ -4,7 +4,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import { createClusterStore } from './clusterStore.ts'
-import { change, connection, node } from './fixtures.ts'
+import { change, connection, node } from '../../testing/renderer/apiFixtures.ts'
 import { liveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
 

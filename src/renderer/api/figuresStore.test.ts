@@ -1,6 +1,6 @@
 // One stream of figures for all who listen, ended once nobody does, and a copy that holds still for tables.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { sampleFigures, sampleNodeFigures } from '../../shared/model/metricsSamples.ts'
+import { sampleFigures, sampleNodeFigures } from '../../testing/shared/metricsSamples.ts'
 import type { ClusterFigures } from '../../shared/model/metrics.ts'
 import { createFiguresStore, noFigures, withReading } from './figuresStore.ts'
 import { liveValue } from './liveValue.ts'

@@ -2,7 +2,7 @@
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
-import { pause } from '../../shared/pause.ts'
+import { pause } from '../../shared/util/pause.ts'
 
 export interface Follow<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>

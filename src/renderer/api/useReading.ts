@@ -7,7 +7,7 @@ import { useOperations } from './cluster.ts'
 import { errorData, wireOpen } from './followStream.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
-import { pause } from '../../shared/pause.ts'
+import { pause } from '../../shared/util/pause.ts'
 
 export interface Reading<T> {
   /** The last whole reading, or what is known of the first one; null before its first answer. */

@@ -1,6 +1,6 @@
 // Counts tasks by phase and says them in words, for legends, bars and screen readers.
 import type { Task, TaskPhase } from '../../shared/model/task.ts'
-import { remembered } from '../../shared/remembered.ts'
+import { remembered } from '../../shared/util/remembered.ts'
 import { phaseWords } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>

@@ -1,5 +1,5 @@
 // Sorting long lists by texts, as people count.
-import { byName } from '../../shared/byName.ts'
+import { byName } from '../../shared/text/byName.ts'
 
 /**
  * Rows by what `valueOf` says of them, equal ones in the order they had, those without a value last. Texts are compared as people

@@ -2,7 +2,7 @@
 import { assertNever } from '../../shared/errors.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { ServiceHealth } from '../../shared/model/service.ts'
-import { serviceSeverity } from '../../shared/serviceSeverity.ts'
+import { serviceSeverity } from '../../shared/services/serviceSeverity.ts'
 import { mayStillRun, type Task, type TaskPhase } from '../../shared/model/task.ts'
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { availability } from '../model/node.ts'
 import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
-import { csvFlag, shellLine } from '../shellQuote.ts'
-import { formatDuration } from '../units.ts'
+import { csvFlag, shellLine } from '../text/shellQuote.ts'
+import { formatDuration } from '../text/units.ts'
 import { type ActionWords, describeAction, on, reference } from './describe.ts'
 
 /** An address, or interface, with or without a port: what --advertise-addr and its like take. */

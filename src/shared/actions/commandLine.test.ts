@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { commandLine, action, type ActionInput } from './index.ts'
-import { csvFlag, shellQuote, shlexJoin } from '../shellQuote.ts'
+import { csvFlag, shellQuote, shlexJoin } from '../text/shellQuote.ts'
 
 const lines = (input: ActionInput): string[] => commandLine(action.parse(input))
 

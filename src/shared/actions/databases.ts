@@ -1,9 +1,9 @@
 // What changes the databases of apps.
 import { z } from 'zod'
-import { databaseEngine, engines, majorOf, noVersion } from '../databaseEngines.ts'
-import { passwordAs, usualName } from '../databaseRecord.ts'
+import { databaseEngine, engines, majorOf, noVersion } from '../databases/databaseEngines.ts'
+import { passwordAs, usualName } from '../databases/databaseRecord.ts'
 import { imageReference } from '../model/serviceSpec.ts'
-import { shellLine } from '../shellQuote.ts'
+import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { volumeName } from './storage.ts'

@@ -1,9 +1,9 @@
 // What is known of a kind of action without any cluster: its fields, its words, the docker commands that do the same.
 import { z } from 'zod'
-import type { Role } from '../access.ts'
+import type { Role } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
-import type { Parts } from '../stackParts.ts'
+import type { Parts } from '../access/stackParts.ts'
 
 /** What an action is about: where its page is. */
 export const targetKind = z.enum([

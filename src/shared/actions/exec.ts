@@ -1,7 +1,7 @@
 // Runs a command in the running containers of a service.
 import { z } from 'zod'
-import { shellLine } from '../shellQuote.ts'
-import { parts } from '../stackParts.ts'
+import { shellLine } from '../text/shellQuote.ts'
+import { parts } from '../access/stackParts.ts'
 import { describeAction, on, reference } from './describe.ts'
 
 export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600

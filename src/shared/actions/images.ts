@@ -1,7 +1,7 @@
 // What makes images, and what frees the space that they take.
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
-import { shellLine } from '../shellQuote.ts'
+import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, on } from './describe.ts'
 
 /** What is typed before volumes are removed along with the rest. */

@@ -2,8 +2,8 @@
 // before (preview), the docker command it amounts to, running it, following it to convergence, the audit log, its undo.
 // Here is the list of all kinds; `main/actions/registry.ts` says how each is previewed and run.
 import { z } from 'zod'
-import { highestRole, type Need, type Role } from '../access.ts'
-import { allParts, type Parts } from '../stackParts.ts'
+import { highestRole, type Need, type Role } from '../access/access.ts'
+import { allParts, type Parts } from '../access/stackParts.ts'
 import { moveToHost } from './alwaysOn.ts'
 import * as apps from './apps.ts'
 import * as backups from './backups.ts'

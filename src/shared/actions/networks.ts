@@ -1,8 +1,8 @@
 // What changes networks.
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
-import { shellLine } from '../shellQuote.ts'
-import { parts } from '../stackParts.ts'
+import { shellLine } from '../text/shellQuote.ts'
+import { parts } from '../access/stackParts.ts'
 import { describeAction, on, reference } from './describe.ts'
 import { objectName, pairs } from './objectName.ts'
 

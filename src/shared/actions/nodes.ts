@@ -1,10 +1,10 @@
 // What changes nodes, and where their tasks run.
 import { z } from 'zod'
-import { labelChanges } from '../labelChanges.ts'
+import { labelChanges } from '../swarm/labelChanges.ts'
 import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../model/serviceSpec.ts'
 import { usualVerifyImage } from '../model/setupChoices.ts'
-import { shellLine } from '../shellQuote.ts'
+import { shellLine } from '../text/shellQuote.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onNode = on('node')

@@ -1,8 +1,8 @@
 // What changes secrets and configs. What they hold comes by stdin, never on a command line.
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
-import { shellLine } from '../shellQuote.ts'
-import { parts, stackLabel } from '../stackParts.ts'
+import { shellLine } from '../text/shellQuote.ts'
+import { parts, stackLabel } from '../access/stackParts.ts'
 import { type ActionWords, acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { objectName, pairs } from './objectName.ts'
 

@@ -1,12 +1,12 @@
 // What changes services.
 import { z } from 'zod'
-import { createCommand } from '../createCommand.ts'
+import { createCommand } from '../services/createCommand.ts'
 import { serviceChange, type MountSetting, type ServiceChange } from '../model/serviceChange.ts'
 import { imageReference, replicaCount, serviceDraft } from '../model/serviceSpec.ts'
-import { shellLine } from '../shellQuote.ts'
-import { isSameValue } from '../serviceSettings.ts'
-import { settingFlags } from '../settingFlags.ts'
-import { parts, stackLabel } from '../stackParts.ts'
+import { shellLine } from '../text/shellQuote.ts'
+import { isSameValue } from '../services/serviceSettings.ts'
+import { settingFlags } from '../services/settingFlags.ts'
+import { parts, stackLabel } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onService = on('service')

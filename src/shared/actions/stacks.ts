@@ -1,8 +1,8 @@
 // What changes stacks, and projects on engines that are in no swarm. A plan knows the files, and so more exact commands.
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
-import { shellLine } from '../shellQuote.ts'
-import { parts } from '../stackParts.ts'
+import { shellLine } from '../text/shellQuote.ts'
+import { parts } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on } from './describe.ts'
 
 const onStack = on('stack')

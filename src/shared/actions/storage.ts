@@ -1,9 +1,9 @@
 // What changes volumes, on the nodes that hold them. Passwords among their options are masked wherever they are told.
 import { z } from 'zod'
 import { containerPath, labels } from '../model/serviceSpec.ts'
-import { csvFlag, shellLine } from '../shellQuote.ts'
-import { maskedOptions } from '../volumeOptions.ts'
-import { parts } from '../stackParts.ts'
+import { csvFlag, shellLine } from '../text/shellQuote.ts'
+import { maskedOptions } from '../storage/volumeOptions.ts'
+import { parts } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on } from './describe.ts'
 
 /** What the engine takes as a volume's name. */

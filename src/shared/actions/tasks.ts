@@ -1,6 +1,6 @@
 // What changes single tasks.
 import { z } from 'zod'
-import { parts } from '../stackParts.ts'
+import { parts } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 export const replaceTask = describeAction(

@@ -1,13 +1,13 @@
 // Changing the cluster: look first, run, follow.
 import { z } from 'zod'
-import { maySee, type Access } from '../access.ts'
+import { maySee, type Access } from '../access/access.ts'
 import { action, needOf, partsOf } from '../actions/index.ts'
 import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
 import { auditEntry, partsOfEntry } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { parts } from '../stackParts.ts'
+import { parts } from '../access/stackParts.ts'
 
 const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)

@@ -1,6 +1,6 @@
 // Alerts: one set of rules and channels for all clusters, watched by one program at a time.
 import { z } from 'zod'
-import { maySee } from '../access.ts'
+import { maySee } from '../access/access.ts'
 import {
   alert,
   alertChannel,
@@ -13,7 +13,7 @@ import {
 } from '../model/alert.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { parts } from '../stackParts.ts'
+import { parts } from '../access/stackParts.ts'
 
 export const alertsContract = {
   /** Those of a cluster that last, and the latest that ended; newest first. Again with each change. */

@@ -1,6 +1,6 @@
 // The program itself.
 import { z } from 'zod'
-import { role } from '../access.ts'
+import { role } from '../access/access.ts'
 import { query } from './define.ts'
 import { ofNoStack } from './forStacks.ts'
 

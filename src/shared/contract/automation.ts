@@ -14,13 +14,13 @@ import {
   type AutomationState,
 } from '../model/automation.ts'
 import { cronjobProposals } from '../model/cronjob.ts'
-import { highestRole, type Access } from '../access.ts'
+import { highestRole, type Access } from '../access/access.ts'
 import { needOf, partsOf, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './define.ts'
 import { byIdOf, named, ofNoStack } from './forStacks.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { parts } from '../stackParts.ts'
+import { parts } from '../access/stackParts.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 const ofRule: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }

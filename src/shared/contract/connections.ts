@@ -1,6 +1,6 @@
 // Saved connections and their links.
 import { z } from 'zod'
-import { maySee, type Access } from '../access.ts'
+import { maySee, type Access } from '../access/access.ts'
 import { connectionGlance } from '../model/cluster.ts'
 import {
   connection,

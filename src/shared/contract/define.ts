@@ -1,7 +1,7 @@
 // The words a contract is written in. A method is a query (reads), a command (changes) or a stream (many answers).
 import type { z } from 'zod'
-import type { Access, Find, Need } from '../access.ts'
-import type { OwnStacks, Parts } from '../stackParts.ts'
+import type { Access, Find, Need } from '../access/access.ts'
+import type { OwnStacks, Parts } from '../access/stackParts.ts'
 
 type Schema = z.ZodType
 

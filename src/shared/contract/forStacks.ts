@@ -1,6 +1,6 @@
 // The usual ways in which a method is open to tokens for some stacks (`Rules.stacks`).
 import type { SwarmObject } from '../model/swarmObject.ts'
-import { isIn, mayUse, ownersByBase, parts, type OwnStacks, type Part } from '../stackParts.ts'
+import { isIn, mayUse, ownersByBase, parts, type OwnStacks, type Part } from '../access/stackParts.ts'
 
 interface OnConnection {
   readonly connectionId: string

@@ -1,11 +1,11 @@
 // Ports of containers, forwarded to this machine.
 import { z } from 'zod'
-import { maySee } from '../access.ts'
+import { maySee } from '../access/access.ts'
 import { portForward } from '../model/portForward.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { byIdOf, named } from './forStacks.ts'
-import { serviceOfTask } from '../stackParts.ts'
+import { serviceOfTask } from '../access/stackParts.ts'
 
 const port = z.number().int().min(1).max(65_535)
 const ofTask = onConnection.extend({ task: z.string().min(1) })

@@ -1,5 +1,5 @@
 // Every method of the app, declared once. Client types, handler types, run-time validation and REST derive from it.
-import type { Access } from '../access.ts'
+import type { Access } from '../access/access.ts'
 import { actionsContract } from './actions.ts'
 import { alertsContract } from './alerts.ts'
 import { alwaysOnContract, heartbeatContract } from './alwaysOn.ts'

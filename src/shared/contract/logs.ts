@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { logItem } from '../model/logLine.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './define.ts'
-import { parts, type Parts } from '../stackParts.ts'
+import { parts, type Parts } from '../access/stackParts.ts'
 
 const logTarget = z.discriminatedUnion('kind', [
   /** Of a node: all tasks of services there. */

@@ -9,7 +9,7 @@ import {
 } from '../model/metrics.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { parts, type OwnStacks } from '../stackParts.ts'
+import { parts, type OwnStacks } from '../access/stackParts.ts'
 
 /** Those of nodes are of all stacks. */
 function ownFigures(

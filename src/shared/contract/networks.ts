@@ -4,7 +4,7 @@ import { networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './define.ts'
 import { named } from './forStacks.ts'
-import { parts, serviceOfTask } from '../stackParts.ts'
+import { parts, serviceOfTask } from '../access/stackParts.ts'
 
 export const networksContract = {
   /** By id or name, with the containers on every node that has a link. Errors: `engine.notFound`. */

@@ -20,7 +20,7 @@ import {
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
 import { named, ofNoStack, ownOnly } from './forStacks.ts'
-import { parts } from '../stackParts.ts'
+import { parts } from '../access/stackParts.ts'
 
 export const stackSummary = z.object({
   name: z.string(),

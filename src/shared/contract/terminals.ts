@@ -1,6 +1,6 @@
 // Terminals in tasks and on nodes. The program owns each one with its scrollback, so that it outlives pages.
 import { z } from 'zod'
-import { mayAct, maySee, type Access, type Role } from '../access.ts'
+import { mayAct, maySee, type Access, type Role } from '../access/access.ts'
 import {
   terminal,
   terminalSize,
@@ -11,7 +11,7 @@ import {
 import { onConnection } from './cluster.ts'
 import { command, stream, type Needs } from './define.ts'
 import { byIdOf } from './forStacks.ts'
-import { parts, serviceOfTask, type Parts } from '../stackParts.ts'
+import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
 
 const one = z.object({ id: z.string().min(1) })
 const ofIt: Needs<typeof one> & { readonly stacks: ReturnType<typeof byIdOf> } = {

@@ -6,7 +6,7 @@ import { failedMount, volumesReading, type VolumesReading } from '../model/volum
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { named } from './forStacks.ts'
-import { isIn, mayUse, ownersOf, parts, type OwnStacks } from '../stackParts.ts'
+import { isIn, mayUse, ownersOf, parts, type OwnStacks } from '../access/stackParts.ts'
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 

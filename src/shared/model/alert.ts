@@ -1,6 +1,6 @@
 // Alerts: what is watched for, who is told, and what was found.
 import { z } from 'zod'
-import { parts, type Part, type Parts } from '../stackParts.ts'
+import { parts, type Part, type Parts } from '../access/stackParts.ts'
 import { healthReason } from './cluster.ts'
 
 /** The `connectionId` of alerts about Swarmdeck itself. They are sent once, and listed with every cluster. */

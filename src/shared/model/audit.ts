@@ -1,6 +1,6 @@
 // Who did what from here, with the command line and the outcome. Kept in the database; holds no secret.
 import { z } from 'zod'
-import { parts, serviceOfTask, type Parts } from '../stackParts.ts'
+import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
 
 export const auditEntry = z.object({
   id: z.number().int(),

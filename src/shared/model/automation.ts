@@ -1,7 +1,7 @@
 // Rules: an action that runs again and again by itself, when it runs, and what came of it.
 import { z } from 'zod'
 import { action, partsOf } from '../actions/index.ts'
-import type { Parts } from '../stackParts.ts'
+import type { Parts } from '../access/stackParts.ts'
 import { commandResult } from './operation.ts'
 
 /** When something is due, by the clock of a place. */

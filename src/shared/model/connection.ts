@@ -1,8 +1,8 @@
 // A saved way to reach one engine, and the state of the link to it.
 import { z } from 'zod'
-import { role } from '../access.ts'
+import { role } from '../access/access.ts'
 import { appErrorData } from '../errors.ts'
-import { hostName as host, login as user, portNumber as port } from '../sshAddress.ts'
+import { hostName as host, login as user, portNumber as port } from '../network/sshAddress.ts'
 
 /** How to prove who we are. Secrets are only ever inputs: they go into the secret store, never back out. */
 export const sshAuth = z.discriminatedUnion('kind', [

@@ -1,6 +1,6 @@
 // Who may use the browser host: a person or a program with a token of its own.
 import { z } from 'zod'
-import { role } from '../access.ts'
+import { role } from '../access/access.ts'
 import { stackName } from './stack.ts'
 
 export const personDraft = z.object({

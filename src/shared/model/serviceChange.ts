@@ -10,7 +10,7 @@ import {
   type FieldOf,
   type KindName,
   type SingleField,
-} from '../settings.ts'
+} from '../services/settings.ts'
 
 const text = z.string().max(65_536)
 const name = z.string().trim().min(1).max(256)

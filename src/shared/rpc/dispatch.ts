@@ -1,11 +1,11 @@
 // From a method's name to its handler and back: input checked before, output stripped to the contract after. The one
 // place where a call loses and regains its types, and where it is checked who may make it; every host (IPC, WebSocket, REST)
 // goes through it.
-import { admit } from '../access.ts'
+import { admit } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { beyondStacks } from '../stackParts.ts'
+import { beyondStacks } from '../access/stackParts.ts'
 import { abortable } from './flowControl.ts'
 import { stripped, strippedInPortions } from './strip.ts'
 

@@ -8,7 +8,7 @@ import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'
 import { callMethod, findMethod } from './dispatch.ts'
 import { encodeFrame, maxClientFrameLength } from './frames.ts'
-import { memoryWirePair } from './memoryWire.ts'
+import { memoryWirePair } from '../../testing/shared/memoryWire.ts'
 import { serve } from './server.ts'
 
 const contract = {

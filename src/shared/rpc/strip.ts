@@ -3,9 +3,9 @@
 import { z } from 'zod'
 import type { Method } from '../contract/define.ts'
 import { AppError } from '../errors.ts'
-import { listOf } from '../json.ts'
-import { parseOften } from '../parseOften.ts'
-import { pause } from '../pause.ts'
+import { listOf } from '../util/json.ts'
+import { parseOften } from '../util/parseOften.ts'
+import { pause } from '../util/pause.ts'
 
 interface Named {
   readonly name: string

@@ -1,8 +1,8 @@
 // What the cluster's health says of the object of a page.
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { health, reason } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster } from '../../testCluster.tsx'
+import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FindingNotice } from './FindingNotice.tsx'
 
 it('is told with its cause and remedy, that of the whole cluster too, and none of others', async () => {

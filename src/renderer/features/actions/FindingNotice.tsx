@@ -4,7 +4,7 @@ import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
 import classes from './FindingNotice.module.css'
-import { capital } from '../../../shared/words.ts'
+import { capital } from '../../../shared/text/words.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']

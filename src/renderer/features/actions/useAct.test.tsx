@@ -9,11 +9,11 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
-import { change, connection, service } from '../../api/fixtures.ts'
+import { change, connection, service } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { WireStatus } from '../../api/wireStatus.ts'
-import { connected } from '../../testCluster.tsx'
+import { connected } from '../../../testing/renderer/testCluster.tsx'
 import { ActionDialog } from './useAct.tsx'
 
 const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({

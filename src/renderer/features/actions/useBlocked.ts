@@ -1,8 +1,8 @@
 // Why nothing can be changed now: every control on the page is disabled with this sentence, which also names the role that may.
 import { useQuery } from '@tanstack/react-query'
-import { highestRole, mayAct, roleNeeded, type Role } from '../../../shared/access.ts'
+import { highestRole, mayAct, roleNeeded, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
-import { beyondStacks } from '../../../shared/stackParts.ts'
+import { beyondStacks } from '../../../shared/access/stackParts.ts'
 import { partsOf, roleOf, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'

@@ -3,7 +3,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { RunsOn } from '../automation/RunsOn.tsx'
 import { MoveClusters } from './MoveClusters.tsx'
 

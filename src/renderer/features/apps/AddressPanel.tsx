@@ -1,10 +1,10 @@
 // Where an app answers, and how Traefik knows its requests.
 import { Button, PasswordInput, TagsInput, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
-import { addressIn, loginKey, type AppAddress } from '../../../shared/appAddress.ts'
+import { addressIn, loginKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { isTraefik } from '../../../shared/proxyService.ts'
+import { isTraefik } from '../../../shared/apps/proxyService.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

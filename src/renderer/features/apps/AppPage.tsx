@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { Link, useParams } from 'react-router'
-import { appsOf } from '../../../shared/appRecord.ts'
+import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'

@@ -4,8 +4,13 @@ import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
-import { hasOtherOptions, isTraefik, settingsIn } from '../../../shared/proxyService.ts'
-import { isInSwarmRegistry, registryStack, relayService, storeIn } from '../../../shared/swarmRegistry.ts'
+import { hasOtherOptions, isTraefik, settingsIn } from '../../../shared/apps/proxyService.ts'
+import {
+  isInSwarmRegistry,
+  registryStack,
+  relayService,
+  storeIn,
+} from '../../../shared/apps/swarmRegistry.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/cluster.ts'

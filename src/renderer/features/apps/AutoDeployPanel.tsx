@@ -1,7 +1,7 @@
 // What is new in an app's repository, and whether it is deployed by itself.
 import { Button, Switch, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
-import { waitingCommits } from '../../../shared/appRecord.ts'
+import { waitingCommits } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'

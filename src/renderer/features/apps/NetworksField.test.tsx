@@ -2,8 +2,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
-import { sampleNetwork, sampleService } from '../../../shared/model/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../testCluster.tsx'
+import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
+import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NetworksField } from './NetworksField.tsx'
 
 const networks = [

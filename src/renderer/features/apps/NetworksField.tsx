@@ -1,6 +1,6 @@
 // The networks that an app joins, and what it reaches there.
 import { MultiSelect } from '@mantine/core'
-import { nextIn } from '../../../shared/appRecord.ts'
+import { nextIn } from '../../../shared/apps/appRecord.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../ui/format.ts'

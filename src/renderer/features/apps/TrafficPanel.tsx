@@ -1,7 +1,7 @@
 // Two versions of an app side by side: what share of the requests each has, how they do, and how that is changed.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { nextShare, shareStepMs, shareSteps } from '../../../shared/appRecord.ts'
+import { nextShare, shareStepMs, shareSteps } from '../../../shared/apps/appRecord.ts'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'

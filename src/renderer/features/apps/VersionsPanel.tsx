@@ -2,7 +2,7 @@
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
-import { isInSwarmRegistry } from '../../../shared/swarmRegistry.ts'
+import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import { errorData } from '../../api/followStream.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

@@ -1,6 +1,6 @@
 // The columns of the table of apps. Each cell has two lines.
-import { addressIn } from '../../../shared/appAddress.ts'
-import { originOf } from '../../../shared/appPreviews.ts'
+import { addressIn } from '../../../shared/apps/appAddress.ts'
+import { originOf } from '../../../shared/apps/appPreviews.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'

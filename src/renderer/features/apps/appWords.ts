@@ -1,5 +1,5 @@
 // Apps in words.
-import { newCommitOf, waitingCommits } from '../../../shared/appRecord.ts'
+import { newCommitOf, waitingCommits } from '../../../shared/apps/appRecord.ts'
 import {
   mostCommits,
   type App,

@@ -6,8 +6,8 @@ import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { automationState } from '../../../shared/model/automation.ts'
 import { address } from '../../api/addresses.ts'
-import { service } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../testCluster.tsx'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
 import { AutomationPage } from './AutomationPage.tsx'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }

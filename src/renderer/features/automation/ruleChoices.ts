@@ -1,5 +1,5 @@
 // Everything that a rule can do, with the action that each choice starts from.
-import { mayAct } from '../../../shared/access.ts'
+import { mayAct } from '../../../shared/access/access.ts'
 import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
 import { allNodes, freeSpace } from '../../../shared/actions/images.ts'
 import { partsOf, roleOf, type Action } from '../../../shared/actions/index.ts'

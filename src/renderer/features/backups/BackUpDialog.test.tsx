@@ -2,7 +2,7 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FirstWhen } from '../automation/useWhen.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { CopySummary } from '../../../shared/model/backupReading.ts'
-import { sampleNode, sampleService } from '../../../shared/model/samples.ts'
+import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 
 const at = '2026-01-01T00:00:00.000Z'

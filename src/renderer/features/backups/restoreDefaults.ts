@@ -1,5 +1,5 @@
 // What the restore dialog proposes. Pure.
-import { meetsConstraints } from '../../../shared/constraintMatch.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'

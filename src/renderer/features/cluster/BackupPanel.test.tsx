@@ -3,11 +3,16 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { connection, node } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers, type ClusterScene } from '../../testCluster.tsx'
+import { connection, node } from '../../../testing/renderer/apiFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+  type ClusterScene,
+} from '../../../testing/renderer/testCluster.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
-import { backup, operation } from './clusterFixtures.ts'
-import { preview } from './previewFixture.ts'
+import { backup, operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { preview } from '../../../testing/renderer/previewFixture.ts'
 
 const nineDaysAgo = new Date(Date.now() - 9 * 86_400_000).toISOString()
 const list = [

@@ -5,11 +5,11 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
-import { change, connection, node } from '../../api/fixtures.ts'
+import { change, connection, node } from '../../../testing/renderer/apiFixtures.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { accessibilityFindings, drawCluster } from '../../testCluster.tsx'
+import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
-import { certificate, details, operation } from './clusterFixtures.ts'
+import { certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 
 const day = 86_400_000
 const lasting = (hostname: string, days: number, part: Partial<NodeCertificate> = {}) =>

@@ -3,11 +3,11 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { connection } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../testCluster.tsx'
+import { connection } from '../../../testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
 import { ClusterPage } from './ClusterPage.tsx'
-import { backup, certificate, details, operation } from './clusterFixtures.ts'
-import { preview } from './previewFixture.ts'
+import { backup, certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { preview } from '../../../testing/renderer/previewFixture.ts'
 
 const answers: Answers = {
   'swarm.details': () => details(),

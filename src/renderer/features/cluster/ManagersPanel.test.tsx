@@ -1,8 +1,8 @@
 // The managers: who leads, who answers, how far each is, and what to do where one is lost.
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { health, node } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, threeManagers } from '../../testCluster.tsx'
+import { health, node } from '../../../testing/renderer/apiFixtures.ts'
+import { accessibilityFindings, drawCluster, threeManagers } from '../../../testing/renderer/testCluster.tsx'
 import { EnginesPanel } from './ClusterPage.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 

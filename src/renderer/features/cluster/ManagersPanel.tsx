@@ -2,7 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'

@@ -1,6 +1,6 @@
 // What the backups say together with the managers: how old the last one is, and which manager to copy next. Pure.
-import { byName } from '../../../shared/byName.ts'
-import { majority } from '../../../shared/majority.ts'
+import { byName } from '../../../shared/text/byName.ts'
+import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'

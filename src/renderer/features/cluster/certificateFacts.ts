@@ -1,5 +1,5 @@
 // How long the certificates of the nodes last: the bars, the next to expire, and when to worry. Pure.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 

@@ -1,10 +1,10 @@
 // What the Cluster page says, computed from what is known: pure.
 import { describe, expect, it } from 'vitest'
-import { node } from '../../api/fixtures.ts'
+import { node } from '../../../testing/renderer/apiFixtures.ts'
 import { backupAge, backupChoices, backupFileName, quorumMeanwhile } from './backupFacts.ts'
 import { certificateRows, commonReason, leftWords, nextToExpire, soonestFirst } from './certificateFacts.ts'
-import { ready } from '../nodes/nodeFixtures.ts'
-import { backup, certificate } from './clusterFixtures.ts'
+import { ready } from '../../../testing/renderer/nodeFixtures.ts'
+import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
 import { oneMoreManager, ordinal } from './JoinPanel.tsx'
 import { managerRows, quorumInShort } from './ManagersPanel.tsx'

@@ -1,6 +1,6 @@
 // The form of the swarm's settings: units, what is refused at which field, and what was touched.
 import { describe, expect, it } from 'vitest'
-import { settings } from './clusterFixtures.ts'
+import { settings } from '../../../testing/renderer/clusterFixtures.ts'
 import {
   changedSettings,
   emptyCa,

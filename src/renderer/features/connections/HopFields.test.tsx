@@ -3,7 +3,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
-import { drawCluster } from '../../testCluster.tsx'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { emptyHop } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 

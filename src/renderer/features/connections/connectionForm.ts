@@ -1,6 +1,6 @@
 // The address form: what the user typed, what it means as a connection, and which field is wrong. Pure.
 import { assertNever } from '../../../shared/errors.ts'
-import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/sshAddress.ts'
+import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/network/sshAddress.ts'
 import {
   connectionDraft,
   type Connection,

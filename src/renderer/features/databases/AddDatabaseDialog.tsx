@@ -1,9 +1,20 @@
 // Adds a database to an app. Every field has a proposal: a free name and prefix, the newest version, the node with the most room.
 import { Autocomplete, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import { engines, offeredImages, usualImage, type DatabaseEngine } from '../../../shared/databaseEngines.ts'
-import { keptIn, nodesByRoom, secretOf, usualName, variableNames } from '../../../shared/databaseRecord.ts'
-import { withoutDigest } from '../../../shared/words.ts'
+import {
+  engines,
+  offeredImages,
+  usualImage,
+  type DatabaseEngine,
+} from '../../../shared/databases/databaseEngines.ts'
+import {
+  keptIn,
+  nodesByRoom,
+  secretOf,
+  usualName,
+  variableNames,
+} from '../../../shared/databases/databaseRecord.ts'
+import { withoutDigest } from '../../../shared/text/words.ts'
 import { ClusterContext, useCluster } from '../../api/cluster.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
 import { formatBytes } from '../../ui/format.ts'

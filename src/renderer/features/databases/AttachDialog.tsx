@@ -1,6 +1,6 @@
 // Attaches a database to an app, or changes the variables by which it is attached.
 import { useState } from 'react'
-import type { AppDatabase } from '../../../shared/databaseRecord.ts'
+import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
 

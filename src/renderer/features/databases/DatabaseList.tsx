@@ -2,15 +2,15 @@
 import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import { isApp } from '../../../shared/appRecord.ts'
-import { engines, majorInWords, versionOf } from '../../../shared/databaseEngines.ts'
+import { isApp } from '../../../shared/apps/appRecord.ts'
+import { engines, majorInWords, versionOf } from '../../../shared/databases/databaseEngines.ts'
 import {
   connectionOf,
   nodeOf,
   reaches,
   variableNames,
   type AppDatabase,
-} from '../../../shared/databaseRecord.ts'
+} from '../../../shared/databases/databaseRecord.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useConnectionId, useOperations, useTasksOfService } from '../../api/cluster.ts'

@@ -1,9 +1,14 @@
 // The databases of an app, and the way to add one.
 import { Button, Menu } from '@mantine/core'
 import { IconChevronDown } from '@tabler/icons-react'
-import { isApp } from '../../../shared/appRecord.ts'
-import { databaseEngine, engines } from '../../../shared/databaseEngines.ts'
-import { databaseIn, databasesOf, reaches, type AppDatabase } from '../../../shared/databaseRecord.ts'
+import { isApp } from '../../../shared/apps/appRecord.ts'
+import { databaseEngine, engines } from '../../../shared/databases/databaseEngines.ts'
+import {
+  databaseIn,
+  databasesOf,
+  reaches,
+  type AppDatabase,
+} from '../../../shared/databases/databaseRecord.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { useCluster, useClusterStore } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

@@ -1,9 +1,9 @@
 // Raises the major version of a database: the newest that its data can go to is proposed.
 import { Autocomplete } from '@mantine/core'
 import { useState } from 'react'
-import { higherImages, whyNotRaised } from '../../../shared/databaseEngines.ts'
-import type { AppDatabase } from '../../../shared/databaseRecord.ts'
-import { withoutDigest } from '../../../shared/words.ts'
+import { higherImages, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
+import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
+import { withoutDigest } from '../../../shared/text/words.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { DatabaseForm, plainText } from './DatabaseForm.tsx'
 

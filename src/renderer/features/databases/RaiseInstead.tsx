@@ -1,7 +1,7 @@
 // Where a change of image is refused for a database's major version: the button that leads to the action for it.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
-import { databaseIn } from '../../../shared/databaseRecord.ts'
+import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { serviceOf, useLiveCluster } from '../../api/cluster.ts'
 import { openRaise } from './RaiseDialog.tsx'

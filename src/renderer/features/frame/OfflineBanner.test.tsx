@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { LinkBanner } from './LinkBanner.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 

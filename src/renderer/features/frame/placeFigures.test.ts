@@ -1,7 +1,7 @@
 // The sidebar shows only what stands out.
 import { expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
-import { change, node, service } from '../../api/fixtures.ts'
+import { change, node, service } from '../../../testing/renderer/apiFixtures.ts'
 import { nodesFigure, servicesFigure, stacksFigure } from './placeFigures.ts'
 
 const objects = (part: Parameters<typeof change>[0]) =>

@@ -1,7 +1,7 @@
 // What the sidebar says beside each place: how many there are, and the worst that is among them. Pure.
-import { isApp } from '../../../shared/appRecord.ts'
+import { isApp } from '../../../shared/apps/appRecord.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import type { ClusterObjects } from '../../api/applyChanges.ts'
 import { nodeStatus, serviceStatus, type Status, type StatusAndWord } from '../../ui/status.ts'
 

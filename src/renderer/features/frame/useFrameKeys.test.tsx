@@ -3,7 +3,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useLocation } from 'react-router'
 import { expect, it } from 'vitest'
-import { renderPage } from '../../testRender.tsx'
+import { renderPage } from '../../../testing/renderer/testRender.tsx'
 import { useFrameKeys } from './useFrameKeys.tsx'
 
 function Place() {

@@ -11,7 +11,7 @@ import {
   type SpaceKind,
   type SpacePlan,
   type SpaceWish,
-} from '../../../shared/freeSpace.ts'
+} from '../../../shared/storage/freeSpace.ts'
 import type { ImagesReading } from '../../../shared/model/image.ts'
 import type { NodeFigures } from '../../../shared/model/metrics.ts'
 import type { NodeReading } from '../../../shared/model/volume.ts'

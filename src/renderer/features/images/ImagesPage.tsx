@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconDownload, IconTrash } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { planNodes, usualSpaceWish } from '../../../shared/freeSpace.ts'
+import { planNodes, usualSpaceWish } from '../../../shared/storage/freeSpace.ts'
 import type { Image, ImagesReading, NewerTag } from '../../../shared/model/image.ts'
 import type { NodeReading } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'

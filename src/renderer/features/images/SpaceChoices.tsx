@@ -1,6 +1,6 @@
 // The kinds of things that "Free space" removes, shared by its dialog and the rule editor.
 import { Checkbox, NumberInput } from '@mantine/core'
-import type { SpaceItem, SpaceWish } from '../../../shared/freeSpace.ts'
+import type { SpaceItem, SpaceWish } from '../../../shared/storage/freeSpace.ts'
 import { formatBytes } from '../../ui/format.ts'
 import classes from './FreeSpace.module.css'
 

@@ -1,6 +1,6 @@
 // Images in words: how one stands, what needs it, which newer version there is. Pure.
 import type { Image, ImageNeed, NewerTag } from '../../../shared/model/image.ts'
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
 const needsOn = remembered((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))

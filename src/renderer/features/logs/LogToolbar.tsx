@@ -14,7 +14,7 @@ import {
 } from '@tabler/icons-react'
 import type { RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
-import { logLevels, type LogLevel } from '../../../shared/logLevel.ts'
+import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogRangePicker } from './LogRangePicker.tsx'
 import { searchedPasts, type LogRange } from './logRange.ts'
 import { chosenLevels } from './logView.ts'

@@ -1,5 +1,5 @@
 // What has lines in a log, each with its colour: the tasks of one service, or the services of a log of several.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { formatPlural, shortId } from '../../ui/format.ts'

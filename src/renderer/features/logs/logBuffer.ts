@@ -1,7 +1,7 @@
 // What the log view holds: the newest lines of one stream in time order, counted by task, service and level, bounded.
 import type { LogLine } from '../../../shared/model/logLine.ts'
-import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/logLevel.ts'
-import { terminalLine, type TerminalLine } from '../../../shared/terminalLine.ts'
+import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
+import { terminalLine, type TerminalLine } from '../../../shared/text/terminalLine.ts'
 
 export interface ShownLine extends LogLine, Pick<TerminalLine, 'colours'> {
   /** Grows by one a line within one buffer; the key for lists and what a hit points to. */

@@ -2,7 +2,7 @@
 import { cutMark } from '../../../shared/model/logLine.ts'
 import { sayingOf } from './lineFields.ts'
 import type { ShownLine } from './logBuffer.ts'
-import type { LogLevel } from '../../../shared/logLevel.ts'
+import type { LogLevel } from '../../../shared/text/logLevel.ts'
 import type { Hits } from './searchHits.ts'
 
 export interface LogFilter {

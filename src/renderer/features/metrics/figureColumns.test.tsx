@@ -7,9 +7,9 @@ import {
   sampleFigures,
   sampleNodeFigures,
   sampleServiceFigures,
-} from '../../../shared/model/metricsSamples.ts'
-import { service } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+} from '../../../testing/shared/metricsSamples.ts'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NodesPage } from '../nodes/NodesPage.tsx'
 import { ServicesPage } from '../services/ServicesPage.tsx'
 

@@ -1,5 +1,5 @@
 // What the charts of a node, service or stack show, made from its history. Pure: drawing is for MetricsPane.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { highestOf, roundBytesTop, roundTop } from '../../ui/chart/chartScale.ts'

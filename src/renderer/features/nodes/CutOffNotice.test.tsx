@@ -3,9 +3,9 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { accessibilityFindings, drawCluster, threeManagers } from '../../testCluster.tsx'
-import { operation } from '../cluster/clusterFixtures.ts'
-import { preview } from '../cluster/previewFixture.ts'
+import { accessibilityFindings, drawCluster, threeManagers } from '../../../testing/renderer/testCluster.tsx'
+import { operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { CutOffNotice } from './CutOffNotice.tsx'
 
 const [, , node3] = threeManagers

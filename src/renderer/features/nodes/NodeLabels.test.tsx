@@ -2,8 +2,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { node } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { node } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NodeLabels } from './NodeLabels.tsx'
 
 const labelled = (labels: Record<string, string>) => <NodeLabels node={node({ id: 'n4', labels })} />

@@ -3,12 +3,16 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
-import { usualSpaceWish } from '../../../shared/freeSpace.ts'
+import { usualSpaceWish } from '../../../shared/storage/freeSpace.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
-import { connection, health, node } from '../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type ClusterScene } from '../../testCluster.tsx'
+import { connection, health, node } from '../../../testing/renderer/apiFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type ClusterScene,
+} from '../../../testing/renderer/testCluster.tsx'
 import { NodeMachine } from './NodeMachine.tsx'
-import { machine, nodeLink } from './nodeFixtures.ts'
+import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
 import { TestLinks } from './TestLinks.tsx'
 

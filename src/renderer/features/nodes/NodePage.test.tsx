@@ -2,8 +2,8 @@
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { health, node, operation, reason, service, task } from '../../api/fixtures.ts'
-import { drawCluster, threeManagers, type ClusterScene } from '../../testCluster.tsx'
+import { health, node, operation, reason, service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster, threeManagers, type ClusterScene } from '../../../testing/renderer/testCluster.tsx'
 import { NodePage } from './NodePage.tsx'
 
 const node4 = node({ id: 'n4', hostname: 'node4', state: 'down', message: 'heartbeat failure' })

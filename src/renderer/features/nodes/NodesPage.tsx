@@ -2,7 +2,7 @@
 import { useCallback, useMemo, type ReactNode } from 'react'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'

@@ -2,7 +2,7 @@
 import { notifications } from '@mantine/notifications'
 import { IconScale } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { unevenServices } from '../../../shared/unevenServices.ts'
+import { unevenServices } from '../../../shared/swarm/unevenServices.ts'
 import { allTasks } from '../../api/applyChanges.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'

@@ -1,5 +1,5 @@
 // Labels as the lines of an editor and back, with what is wrong with each line.
-import { labelChanges } from '../../../shared/labelChanges.ts'
+import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { labelKey } from '../../../shared/model/serviceSpec.ts'
 import type { KeyValue } from '../../ui/KeyValueEditor.tsx'
 

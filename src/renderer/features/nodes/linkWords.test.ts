@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { linkCommand, linkStatus, rootWords, triedWays } from './linkWords.ts'
 import { machineFacts } from './machineFacts.ts'
-import { machine, nodeLink } from './nodeFixtures.ts'
+import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 
 const failed = (error: AppError) =>
   ({ state: 'failed', testedAt: '2026-01-01T10:00:00.000Z', error: error.toData() }) as const

@@ -1,7 +1,7 @@
 // How the link to a node reads: its state as status and word, its way and what may be done there as sentences. Pure.
 import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { NodeLink, NodeLinkState, NodeWay } from '../../../shared/model/nodeLink.ts'
-import { shellLine } from '../../../shared/shellQuote.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
 
 /** As in the table's column; a node that no way leads to is not broken, it has none. */

@@ -3,8 +3,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { operation } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { operation } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { OperationsTray } from './OperationsTray.tsx'
 
 const endedAt = new Date().toISOString()

@@ -1,7 +1,7 @@
 // The strip of the tray shows what runs and what needs a look, and lets go of what ended well.
 import { expect, test } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { sampleOperation } from '../../../shared/model/samples.ts'
+import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { inStrip, operationStatus, presentStep, secondsOf } from './operationStatus.ts'
 
 const now = Date.parse('2026-01-01T12:00:00.000Z')

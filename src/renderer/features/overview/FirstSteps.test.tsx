@@ -2,11 +2,11 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { sampleOperation } from '../../../shared/model/samples.ts'
+import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { service } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps picture={useCluster()} />

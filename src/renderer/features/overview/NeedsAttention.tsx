@@ -14,7 +14,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { reasonAddress, toneOf } from './healthSentence.ts'
 import { useSteadyList } from './useSteadyList.ts'
 import classes from './Overview.module.css'
-import { capital } from '../../../shared/words.ts'
+import { capital } from '../../../shared/text/words.ts'
 
 const shown = 5
 

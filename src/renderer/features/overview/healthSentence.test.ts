@@ -1,7 +1,7 @@
 // Whoever opens a cluster reads first whether it is well, then why not.
 import { expect, test } from 'vitest'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
-import { health, reason, service } from '../../api/fixtures.ts'
+import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { causeClause, healthSentence } from './healthSentence.ts'
 
 const read = (given: ClusterHealth, services = [service(), service()]) =>

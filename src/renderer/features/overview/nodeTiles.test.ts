@@ -1,7 +1,7 @@
 // The map of nodes stays readable: it is capped, and what is not well is never among what is left out.
 import { expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
-import { change, node, task } from '../../api/fixtures.ts'
+import { change, node, task } from '../../../testing/renderer/apiFixtures.ts'
 import { nodeTiles } from './nodeTiles.ts'
 
 const leader = { leader: true, reachability: 'reachable' as const, address: '' }

@@ -1,7 +1,7 @@
 // Which nodes the map shows, in which order, and with which tasks. Pure.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { ClusterObjects } from '../../api/applyChanges.ts'
 import { presentTasks } from '../../ui/phases.ts'
 import { nodeStatus, type StatusAndWord } from '../../ui/status.ts'

@@ -1,7 +1,7 @@
 // The palette finds any object of any connected cluster, and what can be done with it.
 import { describe, expect, test } from 'vitest'
 import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
-import { change, connection, node, service } from '../../api/fixtures.ts'
+import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
 import { paletteEntries, type PalettePicture } from './paletteEntries.ts'
 
 const picture = (id: string, readOnly = false): PalettePicture => ({

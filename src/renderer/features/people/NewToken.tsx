@@ -2,7 +2,7 @@
 import { Button, MultiSelect, SegmentedControl, Select, TagsInput, TextInput } from '@mantine/core'
 import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import { role, type Role } from '../../../shared/access.ts'
+import { role, type Role } from '../../../shared/access/access.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { stackName } from '../../../shared/model/stack.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

@@ -3,7 +3,7 @@ import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { Person } from '../../../shared/model/person.ts'
-import { accessibilityFindings, drawCluster } from '../../testCluster.tsx'
+import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NewToken } from './NewToken.tsx'
 import { PeoplePanel } from './PeoplePanel.tsx'
 

@@ -1,5 +1,5 @@
 // Roles in words.
-import type { Role } from '../../../shared/access.ts'
+import type { Role } from '../../../shared/access/access.ts'
 
 export const roleNames: Readonly<Record<Role, string>> = {
   viewer: 'Viewer',

@@ -1,7 +1,7 @@
 // The stacks that the token of this page is for, and the pages that are open to such a token.
 import { matchPath } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { beyondStacks } from '../../../shared/stackParts.ts'
+import { beyondStacks } from '../../../shared/access/stackParts.ts'
 import { useConnections } from '../../api/cluster.ts'
 
 /** null: all. They are the same in each of its clusters. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { versionOf } from '../../../shared/objectVersion.ts'
+import { versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { configView } from './ConfigContent.tsx'
 import { objectRows, removalUnfit, versionWord } from './objectWords.ts'
 import { emptyValue, readValue, withoutLineEnd } from './valueForm.ts'

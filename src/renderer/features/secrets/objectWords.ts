@@ -1,7 +1,7 @@
 // Secrets and configs in words: their versions, where containers find them, and the actions on them. Pure.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { byVersion } from '../../../shared/objectVersion.ts'
+import { byVersion } from '../../../shared/swarm/objectVersion.ts'
 
 export interface ObjectRow {
   readonly object: SwarmObject

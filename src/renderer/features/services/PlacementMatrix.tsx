@@ -1,7 +1,7 @@
 // Nodes against rules: passes are thin checks, failures pills, amber where the node fails nothing else.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import type { PlacementTable } from '../../../shared/placementTable.ts'
+import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'

@@ -3,8 +3,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
-import { connection, node, service, task } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { PortLinks } from './PortLinks.tsx'
 
 it('lead to a ready node, which they name; what no browser opens stays text', () => {

@@ -2,7 +2,7 @@
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
 import type { PublishedPort, Service } from '../../../shared/model/service.ts'
-import { portAddress } from '../../../shared/portAddress.ts'
+import { portAddress } from '../../../shared/network/portAddress.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'

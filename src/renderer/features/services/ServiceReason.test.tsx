@@ -2,8 +2,8 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { service, task } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
 
 const mib = 2 ** 20

@@ -1,8 +1,8 @@
 // The table of the tasks of a service or a node.
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import { task } from '../../api/fixtures.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { task } from '../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { TaskTable } from './TaskTable.tsx'
 
 it('tells the whole name of a task, which its column may cut off, and its id', async () => {

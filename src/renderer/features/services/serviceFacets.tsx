@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
-import { task } from '../../api/fixtures.ts'
+import { task } from '../../../testing/renderer/apiFixtures.ts'
 import { pastTasks, taskRank } from './taskOrder.ts'
 import { taskReason } from './taskReason.ts'
 

@@ -2,7 +2,7 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import type { RegistryLogin } from '../../../shared/model/registry.ts'
-import { accessibilityFindings, drawCluster } from '../../testCluster.tsx'
+import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 
 const login = (part: Partial<RegistryLogin>): RegistryLogin => ({

@@ -3,8 +3,8 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawSetup } from './drawSetup.tsx'
-import { checked, choosing, draft } from './fixtures.ts'
+import { drawSetup } from '../../../testing/renderer/drawSetup.tsx'
+import { checked, choosing, draft } from '../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 

@@ -1,5 +1,10 @@
 // Reads machines from what was pasted: one a line, several by commas, whole ssh command lines, comments. Pure.
-import { parseAddress, parseTarget, type ParsedAddress, type ParsedHop } from '../../../shared/sshAddress.ts'
+import {
+  parseAddress,
+  parseTarget,
+  type ParsedAddress,
+  type ParsedHop,
+} from '../../../shared/network/sshAddress.ts'
 
 export type { ParsedHop }
 export interface ParsedHost extends ParsedAddress {

@@ -1,5 +1,5 @@
 // What each machine becomes: what was chosen, else what is recommended, and what that many managers survive. Pure.
-import { majority } from '../../../shared/majority.ts'
+import { majority } from '../../../shared/swarm/majority.ts'
 import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/setup.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { WireStatus } from '../../api/wireStatus.ts'
-import { choosing, draft, machine } from './fixtures.ts'
+import { choosing, draft, machine } from '../../../testing/renderer/setupFixtures.ts'
 import { createSetupStore, type ChoicesPatch } from './setupStore.ts'
 
 function program(first: Setup = draft()) {

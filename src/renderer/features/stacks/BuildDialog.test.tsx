@@ -2,7 +2,7 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { BuildDialog } from './BuildDialog.tsx'
 
 const control = { setTitle: () => {}, close: () => {}, hold: () => {} }

@@ -11,7 +11,7 @@ import {
 import { useCallback, useMemo } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
-import { shellLine } from '../../../shared/shellQuote.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useOperations } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'

@@ -1,11 +1,11 @@
 // Beside the stacks that run: those that can be had back, and the way to the newest commits of one.
 import { screen } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
-import { drawCluster } from '../../testCluster.tsx'
-import { operation } from '../cluster/clusterFixtures.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { draftKey, dropDraft, keepDraft } from './editor/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
-import { source } from './stackFixtures.ts'
+import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { StacksPage } from './StacksPage.tsx'
 
 beforeEach(() => {

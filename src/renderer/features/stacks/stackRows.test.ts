@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNetwork } from '../../../shared/model/samples.ts'
-import { service } from '../../api/fixtures.ts'
+import { sampleNetwork } from '../../../testing/shared/samples.ts'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { stackRows } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 

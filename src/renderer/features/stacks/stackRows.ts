@@ -1,8 +1,8 @@
 // Stacks, grouped from the live services: services and networks that share the label com.docker.stack.namespace.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { stackTotals, type StackTotals } from '../../../shared/stackTotals.ts'
+import { stackTotals, type StackTotals } from '../../../shared/swarm/stackTotals.ts'
 
 export interface StackRow extends StackTotals {
   readonly name: string

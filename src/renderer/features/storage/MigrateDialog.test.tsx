@@ -5,8 +5,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { share } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
-import { shareOptions } from '../../../shared/shareOptions.ts'
-import { drawCluster } from '../../testCluster.tsx'
+import { shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 
 const data: Volume = {

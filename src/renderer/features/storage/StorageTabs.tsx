@@ -1,6 +1,6 @@
 // The pages of Storage, as tabs beside the title.
 import { NavLink } from 'react-router'
-import { capital } from '../../../shared/words.ts'
+import { capital } from '../../../shared/text/words.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import classes from '../../ui/PageTabs.module.css'

@@ -2,7 +2,7 @@
 import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import { volumeName } from '../../../shared/actions/storage.ts'
-import { volumeYaml } from '../../../shared/shareOptions.ts'
+import { volumeYaml } from '../../../shared/storage/shareOptions.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'

@@ -1,6 +1,6 @@
 // The form of a share, as typed, and what it says once read. Pure.
 import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/share.ts'
-import { parseShareAddress } from '../../../shared/parseShareAddress.ts'
+import { parseShareAddress } from '../../../shared/storage/parseShareAddress.ts'
 
 export interface ShareForm {
   readonly kind: 'nfs' | 'cifs' | 'local'

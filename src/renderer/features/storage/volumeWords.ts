@@ -1,10 +1,10 @@
 // Volumes in words: how one stands, what it is made of, where it is. Pure.
 import { isNearlyFull } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
-import { mountOption, shareAddress, volumeKind } from '../../../shared/shareOptions.ts'
+import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 import type { StatusAndWord } from '../../ui/status.ts'
-import { capital } from '../../../shared/words.ts'
+import { capital } from '../../../shared/text/words.ts'
 
 export function volumeStatus(volume: Volume): StatusAndWord {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume

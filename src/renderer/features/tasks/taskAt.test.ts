@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { sampleTask } from '../../../shared/model/samples.ts'
+import { sampleTask } from '../../../testing/shared/samples.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { taskAt } from './taskAt.ts'
 

@@ -1,7 +1,7 @@
 // Opens a terminal: in a row of tasks, on the page of a service, on the page of a node.
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

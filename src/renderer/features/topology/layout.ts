@@ -1,6 +1,6 @@
 // Where everything on the map is drawn, in pixels: three columns that fill the height there is, tighter where there is much, and
 // folded where even that does not fit. Pure.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { Places, StackPlaces } from './places.ts'
 import { idOfGroup, keyOf, zoneOf, type Thing, type Topology } from './topology.ts'
 

@@ -1,6 +1,6 @@
 // Who stands where in the three columns. The order is taken once: while the map is looked at, what is new joins at the end and
 // what is gone leaves its place empty, so that nothing moves under the user's eyes. Pure.
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import type { Topology } from './topology.ts'
 
 export interface Place {

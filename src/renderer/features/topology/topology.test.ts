@@ -1,9 +1,9 @@
 // What the map says is connected, where it draws it, and that nothing moves while it is looked at.
 import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../shared/model/samples.ts'
+import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../testing/shared/samples.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import { inSight, layoutOf, linesOf, neighbourOf, type Room } from './layout.ts'
 import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
 import { focusOf, sentenceOf, thingOf, topologyOf, type Filter, type Topology } from './topology.ts'

@@ -1,10 +1,10 @@
 // What is connected with what: networks, services and nodes of the live picture, and what a selection reaches. Pure.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/remembered.ts'
+import { remembered } from '../../../shared/util/remembered.ts'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { presentTasks } from '../../ui/phases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'

@@ -10,8 +10,8 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import type { Connection, LinkState } from '../../../shared/model/connection.ts'
-import { roleNeeded } from '../../../shared/access.ts'
-import { beyondStacks } from '../../../shared/stackParts.ts'
+import { roleNeeded } from '../../../shared/access/access.ts'
+import { beyondStacks } from '../../../shared/access/stackParts.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'

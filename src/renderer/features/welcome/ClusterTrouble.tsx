@@ -1,7 +1,7 @@
 // What is wrong with a cluster, in one line of the list, and the way to what helps.
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { capital } from '../../../shared/words.ts'
+import { capital } from '../../../shared/text/words.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { useLinkRemedy } from '../connections/LinkRemedy.tsx'

@@ -1,5 +1,5 @@
 // The values a facet offers, in order, with their counts. What is chosen stays offered even where nothing has it now.
-import { byName } from '../../../shared/byName.ts'
+import { byName } from '../../../shared/text/byName.ts'
 import type { FacetOption } from '../FacetGroup.tsx'
 import type { Facet } from './column.ts'
 import type { TableModel } from './useTableModel.ts'

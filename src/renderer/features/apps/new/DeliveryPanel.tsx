@@ -2,7 +2,7 @@
 import { Autocomplete, Radio, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { storeIn } from '../../../../shared/swarmRegistry.ts'
+import { storeIn } from '../../../../shared/apps/swarmRegistry.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/cluster.ts'

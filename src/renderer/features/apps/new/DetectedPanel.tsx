@@ -1,6 +1,6 @@
 // What was recognized in the repository: fields to correct it, and the Dockerfile that is written from them.
 import { Button, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core'
-import { secretsUsed, stagesIn, usualStage } from '../../../../shared/dockerfileParts.ts'
+import { secretsUsed, stagesIn, usualStage } from '../../../../shared/apps/dockerfileParts.ts'
 import { useId } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { appType, type AppPlan } from '../../../../shared/model/app.ts'

@@ -3,10 +3,14 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
-import { sampleFigures } from '../../../../shared/model/metricsSamples.ts'
+import { sampleFigures } from '../../../../testing/shared/metricsSamples.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
-import { sampleOperation } from '../../../../shared/model/samples.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
+import { sampleOperation } from '../../../../testing/shared/samples.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+} from '../../../../testing/renderer/testCluster.tsx'
 import { NewAppPage } from './NewAppPage.tsx'
 
 const plan: AppPlan = {

@@ -2,7 +2,7 @@
 import { ActionIcon, NumberInput, Switch, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useCluster } from '../../../api/cluster.ts'
-import { usualReplicas } from '../../../../shared/newAppDefaults.ts'
+import { usualReplicas } from '../../../../shared/apps/newAppDefaults.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { Panel } from '../../../ui/Panel.tsx'

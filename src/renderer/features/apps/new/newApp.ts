@@ -1,9 +1,9 @@
 // What a new app is made of: what its repository says, and what was set by hand, which always wins. Pure.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { isForPages, secretsUsed } from '../../../../shared/dockerfileParts.ts'
-import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/localPath.ts'
+import { isForPages, secretsUsed } from '../../../../shared/apps/dockerfileParts.ts'
+import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import type { AppPlan, AppSource, AppType, AppWishes, RepositoryRefs } from '../../../../shared/model/app.ts'
-import { volumesFor } from '../../../../shared/newAppDefaults.ts'
+import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import { readAction, type FieldErrors, type ReadAction } from '../../actions/readAction.ts'
 

@@ -2,7 +2,7 @@
 import { Button, Tabs, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
-import { beyondStacks } from '../../../../shared/stackParts.ts'
+import { beyondStacks } from '../../../../shared/access/stackParts.ts'
 import { publicAddress, type Webhook, type WebhookDelivery } from '../../../../shared/model/webhook.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../../api/cluster.ts'

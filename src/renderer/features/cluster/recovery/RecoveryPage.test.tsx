@@ -2,8 +2,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { drawCluster } from '../../../testCluster.tsx'
-import { manager, recovery } from './recoveryFixtures.ts'
+import { drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 import { RecoveryPage } from './RecoveryPage.tsx'
 
 it('after a new cluster was forced it says who has to join again, and helps with it', async () => {

@@ -4,12 +4,16 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../../shared/model/connection.ts'
-import { connection } from '../../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
-import { operation } from '../clusterFixtures.ts'
-import { preview } from '../previewFixture.ts'
+import { connection } from '../../../../testing/renderer/apiFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+} from '../../../../testing/renderer/testCluster.tsx'
+import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
+import { preview } from '../../../../testing/renderer/previewFixture.ts'
 import { ClusterProblem } from '../../frame/ClusterProblem.tsx'
-import { manager, recovery } from './recoveryFixtures.ts'
+import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const over = (host: string): SshEndpoint => ({
   kind: 'ssh',

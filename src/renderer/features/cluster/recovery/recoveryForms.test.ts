@@ -1,12 +1,12 @@
 // The forms and words for an engine without a swarm: what is read of what was typed, and where another manager is.
 import { describe, expect, it } from 'vitest'
-import { connection } from '../../../api/fixtures.ts'
+import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import { advertiseOf, hostOf } from './advertise.ts'
 import { emptyInit, readInit } from './InitDialog.tsx'
 import { emptyJoin, joinLineOf, readJoin } from './NoSwarmPage.tsx'
 import { managerPlace, savedFor } from './managerPlace.ts'
 import { quorumSentence } from './outlookWords.ts'
-import { manager, recovery } from './recoveryFixtures.ts'
+import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const ssh = (host: string) => ({
   kind: 'ssh' as const,

@@ -4,9 +4,13 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../../shared/errors.ts'
 import type { NodeLink } from '../../../../shared/model/nodeLink.ts'
-import { node } from '../../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
-import { nodeLink } from '../nodeFixtures.ts'
+import { node } from '../../../../testing/renderer/apiFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+} from '../../../../testing/renderer/testCluster.tsx'
+import { nodeLink } from '../../../../testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
 
 const link = (number: number, code: ErrorCode | null, extras: AppErrorExtras = {}): NodeLink =>

@@ -1,6 +1,6 @@
 // Which services can no longer talk to each other because of lost packets.
 import { Link } from 'react-router'
-import { cutOffServices } from '../../../../shared/cutOffServices.ts'
+import { cutOffServices } from '../../../../shared/network/cutOffServices.ts'
 import type { BrokenWay } from '../../../../shared/model/networkTest.ts'
 import { address } from '../../../api/addresses.ts'
 import { allTasks } from '../../../api/applyChanges.ts'

@@ -1,7 +1,7 @@
 // What runs, and how many of it.
 import { NumberInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { fieldsIn } from '../../../../shared/settings.ts'
+import { fieldsIn } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import { useFormFrame } from './formFrame.ts'
 import { FormSection } from './FormSection.tsx'

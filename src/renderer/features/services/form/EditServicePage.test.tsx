@@ -2,8 +2,8 @@
 import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { connection, service } from '../../../api/fixtures.ts'
-import { drawCluster } from '../../../testCluster.tsx'
+import { connection, service } from '../../../../testing/renderer/apiFixtures.ts'
+import { drawCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { EditServicePage } from './EditServicePage.tsx'
 
 it('shows no form on a read-only connection, but says why, and the way to the service', async () => {

@@ -1,6 +1,6 @@
 // Secrets and configs, as files in the container. What they hold is never read here.
 import { Select, TextInput } from '@mantine/core'
-import type { SpecNames } from '../../../../shared/serviceSettings.ts'
+import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { searched } from '../../../ui/searched.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'

@@ -10,7 +10,7 @@ import {
 } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { Fragment, useState } from 'react'
-import { mayBeSecret } from '../../../../shared/mayBeSecret.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { envFileVariables } from './envFileVariables.ts'

@@ -1,6 +1,6 @@
 // How tasks are restarted, replaced and judged healthy.
 import { SegmentedControl, Switch, TextInput } from '@mantine/core'
-import { rowOf, type SingleField } from '../../../../shared/settings.ts'
+import { rowOf, type SingleField } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import { useFormFrame } from './formFrame.ts'
 import { FormSection } from './FormSection.tsx'

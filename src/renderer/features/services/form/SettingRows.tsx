@@ -1,8 +1,13 @@
 // Fields of settings with one value, as their table says.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { at, textOf } from '../../../../shared/json.ts'
-import { fieldsIn, rowOf, type SettingSection, type SingleField } from '../../../../shared/settings.ts'
+import { at, textOf } from '../../../../shared/util/json.ts'
+import {
+  fieldsIn,
+  rowOf,
+  type SettingSection,
+  type SingleField,
+} from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import type { SectionProps } from './formTypes.ts'
 import classes from './ServiceForm.module.css'

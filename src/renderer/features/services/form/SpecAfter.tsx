@@ -1,5 +1,5 @@
 // The whole spec as it would be, with the lines that change marked.
-import { at, isRecord, stable, type Json } from '../../../../shared/json.ts'
+import { at, isRecord, stable, type Json } from '../../../../shared/util/json.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import classes from './ServiceForm.module.css'
 

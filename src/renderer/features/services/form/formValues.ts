@@ -1,5 +1,5 @@
 // What the form of a service holds: text as typed. For a new one, turned into a ServiceDraft, or into the reason at each field.
-import { at, textOf, withAt } from '../../../../shared/json.ts'
+import { at, textOf, withAt } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
 import {
   isSingle,
@@ -9,9 +9,9 @@ import {
   singleFields,
   typedOf,
   type SingleField,
-} from '../../../../shared/settings.ts'
-import { shellWords } from '../../../../shared/shellWords.ts'
-import { parseBytes } from '../../../../shared/units.ts'
+} from '../../../../shared/services/settings.ts'
+import { shellWords } from '../../../../shared/text/shellWords.ts'
+import { parseBytes } from '../../../../shared/text/units.ts'
 
 /** Settings with one value, as text, each at the path of its name: `user`, `limits.nanoCpus`. */
 type TypedSettings = {

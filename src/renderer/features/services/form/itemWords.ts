@@ -1,5 +1,5 @@
 // One line of a list in the form, in few words: where the list is folded, and where it says what it was.
-import { isRecord, textOf } from '../../../../shared/json.ts'
+import { isRecord, textOf } from '../../../../shared/util/json.ts'
 
 /** As in `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */
 export function itemWords(item: unknown): string {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Json } from '../../../../shared/json.ts'
+import type { Json } from '../../../../shared/util/json.ts'
 import { conflictsIn, editsOf, followedPairs, stillSeen, wasInWords } from './serviceEdits.ts'
 import type { FormValues } from './formValues.ts'
 import { formOf } from './specForm.ts'

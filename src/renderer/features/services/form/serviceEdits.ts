@@ -1,6 +1,6 @@
 // What was changed in the form of a service that is there, and what becomes of it when somebody else changes the service. Pure.
-import { textOf, type Json } from '../../../../shared/json.ts'
-import { mayBeSecret } from '../../../../shared/mayBeSecret.ts'
+import { textOf, type Json } from '../../../../shared/util/json.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
 import {
   isSameSetting,
@@ -8,7 +8,7 @@ import {
   settingIn,
   withSetting,
   type SpecNames,
-} from '../../../../shared/serviceSettings.ts'
+} from '../../../../shared/services/serviceSettings.ts'
 import { imageParts } from '../../../ui/format.ts'
 import { itemWords } from './itemWords.ts'
 import { reader, toDraft, type FieldErrors, type FormValues, type PairValues } from './formValues.ts'

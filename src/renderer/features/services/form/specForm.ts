@@ -1,5 +1,5 @@
 // The form of a service that is there: its spec as text, and what was typed as changes of that spec. Pure.
-import { at, listOf, numberOf, stable, textOf, type Json } from '../../../../shared/json.ts'
+import { at, listOf, numberOf, stable, textOf, type Json } from '../../../../shared/util/json.ts'
 import type { PairField, SettingField } from '../../../../shared/model/serviceChange.ts'
 import {
   filesIn,
@@ -10,9 +10,9 @@ import {
   portsIn,
   settingIn,
   type SpecNames,
-} from '../../../../shared/serviceSettings.ts'
-import { shellLine } from '../../../../shared/shellQuote.ts'
-import { kinds, settings, singleFields } from '../../../../shared/settings.ts'
+} from '../../../../shared/services/serviceSettings.ts'
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import { kinds, settings, singleFields } from '../../../../shared/services/settings.ts'
 import { withTyped, type FileValues, type FormValues, type PairValues, type Reader } from './formValues.ts'
 
 /** The form as the spec has it. What is not set stays empty, or shows what the engine does then. */

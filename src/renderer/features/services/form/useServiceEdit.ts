@@ -1,9 +1,9 @@
 // The form of a service that is there: what was touched stays as typed, all else follows the live service.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
-import { stable, type Json } from '../../../../shared/json.ts'
+import { stable, type Json } from '../../../../shared/util/json.ts'
 import type { PairField, ServiceChange } from '../../../../shared/model/serviceChange.ts'
-import { settingIn, withSetting, type SpecNames } from '../../../../shared/serviceSettings.ts'
+import { settingIn, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { serviceChange } from '../../../../shared/model/serviceChange.ts'
 import type { Mark } from './formFrame.ts'
 import type { ServiceForm } from './formTypes.ts'

@@ -1,6 +1,6 @@
 // The networks, secrets and configs of the cluster at hand, which a service names by id.
 import { useMemo } from 'react'
-import type { SpecNames } from '../../../../shared/serviceSettings.ts'
+import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { useCluster } from '../../../api/cluster.ts'
 import { useObjects } from '../../secrets/useObjects.ts'
 

@@ -3,8 +3,8 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
-import { accessibilityFindings } from '../../../testCluster.tsx'
-import { drawSetup, type DrawnSetup } from '../drawSetup.tsx'
+import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
+import { drawSetup, type DrawnSetup } from '../../../../testing/renderer/drawSetup.tsx'
 import {
   asksPassword,
   checked,
@@ -16,7 +16,7 @@ import {
   operation,
   refused,
   repair,
-} from '../fixtures.ts'
+} from '../../../../testing/renderer/setupFixtures.ts'
 
 const heading = (name: string | RegExp) => screen.findByRole('heading', { level: 1, name })
 const block = (name: string) => within(screen.getByRole('listitem', { name }))

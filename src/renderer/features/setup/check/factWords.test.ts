@@ -1,6 +1,6 @@
 // The facts of a machine as its block says them.
 import { expect, it } from 'vitest'
-import { facts } from '../fixtures.ts'
+import { facts } from '../../../../testing/renderer/setupFixtures.ts'
 import { sizeWords, systemWords } from './factWords.ts'
 
 const os = (id: string, version: string, name = '') => facts({ os: { id, version, name, like: [] } })

@@ -2,9 +2,9 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import { accessibilityFindings } from '../../../testCluster.tsx'
-import { drawSetup, type DrawnSetup } from '../drawSetup.tsx'
-import { checked, draft } from '../fixtures.ts'
+import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
+import { drawSetup, type DrawnSetup } from '../../../../testing/renderer/drawSetup.tsx'
+import { checked, draft } from '../../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 

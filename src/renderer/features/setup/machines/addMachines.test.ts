@@ -1,7 +1,7 @@
 // Machines are taken in once each, with the login that was written for them.
 import { describe, expect, it } from 'vitest'
 import type { SetupChoices } from '../../../../shared/model/setup.ts'
-import { checked, choosing, draft } from '../fixtures.ts'
+import { checked, choosing, draft } from '../../../../testing/renderer/setupFixtures.ts'
 import { parseHosts } from '../parseHosts.ts'
 import {
   addHosts,

@@ -2,8 +2,8 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../testCluster.tsx'
-import { source } from '../stackFixtures.ts'
+import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { AdaptPanel } from './AdaptPanel.tsx'
 
 const adaptation = {

@@ -6,9 +6,13 @@ import { Route, Routes, useNavigate } from 'react-router'
 import { useEffect } from 'react'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
-import { operation } from '../../cluster/clusterFixtures.ts'
-import { check, plan, problem, revision, source } from '../stackFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+} from '../../../../testing/renderer/testCluster.tsx'
+import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
+import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { draftKey, dropDraft, fingerprint, keepDraft, readDraft } from './stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 

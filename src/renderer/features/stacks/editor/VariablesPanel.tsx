@@ -1,7 +1,7 @@
 // The variables that the files use, where the value of each comes from, and a value of one's own.
 import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
-import { mayBeSecret } from '../../../../shared/mayBeSecret.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
 import { withoutVariable, withProfile, withValue } from './sourceEdits.ts'
 import classes from './Editor.module.css'

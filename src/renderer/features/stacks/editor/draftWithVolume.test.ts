@@ -1,6 +1,6 @@
 // A volume put into the files of a stack from Storage.
 import { expect, it } from 'vitest'
-import { source } from '../stackFixtures.ts'
+import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { newDraftWithVolume, sourceWithVolume } from './draftWithVolume.ts'
 
 const share = (name: string, password: string) => ({

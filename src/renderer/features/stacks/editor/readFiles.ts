@@ -1,7 +1,7 @@
 // Files that the user chose or dropped, read into what a stack is loaded from.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { yamlInUtf16 } from '../../../../shared/utf16.ts'
+import { yamlInUtf16 } from '../../../../shared/text/utf16.ts'
 import { isYaml } from './sourceEdits.ts'
 
 /** Bytes; what the program takes in one file. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { problem, source } from '../stackFixtures.ts'
+import { problem, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { nextProblem, problemCounts, sortedProblems } from './problemOrder.ts'
 import { readFiles, sourceOfFiles } from './readFiles.ts'
 import {

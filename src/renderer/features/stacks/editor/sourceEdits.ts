@@ -1,5 +1,5 @@
 // What can be done to a stack's files besides typing: add, rename, remove, merge order, values, profiles. Pure.
-import { byName } from '../../../../shared/byName.ts'
+import { byName } from '../../../../shared/text/byName.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 
 export const emptyFile = `services:

@@ -1,7 +1,7 @@
 // The files of a stack as they are being edited: they outlive navigation in memory, and a reload in the session's storage,
 // where nothing that a secret reads is ever put.
 import { z } from 'zod'
-import { mayBeSecret } from '../../../../shared/mayBeSecret.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { stackSource, type StackFile, type StackSource } from '../../../../shared/model/stack.ts'
 

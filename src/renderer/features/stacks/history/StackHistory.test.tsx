@@ -2,8 +2,8 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../testCluster.tsx'
-import { item, plan, revision, source } from '../stackFixtures.ts'
+import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { item, plan, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { filePairs } from './CompareRevisions.tsx'
 import { StackHistory } from './StackHistory.tsx'
 

@@ -1,5 +1,5 @@
 // The items of a plan by kind, with the sign of what is done to each; one is chosen, and its fields are shown beside.
-import { byName } from '../../../../shared/byName.ts'
+import { byName } from '../../../../shared/text/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { itemRemark, kindHeads, nameInFile, planCounts, planStays, verbWord } from './planWords.ts'

@@ -5,10 +5,14 @@ import { useMemo, useState } from 'react'
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../../shared/model/stack.ts'
-import { connection } from '../../../api/fixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testCluster.tsx'
-import { operation } from '../../cluster/clusterFixtures.ts'
-import { field, item, plan, problem, source } from '../stackFixtures.ts'
+import { connection } from '../../../../testing/renderer/apiFixtures.ts'
+import {
+  accessibilityFindings,
+  drawCluster,
+  type Answers,
+} from '../../../../testing/renderer/testCluster.tsx'
+import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
+import { field, item, plan, problem, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
 const itsFiles = { source: source() }

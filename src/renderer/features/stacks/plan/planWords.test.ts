@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { field, item, plan } from '../stackFixtures.ts'
+import { field, item, plan } from '../../../../testing/renderer/stackFixtures.ts'
 import { changedParts } from './changedParts.ts'
 import { itemClause, itemRemark, planCounts, planSentence, planStays } from './planWords.ts'
 

@@ -1,7 +1,7 @@
 // A template is offered with answers that fit the cluster.
 import { expect, it } from 'vitest'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
-import { node, service } from '../../../api/fixtures.ts'
+import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
 import { formErrors, nodesFor, proposedForm } from './templateForm.ts'
 
 const git: TemplateEntry = {

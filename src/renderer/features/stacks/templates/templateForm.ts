@@ -1,6 +1,6 @@
 // The answers that a template is offered with: a free name, free ports, the node with the most room, new passwords. Pure but for
 // those passwords.
-import { usualDomain } from '../../../../shared/newAppDefaults.ts'
+import { usualDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { domainName } from '../../../../shared/model/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'

@@ -1,9 +1,0 @@
-import type { Service } from '../../shared/model/service.ts'
-import type { ClusterState } from '../live/clusterState.ts'
-
-/** Finds a service by its id or name. */
-export const findService = (
-  { services }: Pick<ClusterState, 'services'>,
-  reference: string,
-): Service | undefined =>
-  services.get(reference) ?? [...services.values()].find(({ name }) => name === reference)

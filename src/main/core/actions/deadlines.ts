@@ -1,0 +1,31 @@
+// How long Swarmdeck waits for Docker.
+import { AppError } from '../../../shared/errors.ts'
+
+const MINUTE_MS = 60_000
+
+/** The default limit for a wait without progress. */
+export const STALL_TIMEOUT_MS = 10 * MINUTE_MS
+/** Docker reports no progress while it pulls a task's image, so a pull gets this much extra time. */
+export const PULL_ALLOWANCE_MS = 60 * MINUTE_MS
+/** Tasks may have a long stop grace period. */
+export const TASK_STOP_TIMEOUT_MS = 30 * MINUTE_MS
+/** A running job shows no progress, so only its total time is limited. */
+export const JOB_TIMEOUT_MS = 24 * 60 * MINUTE_MS
+export const CONNECTION_TIMEOUT_MS = 30 * MINUTE_MS
+/** For a request that may restore a stopped service: giving up early would leave the service stopped. */
+export const RETRY_TIMEOUT_MS = 24 * 60 * MINUTE_MS
+
+export const formatTimeout = (ms: number): string =>
+  ms < 120 * MINUTE_MS ? `${Math.round(ms / MINUTE_MS)} min` : `${Math.round(ms / (60 * MINUTE_MS))} h`
+
+export const stallError = (ms: number, waitingFor: string): AppError =>
+  new AppError('timeout', `No progress for ${formatTimeout(ms)}: ${waitingFor}.`, {
+    hint: 'Swarmdeck stopped waiting, but Docker may still finish. Fix the cause, then check the result.',
+  })
+
+export const unreachableError = (ms: number, reason: string, lastState = ''): AppError =>
+  new AppError(
+    'timeout',
+    `The cluster was unreachable for ${formatTimeout(ms)}: ${reason.replace(/\.$/, '')}.${lastState === '' ? '' : ` Last known state: ${lastState}.`}`,
+    { hint: 'Docker may have finished the change. Restore the connection, then check the result.' },
+  )

@@ -1,0 +1,173 @@
+import { afterEach, describe, expect, test } from 'vitest'
+import type { Task } from '../../../shared/model/task.ts'
+import { standInEngine, type Answer, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import { JobRun, type JobLook } from './followJob.ts'
+import { followService } from './followService.ts'
+
+const MINUTE_MS = 60_000
+const nodes = new Map([
+  ['n1', { hostname: 'node1', state: 'ready' as const }],
+  ['n2', { hostname: 'node2', state: 'ready' as const }],
+  ['n3', { hostname: 'node3', state: 'down' as const }],
+])
+const task = (id: string, state: Task['state'], more: Partial<Task> = {}): Task =>
+  sampleTask({ id, slot: 0, nodeId: 'n1', state, desiredState: 'complete', error: null, ...more })
+const failed = (id: string, more: Partial<Task> = {}): Task =>
+  task(id, 'failed', { desiredState: 'shutdown', exitCode: 3, error: 'task: non-zero exit (3)', ...more })
+const onNode = (nodeId: string): Partial<Task> => ({ slot: null, nodeId })
+
+function follow(part: Partial<JobLook['service']> = {}, policy: object = {}) {
+  const run = new JobRun()
+  const mode = { kind: 'replicated-job', total: 1, concurrent: 1 } as const
+  const service = sampleService({ mode, restart: 'on-failure', ...part })
+  const spec = { TaskTemplate: { RestartPolicy: policy } }
+  let nowMs = 0
+  return (tasks: readonly Task[], afterMs = 1000, iteration = 1) =>
+    run.look({ service, spec, tasks, nodes, iteration, nowMs: (nowMs += afterMs) })
+}
+
+test('a job succeeds when all of its tasks have completed', () => {
+  const look = follow({ mode: { kind: 'replicated-job', total: 2, concurrent: 1 } })
+  expect(look([])).toMatchObject({ state: 'running', progress: { done: 0, total: 2 } })
+  expect(look([task('a', 'complete')]).state).toBe('running')
+  const both = [task('a', 'complete'), task('b', 'complete', { slot: 1 })]
+  expect(look(both)).toMatchObject({ state: 'converged', exitCode: 0 })
+})
+
+test('a job with 0 replicas has nothing to wait for', () => {
+  expect(follow({ mode: { kind: 'replicated-job', total: 0, concurrent: 0 } })([]).state).toBe('converged')
+})
+
+test('a job without restarts fails with its exit code and node', () => {
+  expect(follow({ restart: 'none' })([failed('a')])).toMatchObject({
+    state: 'failed',
+    exitCode: 3,
+    detail: expect.stringMatching(/node1.*code 3/),
+  })
+})
+
+test('a global job fails if it fails on one node', () => {
+  const look = follow({ mode: { kind: 'global-job' }, restart: 'none' })
+  const tasks = [task('a', 'complete', onNode('n1')), failed('b', onNode('n2'))]
+  expect(look(tasks).state).toBe('running')
+  expect(look(tasks, 20_000)).toMatchObject({ state: 'failed', exitCode: 3, progress: { done: 1, total: 2 } })
+})
+
+test('a run that someone starts again is superseded', () => {
+  const look = follow()
+  look([task('a', 'running')])
+  expect(look([task('b', 'complete')], 1000, 2).state).toBe('superseded')
+})
+
+describe('a job with a restart policy', () => {
+  const attempts = (count: number): Task[] => [
+    ...Array.from({ length: count }, (_, index) => failed(`f${index}`)),
+    task('next', 'ready', { desiredState: 'ready' }),
+  ]
+
+  test('succeeds if a retry succeeds', () => {
+    const look = follow()
+    expect(look(attempts(4)).state).toBe('running')
+    expect(look([failed('f0'), task('next', 'complete')]).state).toBe('converged')
+  })
+
+  test('without max_attempts fails after a minute of failures', () => {
+    const look = follow()
+    look(attempts(1))
+    expect(look(attempts(5), MINUTE_MS)).toMatchObject({ state: 'failed', exitCode: 3 })
+  })
+
+  test('with max_attempts gets all of its attempts', () => {
+    const look = follow({}, { MaxAttempts: 5 })
+    look(attempts(1))
+    expect(look(attempts(5), 5 * MINUTE_MS).state).toBe('running')
+    expect(look(attempts(6)).state).toBe('failed')
+  })
+})
+
+describe('deadlines', () => {
+  test('a running job is followed for 24 hours', () => {
+    const look = follow()
+    const running = [task('a', 'running')]
+    look(running)
+    expect(look(running, 23 * 60 * MINUTE_MS).state).toBe('running')
+    expect(look(running, 60 * MINUTE_MS)).toMatchObject({
+      state: 'failed',
+      detail: expect.stringContaining('node1'),
+    })
+  })
+
+  test('a slow image pull gets an hour more, and the job can still start after it', () => {
+    const [look, stuck] = [follow(), follow()]
+    const pulling = [task('a', 'preparing')]
+    look(pulling)
+    expect(look(pulling, 50 * MINUTE_MS).state).toBe('running')
+    expect(look([task('a', 'starting')]).state).toBe('running')
+    stuck(pulling)
+    expect(stuck(pulling, 70 * MINUTE_MS)).toMatchObject({
+      state: 'failed',
+      detail: expect.stringMatching(/70 min.*node1/),
+    })
+  })
+
+  test.each([
+    ['whose node went down during the pull', [task('a', 'preparing', { nodeId: 'n3' })], 'node3'],
+    ['whose node is down', [task('a', 'running', { nodeId: 'n3' })], 'node3'],
+    [
+      'that no node can take',
+      [task('a', 'pending', { nodeId: null, error: 'no suitable node' })],
+      'no suitable node',
+    ],
+    ['without a task', [], 'no task'],
+  ])('a job %s fails after 10 minutes', (_, tasks, cause) => {
+    const look = follow()
+    look(tasks)
+    expect(look(tasks, 9 * MINUTE_MS).state).toBe('running')
+    expect(look(tasks, MINUTE_MS)).toMatchObject({ state: 'failed', detail: expect.stringContaining(cause) })
+  })
+})
+
+describe('following the change of a job', () => {
+  let standIn: EngineStandIn
+  afterEach(() => standIn.close())
+
+  const rawTask = (ID: string, iteration: number, exitCode: number) => ({
+    ID,
+    ServiceID: 'job',
+    NodeID: 'n1',
+    DesiredState: 'complete',
+    JobIteration: { Index: iteration },
+    Status: {
+      State: exitCode === 0 ? 'complete' : 'failed',
+      Err: exitCode === 0 ? '' : `task: non-zero exit (${exitCode})`,
+      ContainerStatus: { ContainerID: 'c', ExitCode: exitCode },
+    },
+  })
+  async function look(tasks: readonly object[], log: () => Answer = () => ({ body: '' })) {
+    const Spec = {
+      Name: 'job',
+      Mode: { ReplicatedJob: { TotalCompletions: 1 } },
+      TaskTemplate: { RestartPolicy: { Condition: 'none' } },
+    }
+    const service = { ID: 'job', Version: { Index: 1 }, Spec, JobStatus: { JobIteration: { Index: 2 } } }
+    standIn = await standInEngine(({ path }) =>
+      path.endsWith('/logs') ? log() : { body: path === '/tasks' ? tasks : service },
+    )
+    return followService('job', false).look(standIn.engine, nodes, new AbortController().signal)
+  }
+
+  test.each([0, 1])('ignores an earlier run that exited with code %i', async (exitCode) => {
+    expect((await look([rawTask('old', 1, exitCode)])).state).toBe('running')
+  })
+
+  test('reads the output of the failed task by id, and again if the first answer is empty', async () => {
+    const answers = ['', '2001-01-01T00:00:00.000000000Z  no disk\n']
+    const seen = await look([rawTask('old', 1, 0), rawTask('new', 2, 3)], () => ({
+      body: Buffer.from(answers.shift() ?? ''),
+    }))
+    expect(seen).toMatchObject({ state: 'failed', exitCode: 3 })
+    expect(seen.log.at(-1)).toContain('no disk')
+    expect(standIn.requests.at(-1)?.path).toBe('/tasks/new/logs')
+  })
+})

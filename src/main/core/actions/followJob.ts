@@ -1,0 +1,198 @@
+// Decides whether the current run of a job has succeeded or failed, and reads its output.
+import { isDeepStrictEqual } from 'node:util'
+import { AppError } from '../../../shared/errors.ts'
+import { at, numberOf } from '../../../shared/util/json.ts'
+import { isJob } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { Engine } from '../docker/engine.ts'
+import { openLog } from '../logs/openLog.ts'
+import { placeOf } from '../state/taskOrder.ts'
+import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './deadlines.ts'
+import type { ServiceLook } from './serviceConvergence.ts'
+import { StallTimer, type Sighting } from './sighting.ts'
+import { describeDownNodes, failureOf, onNodes, troubleOf } from './troubleInWords.ts'
+
+/** After a failure, Docker has this long to create another task. */
+const ABANDONED_AFTER_MS = 15_000
+/** Without `max_attempts`, Docker retries forever. The job then counts as failed after this many failures and this much time. */
+const MIN_FAILURES = 3
+const MIN_RETRY_MS = 60_000
+
+export interface JobLook extends Pick<ServiceLook, 'service' | 'spec' | 'tasks' | 'nodes' | 'nowMs'> {
+  /** Docker increments it with every update of a job. `tasks` holds only the tasks of this iteration. */
+  readonly iteration: number
+}
+
+export class JobRun {
+  #run: unknown = undefined
+  #startedAt: number | null = null
+  #firstFailureAt: number | null = null
+  #abandonedSince: number | null = null
+  /** Remembered, because Docker keeps only the last few tasks of a slot. */
+  readonly #failed = new Map<string, Task>()
+  readonly #stall = new StallTimer()
+
+  resume(nowMs: number): void {
+    this.#stall.skipTo(nowMs)
+    this.#abandonedSince = null
+  }
+
+  look(look: JobLook): Sighting {
+    const { service, tasks, nodes, nowMs } = look
+    const run = [look.iteration, look.spec]
+    this.#run ??= run
+    this.#startedAt ??= nowMs
+    const done = new Set(tasks.filter(({ phase }) => phase === 'complete').map(placeOf))
+    const total = countRuns(look)
+    const progress = { done: Math.min(done.size, total), total }
+    const log: string[] = []
+    const end = (state: Sighting['state'], detail: string, exitCode: number | null = null): Sighting => ({
+      state,
+      progress,
+      detail,
+      log: [...log, detail],
+      ...(exitCode !== null && { exitCode }),
+    })
+    if (!isDeepStrictEqual(run, this.#run))
+      return end('superseded', 'Someone changed the job or started it again before it finished')
+
+    for (const task of tasks.toSorted((a, b) => a.createdAt.localeCompare(b.createdAt))) {
+      if (task.phase !== 'failed' || this.#failed.has(task.id)) continue
+      this.#failed.set(task.id, task)
+      this.#firstFailureAt ??= nowMs
+      log.push(`${task.name} failed${describeExit(task, look)}`)
+    }
+    const { mode } = service
+    if (mode.kind === 'replicated-job' && total === 0) return end('converged', 'The job has no task to run')
+    // The tasks of a global service appear one by one while its update runs.
+    const isGrowing = mode.kind === 'global' && service.update.state === 'updating'
+    if (total > 0 && done.size >= total && !isGrowing) return end('converged', 'The job is done', 0)
+
+    const reachable = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state !== 'down')
+    const running = reachable.filter(({ phase }) => phase === 'running')
+    const hasOpenTask = reachable.some(({ phase }) => ['running', 'starting', 'pending'].includes(phase))
+    const failures = [...this.#failed.values()].filter((task) => !done.has(placeOf(task)))
+    const last = failures.at(-1)
+    this.#abandonedSince = hasOpenTask || isGrowing ? null : (this.#abandonedSince ?? nowMs)
+    if (last !== undefined) {
+      const attempts = failures.filter((task) => placeOf(task) === placeOf(last)).length
+      const failure = `The job failed${attempts > 1 ? ` ${attempts} times, last` : ''}${describeExit(last, look)}`
+      // When another task of a job completes, Docker replaces a failed task regardless of the restart policy.
+      const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
+      const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
+      if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)
+        return end('failed', failure, last.exitCode)
+      if (this.#hasUsedUpRetries(look, attempts))
+        return end(
+          'failed',
+          `${failure}; Docker ${hasOpenTask ? 'keeps retrying' : 'may retry'} it`,
+          last.exitCode,
+        )
+    }
+
+    const isRunning = running.length > 0
+    const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)
+    const state = isRunning ? `The job runs${onNodes(running, nodes)}` : describeWait(look)
+    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + numberOf(restartPolicy(look, 'Delay')) / 1e6
+    if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
+    if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {
+      const timeout = formatTimeout(JOB_TIMEOUT_MS)
+      return end('failed', `Swarmdeck stopped waiting after ${timeout} and did not stop the job. ${state}`)
+    }
+    const count = total > 1 ? `; ${done.size} of ${total} tasks are done` : ''
+    const retry = last !== undefined && isRunning ? `; an attempt failed${describeExit(last, look)}` : ''
+    return { state: 'running', progress, detail: `${state}${count}${retry}`, log }
+  }
+
+  #hasUsedUpRetries(look: JobLook, attempts: number): boolean {
+    const maxAttempts = numberOf(restartPolicy(look, 'MaxAttempts'))
+    // The first attempt does not count as a restart. Docker ignores the limit for global jobs.
+    if (maxAttempts > 0) return attempts > maxAttempts
+    return attempts >= MIN_FAILURES && look.nowMs - (this.#firstFailureAt ?? look.nowMs) >= MIN_RETRY_MS
+  }
+}
+
+const restartPolicy = ({ spec }: JobLook, field: string): unknown =>
+  at(spec, 'TaskTemplate', 'RestartPolicy', field)
+
+/** A global job must complete on every node that got a task. */
+function countRuns({ service: { mode }, tasks }: JobLook): number {
+  if (mode.kind === 'replicated-job') return mode.total
+  return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(placeOf)).size
+}
+
+/** As in ` on node2 with exit code 3`. */
+function describeExit(task: Task, { service, nodes }: JobLook): string {
+  return /non-zero exit/.test(task.error ?? '') && task.exitCode !== null
+    ? `${onNodes([task], nodes)} with exit code ${task.exitCode}`
+    : `${onNodes([task], nodes)}: ${failureOf(task, service, nodes)}`
+}
+
+function describeWait(look: JobLook): string {
+  const { tasks, nodes } = look
+  const unfinished = tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed')
+  const reason = describeDownNodes(unfinished, nodes) ?? troubleOf(look)
+  if (reason !== null) return `The job is waiting: ${reason}`
+  if (tasks.length === 0) return 'The job has no task yet; it needs an active node that meets its constraints'
+  return `The job is waiting for its task to start${onNodes(unfinished, nodes)}`
+}
+
+const MAX_OUTPUT_LINES = 20
+const MAX_OUTPUT_TASKS = 3
+const MAX_LINE_LENGTH = 1000
+const LOG_TIMEOUT_MS = 10_000
+const LOG_ATTEMPTS = 3
+const LOG_RETRY_DELAY_MS = 500
+
+/** The last lines of the task that failed last, or of the tasks that completed last. Tasks are read by id, so clocks do not matter. */
+export async function readJobOutput(
+  engine: Engine,
+  tasks: readonly Task[],
+  hasFailed: boolean,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const chosen = tasks
+    .filter(({ phase, containerId }) => containerId !== null && phase === (hasFailed ? 'failed' : 'complete'))
+    .toSorted((a, b) => a.since.localeCompare(b.since))
+    .slice(hasFailed ? -1 : -MAX_OUTPUT_TASKS)
+  const tail = Math.floor(MAX_OUTPUT_LINES / chosen.length)
+  const outputs = await Promise.all(
+    chosen.map(async (task) => {
+      const lines = await readTaskOutput(engine, task, tail, signal)
+      return chosen.length === 1 ? lines : lines.map((line) => `${task.name} | ${line}`)
+    }),
+  )
+  return outputs.flat()
+}
+
+/** A busy node can miss the manager's request for the log, so an error or the empty log of a failed task is retried. */
+async function readTaskOutput(
+  engine: Engine,
+  task: Task,
+  tail: number,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const request = {
+    kind: 'task',
+    id: task.id,
+    follow: false,
+    tail,
+    since: null,
+    silence: LOG_TIMEOUT_MS,
+  } as const
+  for (let attempt = 1; ; attempt += 1) {
+    const isLast = attempt === LOG_ATTEMPTS || signal.aborted
+    const lines: string[] = []
+    try {
+      const { batches } = await openLog(engine, request, signal)
+      for await (const batch of batches)
+        lines.push(...batch.map(({ text }) => text.slice(0, MAX_LINE_LENGTH)))
+      if (lines.length > 0 || task.phase === 'complete' || isLast) return lines
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error
+      if (isLast) return [...lines, `The output of ${task.name} could not be read: ${error.message}`]
+    }
+    await pause(LOG_RETRY_DELAY_MS * attempt, signal)
+  }
+}

@@ -1,0 +1,163 @@
+// Looks at one service and its tasks of the present spec until its change has converged, or its job has finished.
+import { AppError } from '../../../shared/errors.ts'
+import { at, numberOf } from '../../../shared/util/json.ts'
+import { isJob, isRunOnce, type Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { normalizeService } from '../state/records/serviceRecord.ts'
+import type { TaskNames } from '../state/records/taskRecord.ts'
+import { rawService, readService, type RawService } from '../state/read/rawService.ts'
+import { rawServices } from '../state/read/rawServices.ts'
+import { JobRun, readJobOutput } from './followJob.ts'
+import { readTasks } from './readTasks.ts'
+import { hasTurnedBack, ServiceConvergence } from './serviceConvergence.ts'
+import type { Follower, Nodes } from './sighting.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+/** What the engine does where the spec says nothing; nanoseconds. */
+const usualMonitor = 5e9
+
+interface Reading {
+  readonly raw: RawService
+  readonly service: ReturnType<typeof normalizeService>
+  /** The tasks of its current spec; for a job, of its current run. */
+  readonly tasks: readonly Task[]
+  /** Where it has turned back: all of them. */
+  readonly tried: readonly Task[]
+}
+/** Undefined where there is no such service. */
+type Read = (engine: Engine, id: string, nodes: Nodes, signal: AbortSignal) => Promise<Reading | undefined>
+
+interface FollowOptions {
+  readonly read?: Read
+  /** Follows the service as a job, whatever its mode. */
+  readonly asJob?: boolean
+  /** A job counts as converged once Docker has accepted the change. */
+  readonly skipJob?: boolean
+}
+
+/** GET /services/{id} and GET /tasks of that service only, with the filter the docker CLI uses for its progress. */
+export function followService(
+  serviceId: string,
+  rollback: boolean,
+  { read = readAlone, asJob = false, skipJob = false }: FollowOptions = {},
+): Follower {
+  const convergence = new ServiceConvergence(rollback)
+  const job = new JobRun()
+  // Both have their own deadlines, and end as `failed` instead of throwing.
+  const timeoutMs = Infinity
+  return {
+    resume: () => {
+      convergence.resume(Date.now())
+      job.resume(Date.now())
+    },
+    look: async (engine, nodes, signal) => {
+      const reading = await read(engine, serviceId, nodes, signal)
+      if (reading === undefined) {
+        const detail = 'Someone removed the service meanwhile'
+        return { state: 'superseded', progress: null, detail, log: [detail] }
+      }
+      const { raw, ...seen } = reading
+      const look = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
+      if (asJob || startsRun(seen.service)) {
+        if (skipJob) return { state: 'converged', progress: null, detail: 'The job runs again', log: [] }
+        const run = job.look({ ...look, iteration: iterationOf(raw['JobStatus']) })
+        if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
+        const output = await readJobOutput(engine, seen.tasks, run.state === 'failed', signal)
+        return { ...run, log: [...run.log, ...output] }
+      }
+      const policy = raw.Spec.UpdateConfig
+      const monitorMs = (policy?.Monitor || usualMonitor) / 1e6
+      return { ...convergence.look({ ...look, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }), timeoutMs }
+    },
+  }
+}
+
+/** Scaling to 0 is a stop, not a run. */
+const startsRun = (service: Service): boolean =>
+  isJob(service) || (isRunOnce(service) && (service.mode.kind !== 'replicated' || service.mode.replicas > 0))
+
+/** @param record a task, or the JobStatus of a service; 0 for other services and their tasks */
+const iterationOf = (record: unknown): number => numberOf(at(record, 'JobIteration', 'Index'))
+
+const readAlone: Read = async (engine, id, nodes, signal) => {
+  try {
+    const raw = await readService(engine, id, signal)
+    return (await withTasks(engine, [raw], nodes, signal)).get(raw.ID)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return undefined
+    throw error
+  }
+}
+
+/** A little longer than between two looks of a follower, so that all of them soon look at once. */
+const everyMs = 1200
+/** One reading has this long; milliseconds. */
+const readingMs = 25_000
+
+/** For many services that are followed at once: about one question a second asks for all of them. */
+export function readTogether(): Read {
+  let next: { readonly ids: Set<string>; readonly readings: Promise<ReadonlyMap<string, Reading>> } | null =
+    null
+  let askedAt = 0
+  return async (engine, id, nodes, signal) => {
+    if (next === null) {
+      const ids = new Set<string>()
+      const ask = async (): Promise<ReadonlyMap<string, Reading>> => {
+        await pause(Math.max(0, askedAt + everyMs - Date.now()), signal)
+        next = null
+        askedAt = Date.now()
+        const limit = AbortSignal.any([signal, AbortSignal.timeout(readingMs)])
+        const readAll = async (): Promise<ReadonlyMap<string, Reading>> => {
+          const found = await rawServices(engine, [...ids], limit)
+          return withTasks(
+            engine,
+            found.map((each) => rawService.parse(each)),
+            nodes,
+            limit,
+          )
+        }
+        // If a service is removed between the two requests, Docker refuses the tasks of all of them.
+        return readAll().catch((error: unknown) => {
+          if (error instanceof AppError && error.code === 'engine.notFound') return readAll()
+          throw error
+        })
+      }
+      next = { ids, readings: ask() }
+    }
+    next.ids.add(id)
+    return (await next.readings).get(id)
+  }
+}
+
+/** By the id of the service. */
+async function withTasks(
+  engine: Engine,
+  found: readonly RawService[],
+  nodes: Nodes,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Reading>> {
+  const services = new Map(found.map((raw) => [raw.ID, normalizeService(raw)]))
+  const names: TaskNames = {
+    service: (id) => services.get(id),
+    nodeName: (id) => nodes.get(id)?.hostname,
+  }
+  // `_up-to-date` also matches earlier runs of a job that was deployed again without a change.
+  const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
+  const isCurrentRun = (task: unknown): boolean => iterationOf(task) === iterations.get(at(task, 'ServiceID'))
+  const read = async (
+    ids: readonly string[],
+    filters: Readonly<Record<string, string[]>>,
+  ): Promise<Task[]> =>
+    ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
+  const back = [...services.values()].filter(hasTurnedBack).map(({ id }) => id)
+  const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
+  const tried = await read(back, {})
+  return new Map(
+    found.flatMap((raw) => {
+      const service = services.get(raw.ID)
+      const own = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
+      return service === undefined ? [] : [[raw.ID, { raw, service, tasks: own(tasks), tried: own(tried) }]]
+    }),
+  )
+}

@@ -1,0 +1,20 @@
+// Reads the tasks an operation follows: always by a filter, never all of them.
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { askJson } from '../docker/ask.ts'
+import { listOf } from '../docker/fields.ts'
+import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
+
+/** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */
+export async function readTasks(
+  engine: Engine,
+  filters: Readonly<Record<string, readonly string[]>>,
+  names: TaskNames,
+  signal: AbortSignal,
+  keep: (raw: unknown) => boolean = () => true,
+): Promise<Task[]> {
+  const raw = await askJson(engine, { path: '/tasks', query: { filters }, about: 'the tasks' }, signal)
+  return listOf(raw, 'the tasks')
+    .filter(keep)
+    .flatMap((each) => normalizeTask(each, names) ?? [])
+}

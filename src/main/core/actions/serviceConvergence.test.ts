@@ -1,0 +1,382 @@
+import { describe, expect, test } from 'vitest'
+import type { Task } from '../../../shared/model/task.ts'
+import type { UpdateState } from '../../../shared/model/service.ts'
+import { taskPhaseOf } from '../state/taskPhase.ts'
+import { ServiceConvergence, type ServiceLook } from './serviceConvergence.ts'
+
+function task(id: string, slot: number, state: Task['state'], more: Partial<Task> = {}): Task {
+  const desiredState =
+    more.desiredState ?? (state === 'failed' || state === 'rejected' ? 'shutdown' : 'running')
+  return {
+    id,
+    version: 1,
+    name: `web.${slot}`,
+    serviceId: 's',
+    slot,
+    nodeId: 'n1',
+    state,
+    phase: taskPhaseOf(state, desiredState),
+    message: '',
+    error: null,
+    exitCode: null,
+    containerId: null,
+    startedAt: null,
+    image: 'web:1',
+    restarts: 0,
+    since: '2026-01-01T00:00:00Z',
+    createdAt: '2026-01-01T00:00:00Z',
+    ...more,
+    desiredState,
+  }
+}
+
+const nodes = new Map([
+  ['n1', { hostname: 'node1', state: 'ready' as const }],
+  ['n2', { hostname: 'node2', state: 'down' as const }],
+])
+
+/** A service of three replicas, one second later with each look. */
+function watching({ rollback = false, replicas = 3 } = {}) {
+  const convergence = new ServiceConvergence(rollback)
+  let nowMs = 0
+  return (
+    tasks: readonly Task[],
+    more: {
+      state?: UpdateState
+      message?: string
+      spec?: unknown
+      tried?: readonly Task[]
+      after?: number
+      mode?: ServiceLook['service']['mode']
+      restart?: ServiceLook['service']['restart']
+    } = {},
+  ) => {
+    nowMs += more.after ?? 1000
+    return convergence.look({
+      service: {
+        mode: more.mode ?? { kind: 'replicated', replicas },
+        restart: more.restart ?? 'any',
+        constraints: ['node.labels.disk==ssd'],
+        ports: [],
+        update: {
+          state: more.state ?? 'none',
+          message: more.message ?? '',
+          startedAt: null,
+          completedAt: null,
+        },
+      },
+      spec: more.spec ?? { image: 'web:1' },
+      tasks,
+      tried: more.tried ?? [],
+      nodes,
+      monitorMs: 5000,
+      delayMs: 0,
+      nowMs,
+    })
+  }
+}
+const running = (count: number, prefix = 'a'): Task[] =>
+  Array.from({ length: count }, (_, index) => task(`${prefix}${index + 1}`, index + 1, 'running'))
+
+test('without an update status it converges once all run and stay for the monitor period', () => {
+  const look = watching()
+  expect(look(running(1))).toMatchObject({
+    state: 'running',
+    progress: { done: 1, total: 3 },
+    detail: '1 of 3 run',
+  })
+  expect(look(running(3))).toMatchObject({
+    state: 'running',
+    detail: 'All run; watching 5 s more that they stay',
+  })
+  expect(look(running(3), { after: 4000 })).toMatchObject({ state: 'running' })
+  expect(look(running(3))).toMatchObject({ state: 'converged', detail: 'All 3 tasks run' })
+})
+
+test('a task that was replaced between two looks did not stay', () => {
+  const look = watching()
+  look(running(3))
+  look(running(3, 'b'), { after: 4000 })
+  expect(look(running(3, 'b'))).toMatchObject({ state: 'running' })
+  expect(look(running(3, 'b'), { after: 4000 })).toMatchObject({ state: 'converged' })
+})
+
+test('where a task has failed before, all must run for longer', () => {
+  const look = watching({ replicas: 1 })
+  look([])
+  const failed = task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })
+  look([failed, ...running(1)])
+  expect(look([failed, ...running(1)], { after: 6000 })).toMatchObject({ state: 'running' })
+  expect(look([failed, ...running(1)], { after: 4000 })).toMatchObject({ state: 'converged' })
+})
+
+test('the engine’s own word that an update is complete is enough', () => {
+  const look = watching()
+  expect(look(running(1), { state: 'updating' })).toMatchObject({ state: 'running' })
+  expect(look(running(3), { state: 'updating', after: 60_000 })).toMatchObject({ state: 'running' })
+  expect(look(running(3), { state: 'completed' })).toMatchObject({ state: 'converged' })
+})
+
+test('a slow image pull gets an hour more', () => {
+  const look = watching({ replicas: 1 })
+  const pulling = [task('a', 1, 'preparing')]
+  look(pulling)
+  expect(look(pulling, { after: 65 * 60_000 }).state).toBe('running')
+  expect(look(pulling, { after: 6 * 60_000 })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/70 min.*node1/),
+  })
+})
+
+test('a scale down waits until the surplus has stopped, unless its node is down', () => {
+  const look = watching({ replicas: 1 })
+  const surplus = task('x', 2, 'running', { desiredState: 'remove' })
+  expect(look([...running(1), surplus])).toMatchObject({ state: 'running', detail: '1 task stops' })
+  const lost = { ...surplus, nodeId: 'n2' }
+  look([...running(1), lost])
+  expect(look([...running(1), lost], { after: 5000 })).toMatchObject({
+    state: 'converged',
+    detail: 'The one task runs',
+  })
+})
+
+test('scaled to nothing it is done when nothing runs', () => {
+  const look = watching({ replicas: 0 })
+  expect(look([])).toMatchObject({ state: 'converged', detail: 'No task runs, as asked' })
+})
+
+test('paused, rolled back and rollback paused are told apart, with the engine’s reason', () => {
+  expect(watching()(running(2), { state: 'paused', message: 'update paused due to failure' })).toMatchObject({
+    state: 'paused',
+    detail: 'The update is paused: update paused due to failure',
+  })
+  const look = watching()
+  look(running(2), { state: 'updating' })
+  const back = { spec: { image: 'web:0' }, message: 'update rolled back due to failure of task x' }
+  expect(look(running(2), { state: 'rollback_started', ...back })).toMatchObject({
+    state: 'running',
+    detail: 'Rolling back: update rolled back due to failure of task x',
+  })
+  expect(look(running(3), { state: 'rollback_completed', ...back })).toMatchObject({ state: 'rolledBack' })
+  expect(watching({ rollback: true })(running(1), { state: 'rollback_paused', message: 'm' })).toMatchObject({
+    state: 'paused',
+  })
+})
+
+test('a rollback says why the new version did not start, also once it is complete', () => {
+  const look = watching()
+  look(running(2), { state: 'updating' })
+  const error = 'No such image: web:9'
+  const tried = [task('culprit', 1, 'rejected', { image: 'web:9', error }), task('later', 2, 'failed')]
+  const spec = { image: 'web:0' }
+  const message = 'update rolled back due to failure or early termination of task culprit'
+  const why = `the image cannot be pulled: web:9 (engine: ${error})`
+  expect(look(running(2), { state: 'rollback_started', message, spec, tried }).detail).toBe(
+    `Rolling back: ${why}`,
+  )
+  const done = { state: 'rollback_completed', message: 'rollback completed', spec } as const
+  expect(look(running(3), done)).toMatchObject({ state: 'rolledBack', detail: why })
+})
+
+test('a rollback that was asked for converges', () => {
+  const look = watching({ rollback: true })
+  const byHand = { message: 'manually requested rollback' }
+  expect(look(running(1), { state: 'rollback_started', ...byHand })).toMatchObject({ state: 'running' })
+  expect(look(running(3), { state: 'rollback_completed', ...byHand })).toMatchObject({ state: 'converged' })
+})
+
+test('somebody else’s change takes its place, also a rollback by hand', () => {
+  const look = watching()
+  look(running(1))
+  expect(look(running(1), { spec: { image: 'web:9' } })).toMatchObject({ state: 'superseded' })
+  const other = watching()
+  other(running(1), { state: 'updating' })
+  expect(
+    other(running(1), {
+      state: 'rollback_started',
+      spec: { image: 'web:0' },
+      message: 'manually requested rollback',
+    }),
+  ).toMatchObject({ state: 'superseded' })
+})
+
+test('three failures of one place are called failed, each told once in the log', () => {
+  const look = watching({ replicas: 1 })
+  const failed = (n: number): Task => task(`f${n}`, 1, 'failed', { error: 'task: non-zero exit (3)' })
+  const next = task('next', 1, 'ready', { desiredState: 'ready' })
+  look([next])
+  expect(look([failed(1), next]).log).toEqual(['web.1 failed on node1: task: non-zero exit (3)'])
+  expect(look([failed(1), failed(2), next])).toMatchObject({
+    state: 'running',
+    detail: expect.stringMatching(/^Waiting: exits with code 3/),
+  })
+  expect(look([failed(1), failed(2), failed(3), next])).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/^Its tasks keep failing: .*non-zero exit \(3\)/),
+  })
+})
+
+test('failures from before the change do not count, and during an update the engine decides', () => {
+  const look = watching({ replicas: 1 })
+  const old = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed'))
+  expect(look(old)).toMatchObject({ state: 'running', log: [] })
+  const updating = watching({ replicas: 1 })
+  updating([], { state: 'updating' })
+  expect(updating(old, { state: 'updating' })).toMatchObject({ state: 'running' })
+})
+
+test('a task that failed and is not started again is failed', () => {
+  const look = watching({ replicas: 1 })
+  look([])
+  const failed = [task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })]
+  expect(look(failed)).toMatchObject({ state: 'running' })
+  expect(look(failed, { after: 15_000 })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/not started again/),
+  })
+})
+
+test('no suitable node is waited for, with the reason, and given up after ten minutes without progress', () => {
+  const look = watching({ replicas: 1 })
+  const stuck = [
+    task('p', 1, 'pending', {
+      nodeId: null,
+      error: 'no suitable node (scheduling constraints not satisfied on 2 nodes)',
+    }),
+  ]
+  expect(look(stuck)).toMatchObject({
+    state: 'running',
+    detail:
+      'Waiting: no node meets its constraints (node.labels.disk==ssd) (engine: no suitable node (scheduling constraints not satisfied on 2 nodes))',
+  })
+  expect(look(stuck, { after: 9 * 60_000 })).toMatchObject({ state: 'running' })
+  expect(look(stuck, { after: 2 * 60_000 })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/^No progress for 10 min/),
+  })
+})
+
+test('a global service waits for its tasks and is done when each node’s runs', () => {
+  const look = watching()
+  const mode = { kind: 'global' } as const
+  expect(look([], { mode })).toMatchObject({ state: 'running' })
+  const one = task('g1', 0, 'running', { slot: null, nodeId: 'n1' })
+  look([one], { mode })
+  expect(look([one], { mode, after: 5000 })).toMatchObject({
+    state: 'converged',
+    progress: { done: 1, total: 1 },
+  })
+})
+
+describe('a service that runs once', () => {
+  const once = { restart: 'on-failure' } as const
+  const at = (second: number) => ({ createdAt: `2026-01-01T00:00:0${second}Z` })
+  const done = (slot: number, second = 0) =>
+    task(`done${slot}`, slot, 'complete', { desiredState: 'shutdown', ...at(second) })
+
+  test.each(['none', 'on-failure'] as const)('has converged once its task ended well (%s)', (restart) => {
+    expect(watching({ replicas: 1 })([done(1)], { restart })).toMatchObject({
+      state: 'converged',
+      progress: { done: 1, total: 1 },
+      detail: 'The one task ended well',
+    })
+  })
+
+  test('is waited for until each of its tasks runs or ended well', () => {
+    const look = watching({ replicas: 2 })
+    expect(look([done(1)], once)).toMatchObject({ state: 'running', detail: '1 of 2 ended well' })
+    const other = task('a2', 2, 'running')
+    expect(look([done(1), other], once)).toMatchObject({
+      state: 'running',
+      detail: 'All run or ended well; watching 5 s more that they stay',
+    })
+    expect(look([done(1), done(2)], once)).toMatchObject({
+      state: 'converged',
+      detail: 'All 2 tasks ended well',
+    })
+  })
+
+  test('may fail before it ends well', () => {
+    const look = watching({ replicas: 2 })
+    look([], once)
+    const failed = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed', at(n)))
+    const next = task('a2', 2, 'preparing')
+    look([...failed.slice(0, 1), next], once)
+    expect(look([...failed, done(1, 4), next], once)).toMatchObject({
+      state: 'running',
+      detail: '1 of 2 ended well',
+    })
+    expect(look([...failed, done(1, 4), done(2)], { ...once, after: 20_000 })).toMatchObject({
+      state: 'converged',
+    })
+  })
+
+  test('has failed where its last task did', () => {
+    const look = watching({ replicas: 1 })
+    look([], once)
+    const tasks = [done(1), task('f', 1, 'failed', at(1))]
+    look(tasks, once)
+    expect(look(tasks, { ...once, after: 15_000 })).toMatchObject({ state: 'failed' })
+  })
+
+  test('is done on each node of a global one, also where that node is down since', () => {
+    const mode = { kind: 'global' } as const
+    const on = (nodeId: string) => ({ ...done(0), id: nodeId, slot: null, nodeId })
+    expect(watching()([on('n1'), on('n2')], { ...once, mode })).toMatchObject({
+      state: 'converged',
+      progress: { done: 2, total: 2 },
+    })
+  })
+
+  test('is done although the engine takes its early end for a failure and pauses the update', () => {
+    const paused = {
+      ...once,
+      state: 'paused',
+      message: 'update paused due to failure or early termination of task done1',
+    } as const
+    expect(watching({ replicas: 1 })([done(1)], paused)).toMatchObject({ state: 'converged' })
+    expect(watching({ replicas: 2 })([done(1)], paused)).toMatchObject({ state: 'paused' })
+  })
+
+  test('is another than one that is always started again: there an end is none', () => {
+    expect(watching({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 run' })
+  })
+})
+
+test('who waits for a health check is told when the first one comes', () => {
+  const look = watching({ replicas: 1 })
+  const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
+  const spec = { TaskTemplate: { ContainerSpec: { Healthcheck: check } } }
+  const waiting = task('a', 1, 'starting', { since: new Date(0).toISOString() })
+  expect(look([waiting], { spec }).detail).toBe('0 of 1 run; first health check in 4 s')
+})
+
+describe('every wait has a deadline', () => {
+  const after = 11 * 60_000
+
+  test('an update that waits for a node that is down names the node', () => {
+    const look = watching()
+    const onNode = (id: string, nodeId: string, state: Task['state']) =>
+      task(id, 0, state, { slot: null, nodeId })
+    const tasks = [onNode('a', 'n1', 'running'), onNode('b', 'n2', 'assigned')]
+    const update = { state: 'updating', mode: { kind: 'global' } } as const
+    const detail = expect.stringContaining('node2')
+    expect(look(tasks, update)).toMatchObject({ state: 'running', detail })
+    expect(look(tasks, { ...update, after })).toMatchObject({ state: 'failed', detail })
+  })
+
+  test('an automatic rollback that hangs', () => {
+    const look = watching()
+    expect(look(running(1), { state: 'rollback_started' }).state).toBe('running')
+    expect(look(running(1), { state: 'rollback_started', after }).state).toBe('failed')
+  })
+
+  test('a task that keeps exiting with code 0 and restarting', () => {
+    const look = watching({ replicas: 1 })
+    const states = Array.from({ length: 12 }, (_, round) => {
+      look(running(1, `round${round}`), { after: 60_000 })
+      return look([task(`next${round}`, 1, 'ready')]).state
+    })
+    expect([states[0], states.at(-1)]).toEqual(['running', 'failed'])
+  })
+})

@@ -1,0 +1,67 @@
+// What one look at the cluster says about an operation.
+import type { OperationState } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { PULL_ALLOWANCE_MS } from './deadlines.ts'
+
+export interface Sighting {
+  /** `running` while there is more to wait for. */
+  readonly state: OperationState
+  /** n of m; null where nothing can be counted. */
+  readonly progress: { readonly done: number; readonly total: number } | null
+  /** One clause. */
+  readonly detail: string
+  /** What is new since the last look, for the operation's log. */
+  readonly log: readonly string[]
+  /** The cluster does not answer for now; `detail` says why. */
+  readonly isAway?: boolean
+  /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
+  readonly timeoutMs?: number
+  /** Set when a job has finished. */
+  readonly exitCode?: number
+}
+
+export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
+
+/** Looks at whatever is followed. `resume` tells that the link was away since the last look. */
+export interface Follower {
+  look(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<Sighting>
+  resume(): void
+}
+
+/** Measures the time without progress. A state that was seen before is not progress, so a flapping service cannot reset it. */
+export class StallTimer {
+  readonly #states = new Set<string>()
+  #progressAt: number | null = null
+  #checkedAt = 0
+  #pullMs = 0
+
+  /** The time spent on image pulls since the last progress. Callers add it to their timeout. */
+  get pullMs(): number {
+    return Math.min(this.#pullMs, PULL_ALLOWANCE_MS)
+  }
+
+  /** @param state null counts as progress @param tasks those on reachable nodes @returns the time since the last progress */
+  check(
+    state: string | null,
+    nowMs: number,
+    tasks: ReadonlyArray<Pick<Task, 'state' | 'phase'>> = [],
+  ): number {
+    if (this.#progressAt === null || state === null || !this.#states.has(state)) {
+      this.#progressAt = nowMs
+      this.#pullMs = 0
+    } else if (tasks.some((task) => task.state === 'preparing' && task.phase === 'starting')) {
+      this.#pullMs += nowMs - this.#checkedAt
+    }
+    if (state !== null) this.#states.add(state)
+    this.#checkedAt = nowMs
+    return nowMs - this.#progressAt
+  }
+
+  /** The time since the last check does not count, because the cluster was unreachable. */
+  skipTo(nowMs: number): void {
+    if (this.#progressAt !== null) this.#progressAt += nowMs - this.#checkedAt
+    this.#checkedAt = nowMs
+  }
+}

@@ -1,0 +1,157 @@
+// The order in which steps are taken, and how long one is tried again where the engine does not do it.
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import type { Engine } from '../docker/engine.ts'
+import { emptyClusterState } from '../state/clusterState.ts'
+import type { StepSighting } from './accepted.ts'
+import { insist, takeSteps, type Step } from './steps.ts'
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+const minute = 60_000
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- nothing is asked of it
+const tools = { engine: async () => ({}) as Engine, state: () => emptyClusterState({ state: 'idle' }) }
+const answer = (statusCode: number, message: string): AppError =>
+  toAppError({ statusCode, json: { message } }, 'Creating web')
+
+/** Insists on what `attempt` does; null while it still goes on after `ms`. */
+async function after(ms: number, attempt: () => Promise<string>): Promise<unknown> {
+  const stop = new AbortController()
+  let end: unknown = null
+  const trying = (async () => {
+    const steps = insist(tools, stop.signal, attempt)
+    let next = await steps.next()
+    while (next.done !== true) next = await steps.next()
+    return next.value
+  })().then(
+    (value) => (end ??= value),
+    (error: unknown) => (end ??= error),
+  )
+  await vi.advanceTimersByTimeAsync(ms)
+  const seen = end
+  stop.abort()
+  await vi.advanceTimersByTimeAsync(minute)
+  await trying
+  return seen
+}
+
+it('a request that is forbidden is not tried again', async () => {
+  const attempt = vi.fn(async () => Promise.reject(answer(403, 'forbidden by administrative rules')))
+  expect(await after(minute, attempt)).toMatchObject({ code: 'engine.invalid' })
+  expect(attempt).toHaveBeenCalledTimes(1)
+})
+
+it('an engine that only answers that it failed is given the time of an election, and no more', async () => {
+  const attempt = async (): Promise<string> => Promise.reject(answer(500, 'something broke'))
+  expect(await after(4 * minute, attempt)).toBeNull()
+  const error = await after(6 * minute, attempt)
+  expect(error).toMatchObject({ code: 'engine.failed' })
+  expect(String(error)).toContain('something broke. The engine has answered so for 5 minutes.')
+})
+
+it('a lost link and a swarm without a leader are waited for as long as it takes', async () => {
+  const lost = async (): Promise<string> => Promise.reject(new AppError('link.lost', 'The link is lost.'))
+  const leaderless = async (): Promise<string> =>
+    Promise.reject(answer(500, 'The swarm does not have a leader.'))
+  expect(await after(30 * minute, lost)).toBeNull()
+  expect(await after(30 * minute, leaderless)).toBeNull()
+})
+
+describe('steps with needs', () => {
+  const closing = { done: () => 'All done', standing: () => 'Half done' }
+  /** A step that ends after so many milliseconds. */
+  const step = (id: string, needs: readonly string[], ms: number, error?: AppError): Step => ({
+    id,
+    title: id,
+    needs,
+    take: async function* () {
+      yield { detail: `${id} runs`, progress: { done: 0, total: 1 } }
+      await new Promise((resolve) => setTimeout(resolve, ms))
+      if (error !== undefined) throw error
+      yield { detail: `${id} ran`, progress: { done: 1, total: 1 } }
+      return { state: 'done', detail: 'ok' }
+    },
+  })
+  const states = (sighting: StepSighting | undefined): string =>
+    sighting?.steps.map(({ title, state }) => `${title} ${state}`).join(', ') ?? ''
+
+  async function all(
+    steps: readonly Step[],
+    onEach: (sighting: StepSighting) => void = () => {},
+    stop = new AbortController(),
+  ): Promise<{ readonly seen: readonly StepSighting[]; readonly error: unknown }> {
+    const seen: StepSighting[] = []
+    let error: unknown = null
+    const taking = (async () => {
+      for await (const sighting of takeSteps(steps, closing, tools, stop.signal)) {
+        seen.push(sighting)
+        onEach(sighting)
+      }
+    })().catch((thrown: unknown) => (error = thrown))
+    await vi.advanceTimersByTimeAsync(minute)
+    await taking
+    return { seen, error }
+  }
+
+  it('run side by side once what they need is done, and their progress is summed up', async () => {
+    const { seen } = await all([
+      step('a', [], 5),
+      step('b', ['a'], 5),
+      step('c', ['a'], 5),
+      step('d', ['b', 'c'], 5),
+    ])
+    expect(seen.map(states)).toContain('a done, b running, c running, d waiting')
+    expect(seen.map(states)).not.toContain('a done, b running, c running, d running')
+    expect(seen.at(-1)).toMatchObject({ state: 'converged', progress: { done: 4, total: 4 } })
+  })
+
+  it('are left out only where they need one that failed', async () => {
+    const broken = new AppError('timeout', 'b is silent.')
+    const { seen, error } = await all([
+      step('a', [], 5),
+      step('b', ['a'], 5, broken),
+      step('c', ['a'], 20),
+      step('d', ['b'], 5),
+      step('e', ['d'], 5),
+    ])
+    expect(states(seen.at(-1))).toBe('a done, b failed, c done, d skipped, e skipped')
+    expect(error).toMatchObject({ code: 'timeout', message: 'b is silent. Half done.' })
+  })
+
+  it('begin once what they need is accepted by the cluster, which is followed meanwhile', async () => {
+    const followed: Step = {
+      ...step('a', [], 5),
+      take: async function* () {
+        yield { detail: 'accepted', isAccepted: true }
+        await new Promise((resolve) => setTimeout(resolve, 50))
+        return { state: 'done', detail: 'converged' }
+      },
+    }
+    const { seen } = await all([followed, step('b', ['a'], 5)])
+    expect(seen.map(states)).toContain('a running, b done')
+    expect(seen.at(-1)).toMatchObject({ state: 'converged' })
+  })
+
+  it('that are done already are not taken again, and no new ones begin after a stop', async () => {
+    const before: Step = {
+      ...step('a', [], 5, new AppError('internal', 'taken')),
+      already: async () => 'It was there',
+    }
+    const stop = new AbortController()
+    const { seen } = await all(
+      [before, step('b', ['a'], 5), step('c', ['b'], 5)],
+      ({ detail }) => {
+        if (detail === 'b runs') stop.abort()
+      },
+      stop,
+    )
+    expect(seen.at(-1)?.steps).toMatchObject([
+      { state: 'done', detail: 'It was there' },
+      { state: 'done' },
+      { state: 'skipped', detail: 'Not begun' },
+    ])
+    expect(seen.at(-1)).toMatchObject({ state: 'stopped', detail: 'Stopped. Half done' })
+  })
+})

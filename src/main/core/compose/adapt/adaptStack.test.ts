@@ -1,0 +1,153 @@
+// Files for one machine, made fit for a swarm: what is told, what stays, and what the user chooses.
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import {
+  adapt,
+  besideCorpus,
+  corpus,
+  dataOf,
+  textOf,
+  titles,
+} from '../../../../testing/compose/adaptedFixture.ts'
+
+it('a change stands where its key is written', () => {
+  const text = 'name: shop\nservices:\n  web:\n    image: web:1\n    container_name: web\n'
+  const { adaptations } = adapt(text)
+  expect(adaptations.map(({ key, place }) => [key, place?.line, place?.column])).toEqual(
+    expect.arrayContaining([
+      ['name', 1, 1],
+      ['container_name', 5, 5],
+    ]),
+  )
+})
+
+describe('a file that only the CLI reads so', () => {
+  it('is adapted all the same: a dash in brackets, a comment at a quote, a second document', () => {
+    const rest = '---\n# not read\nservices: {}\n'
+    const adapted = adapt(
+      `services:\n  web:\n    image: "app:1"#old\n    command: [tar, -]\n    restart: always\n${rest}`,
+    )
+    expect(titles(adapted)).not.toEqual([])
+    const text = textOf(adapted)
+    expect(text.endsWith(rest)).toBe(true)
+    expect(parse(text.slice(0, -rest.length))).toMatchObject({
+      services: {
+        web: { image: 'app:1', command: ['tar', '-'], deploy: { restart_policy: expect.anything() } },
+      },
+    })
+  })
+
+  it('is left to the check where it is nested too deeply', () => {
+    const text = `services: ${'['.repeat(100_000)}`
+    expect(textOf(adapt(text))).toBe(text)
+  })
+})
+
+describe('what stays', () => {
+  it('a file that fits a swarm is the same text, whatever its form', () => {
+    const text =
+      'version: "3.7" # old\nx-a: &a {k: v}\nservices:\n  web:   {image: nginx, labels: *a}\n  api:\n    image: "api"\n    deploy: {replicas: 2}\n'
+    const { adaptations, source } = adapt(text)
+    expect(adaptations).toEqual([])
+    expect(source).toEqual(besideCorpus(text))
+  })
+
+  it('comments, order, quotes, numbers with zeros and services that nothing concerns', () => {
+    const adapted = textOf(adapt(corpus('anchors')))
+    expect(adapted).toContain('x-base: &base\n  restart: unless-stopped')
+    expect(adapted).toContain("command: ['a'] # the first")
+    expect(adapted).toContain('  c:\n    image: nginx:1.27\n    logging: *logging')
+    const odd = textOf(
+      adapt(
+        'services:\n  a:\n    image: x\n    restart: always\n    user: "010"\n    stop_grace_period: 1m\n    configs: [{source: c, target: /c, mode: 0440}]\nconfigs:\n  c: {external: true}\n',
+      ),
+    )
+    expect(odd).toContain('user: "010"')
+    expect(odd).toContain('mode: 0440')
+  })
+
+  it('what is nothing in brackets, in a form that the CLI takes', () => {
+    const text = 'services:\n  a: { image: x, restart: always, networks: { front: , back: } }\n'
+    expect(textOf(adapt(text))).toContain('networks: {front: null, back: null}')
+  })
+
+  it('a question mark that comes into brackets, in quotes', () => {
+    const base = 'services:\n  base:\n    image: x\n    command: curl http://x/?a\n'
+    const text = textOf(adapt(`${base}  web: {extends: {service: base}, restart: always}\n`))
+    expect(text).toContain('  web: {image: x, command: "curl http://x/?a",')
+    expect(text).toContain('    command: curl http://x/?a\n')
+  })
+
+  it('CRLF, a byte order mark and lists that are not indented', () => {
+    const adapted = textOf(
+      adapt(
+        '\uFEFFservices:\r\n  a:\r\n    image: x\r\n    restart: always\r\n    dns:\r\n    - 1.1.1.1\r\n',
+      ),
+    )
+    expect(adapted).toMatch(/^\uFEFFversion: "3.8"\r\n/)
+    expect(adapted).toContain('dns:\r\n    - 1.1.1.1\r\n')
+    expect(
+      titles(adapt('services:\r  a:\r    image: x\r    dns: 1.1.1.1\r    restart: always\r')),
+    ).not.toEqual([])
+  })
+
+  it('what is no YAML, or hurts, is left alone', () => {
+    for (const text of ['a: [', '\t', '- a', '']) expect(textOf(adapt(text))).toBe(text)
+    const bomb = `a: &a [x,x,x,x,x,x,x,x,x,x]\n${'bcdefgh'
+      .split('')
+      .map(
+        (key, index) =>
+          `${key}: &${key} [${Array.from({ length: 10 }, () => `*${'abcdefg'[index] ?? 'a'}`).join(',')}]`,
+      )
+      .join('\n')}\nservices:\n  w:\n    image: x\n    restart: always\n    labels: *h\n`
+    const hurt = adapt(bomb)
+    expect(hurt.problems).toMatchObject([{ code: 'adapt.tooMuch' }])
+    expect(textOf(hurt)).toBe(bomb)
+  })
+})
+
+describe('a switch that is off', () => {
+  it('leaves the key as it is, and the change in the list', () => {
+    const adapted = adapt(corpus('nextcloud'), { 'services.db.restart': { on: false } })
+    expect(dataOf(adapted).services.db.restart).toBe('always')
+    expect(adapted.adaptations.find(({ id }) => id === 'services.db.restart')).toMatchObject({
+      on: false,
+      switchable: true,
+    })
+  })
+
+  it('is not taken where docker would refuse the file', () => {
+    const adapted = adapt(corpus('limits'), { 'services.solver.mem_limit': { on: false } })
+    expect(dataOf(adapted).services.solver).not.toHaveProperty('mem_limit')
+  })
+})
+
+describe('profiles, order and once', () => {
+  it('leaves out the services of profiles that are off', () => {
+    expect(Object.keys(dataOf(adapt(corpus('profiles'))).services)).toEqual(['web', 'db', 'one-shot', 'late'])
+    const source = { ...besideCorpus(corpus('profiles')), profiles: ['tools'] }
+    expect(Object.keys(dataOf(adapt(source)).services)).toEqual(['web', 'db', 'tools', 'one-shot', 'late'])
+    const chosen = adapt(corpus('profiles'), { 'services.debug.profiles.debug': { way: 'in' } })
+    expect(Object.keys(dataOf(chosen).services)).toEqual(['web', 'db', 'debug', 'tools', 'one-shot', 'late'])
+  })
+
+  it('lets run once what others waited for, and says what is lost with depends_on', () => {
+    const adapted = adapt(corpus('profiles'))
+    expect(dataOf(adapted).services['one-shot'].deploy).toEqual({
+      restart_policy: { condition: 'on-failure' },
+    })
+    expect(dataOf(adapted).services.late).not.toHaveProperty('depends_on')
+    expect(adapted.adaptations.find(({ id }) => id === 'services.late.depends_on')?.hint).toMatch(
+      /db is not healthy.*one-shot has done/,
+    )
+  })
+})
+
+it('the first version’s services go under services', () => {
+  const { version, services } = dataOf(adapt(corpus('first')))
+  expect(version).toBe('3.8')
+  expect(services.web).toMatchObject({
+    image: 'shop_web:latest',
+    logging: { driver: 'syslog', options: { 'syslog-address': 'tcp://logs:514' } },
+  })
+})

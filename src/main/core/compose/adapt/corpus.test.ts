@@ -1,0 +1,64 @@
+// Every file of the corpus, once it is adapted: it fits a swarm, and docker takes it.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { cliAt, runCli } from '../../../../testing/compose/corpus/dockerCli.ts'
+import { releases } from '../../../../testing/compose/corpus/goldens.ts'
+import { loadStack } from '../loadStack.ts'
+import { adapt, corpus, corpusNames, idsOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
+import { adaptStack } from './adaptStack.ts'
+
+describe.each(corpusNames)('%s', (name) => {
+  it('is adapted once: what was adapted needs nothing more and stays the same text', () => {
+    const once = adapt(corpus(name))
+    expect(once.adaptations.length).toBeGreaterThan(0)
+    expect(new Set(idsOf(once)).size).toBe(once.adaptations.length)
+    const again = adaptStack(once.source, 'shop', {})
+    expect(titles(again)).toEqual([])
+    expect(again.source.files).toEqual(once.source.files)
+  })
+
+  it('is loaded without an error when it is adapted, and fits', () => {
+    const { check, problems } = loadStack(adapt(corpus(name)).source)
+    expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
+    expect(check.fitsSwarm).toBe(true)
+  })
+
+  it('gives every change its place, its reason and a sentence', () => {
+    for (const each of adapt(corpus(name)).adaptations) {
+      expect(each, each.id).toMatchObject({
+        place: { file: expect.any(String) },
+        reason: expect.stringMatching(/\.$/),
+      })
+      expect(each.title).not.toMatch(/undefined|null|\.$/)
+    }
+  })
+})
+
+const clis = await Promise.all(releases.map(async ({ path }) => ({ path, cli: await cliAt(path) })))
+
+describe.each(clis)('the docker CLI at $path', ({ path, cli }) => {
+  // `docker stack config` came with 23.
+  it.skipIf(cli === null || Number.parseInt(cli.version, 10) < 23).each(corpusNames)(
+    'takes %s when it is adapted',
+    async (name) => {
+      const { source } = adapt(corpus(name))
+      const place = mkdtempSync(join(tmpdir(), 'adapted-'))
+      try {
+        for (const file of source.files) {
+          mkdirSync(dirname(join(place, file.path)), { recursive: true })
+          writeFileSync(join(place, file.path), Buffer.from(file.text, file.encoding))
+        }
+        const args = ['stack', 'config', ...source.compose.flatMap((file) => ['-c', file])]
+        const { code, stderr } = await runCli(path, args, place)
+        expect({ code, stderr: stderr.replace(/^.*(Ignoring|Since).*$/gm, '').trim() }).toEqual({
+          code: 0,
+          stderr: '',
+        })
+      } finally {
+        rmSync(place, { recursive: true, force: true })
+      }
+    },
+  )
+})

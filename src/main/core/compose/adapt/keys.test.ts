@@ -1,0 +1,278 @@
+// What the keys of a file for one machine become.
+import { describe, expect, it } from 'vitest'
+import {
+  adapt,
+  besideCorpus,
+  corpus,
+  dataOf,
+  idsOf,
+  textOf,
+  titles,
+} from '../../../../testing/compose/adaptedFixture.ts'
+
+describe('builds', () => {
+  it('become the image that is named, and say what is built', () => {
+    const adapted = adapt(corpus('anchors'), { 'services.a.build': { text: 'registry.lab:5000/a:1' } })
+    expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
+    expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
+    const told = adapted.adaptations.find(({ id }) => id === 'services.a.build')
+    expect(told?.title).toBe('build becomes the image registry.lab:5000/a:1')
+    expect(told?.build).toEqual({
+      image: 'registry.lab:5000/a:1',
+      context: '.',
+      dockerfile: 'Dockerfile',
+      target: null,
+      args: { VERSION: '1.2', PASSWORD: 'hunter2' },
+    })
+  })
+
+  it.each([
+    ['a list', '["NODE_VERSION", "TOKEN", "EMPTY=", "V=${V:-2}"]'],
+    ['a mapping', '{ NODE_VERSION: , TOKEN: , EMPTY: "", V: "${V:-2}" }'],
+  ])('have their variables filled in, and leave out arguments in %s that have no value', (_, args) => {
+    const text = `services:
+  web:
+    image: reg.lab/x:\${TAG:-1}
+    build: { context: "./\${DIR}", args: ${args} }
+`
+    const source = { ...besideCorpus(text), env: { DIR: 'web' } }
+    const adapted = adapt(source)
+    const { build, text: image } = adapted.adaptations.find(({ key }) => key === 'build') ?? {}
+    expect(build).toMatchObject({ image: 'reg.lab/x:1', context: './web' })
+    expect(build?.args).toEqual({ TOKEN: 's3cret', EMPTY: '', V: '2' })
+    // The file itself keeps its variables.
+    expect(image).toBe('reg.lab/x:${TAG:-1}')
+    expect(dataOf(adapted).services.web.image).toBe('reg.lab/x:${TAG:-1}')
+  })
+
+  it('take the Dockerfile along that the file holds, with its variables filled in', () => {
+    const text = `services:
+  web:
+    build:
+      dockerfile_inline: |
+        FROM nginx:\${TAG:-1}
+        RUN echo $$HOME
+`
+    const { build, hint } = adapt(text).adaptations.find(({ key }) => key === 'build') ?? {}
+    expect(build).toMatchObject({
+      dockerfile: 'Dockerfile.inline',
+      inline: 'FROM nginx:1\nRUN echo $HOME\n',
+    })
+    expect(hint).not.toContain('leaves out')
+  })
+
+  it('name what a build from here leaves out', () => {
+    const text = 'services: { web: { build: { context: ., network: host, labels: [a=b], x-bake: {} } } }\n'
+    expect(adapt(text).adaptations[0]?.hint).toContain(
+      'A build from here leaves out network, labels: where that matters, run docker compose build',
+    )
+  })
+})
+
+describe('the content of a config', () => {
+  const written = (content: string, env = {}) => {
+    const text = `services: { web: { image: nginx, configs: [c] } }
+configs:
+  c:
+    content: |
+      ${content}
+`
+    const adapted = adapt({ ...besideCorpus(text), env })
+    const { hint } = adapted.adaptations.find(({ key }) => key === 'content') ?? {}
+    return { text: textOf(adapted, 'configs/c'), hint }
+  }
+
+  it('becomes a file with its variables filled in, as Compose does', () => {
+    expect(written('$$host ${DOMAIN} ${PORT:-80} ${TLS:+on} $TOKEN $5', { DOMAIN: 'a.lab' })).toEqual({
+      text: '$host a.lab 80  s3cret $5\n',
+      hint: 'It has the values of now: where DOMAIN, PORT, TLS, TOKEN changes, change the file, too.',
+    })
+  })
+
+  it('keeps variables without a value as they are written, and says so', () => {
+    const { text, hint } = written('$$a $uri ${B:?no} ${C:-${D}}')
+    expect(text).toBe('$a $uri ${B:?no} ${C:-${D}}\n')
+    expect(hint).toMatch(/^As written stays \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}: no value is known/)
+  })
+
+  it('gets no secret that was given beside the files', () => {
+    const { text, hint } = written('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
+    expect(text).toBe('${DB_PASSWORD:-none}\n')
+    expect(hint).toContain('it may be a secret that was given beside the files')
+  })
+})
+
+describe('resources', () => {
+  it('become those of deploy', () => {
+    const { solver, batch } = dataOf(adapt(corpus('limits'))).services
+    expect(solver.deploy).toEqual({
+      restart_policy: { condition: 'on-failure', max_attempts: 5 },
+      replicas: 3,
+      resources: { limits: { cpus: '1.5', memory: '1g', pids: 200 }, reservations: { memory: '256m' } },
+    })
+    expect(solver.volumes).toEqual([{ type: 'tmpfs', target: '/dev/shm', tmpfs: { size: 536870912 } }])
+    expect(batch.deploy).toEqual({
+      restart_policy: { condition: 'none' },
+      resources: { limits: { cpus: '0.5' } },
+    })
+    expect(dataOf(adapt(corpus('limits'))).version).toBe('3.9')
+  })
+
+  it('names what Swarm cannot give, and what to do', () => {
+    const adapted = adapt(corpus('privileged'))
+    expect(
+      idsOf(adapted)
+        .filter((id) => id.startsWith('services.dind'))
+        .sort(),
+    ).toEqual(
+      [
+        'cgroup',
+        'cgroup_parent',
+        'deploy.restart_policy',
+        'device_cgroup_rules',
+        'devices',
+        'domainname',
+        'gpus',
+        'ipc',
+        'mac_address',
+        'pid',
+        'privileged',
+        'security_opt',
+        'userns_mode',
+        'uts',
+      ].map((key) => `services.dind.${key}`),
+    )
+    for (const each of adapted.adaptations.filter(({ effect }) => effect === 'refused'))
+      expect(each.hint, each.id).not.toBe('')
+    expect(dataOf(adapted).services.dind).toEqual({ image: 'docker:dind', cap_add: ['SYS_ADMIN'] })
+    expect(dataOf(adapted).services.gpu.deploy.resources).toEqual({
+      limits: { cpus: '0.5', memory: '512M' },
+      reservations: {},
+    })
+  })
+})
+
+describe('reaching each other', () => {
+  const adapted = adapt(corpus('networks'))
+  const { services, networks } = dataOf(adapted)
+
+  it('keeps names by which a service was reached as aliases', () => {
+    expect(services.db.networks).toEqual({ default: { aliases: ['my-postgres', 'database'] } })
+    expect(services.api).not.toHaveProperty('links')
+  })
+
+  it('host and none become networks of the node, without ports', () => {
+    expect(services.edge).toEqual({ image: 'nginx', networks: ['node_host'] })
+    expect(networks.node_host).toEqual({ external: true, name: 'host' })
+    expect(networks.node_none).toEqual({ external: true, name: 'none' })
+    const overlay = adapt(corpus('networks'), { 'services.edge.network_mode': { way: 'overlay' } })
+    expect(dataOf(overlay).services.edge).toEqual({ image: 'nginx', ports: ['80:80'] })
+  })
+
+  it('publishes nothing for everybody that only the machine itself reached', () => {
+    expect(services.db.ports).toEqual(['5433:5433', '6000-6001:6000-6001'])
+    expect(services.api.ports).toEqual([
+      { target: 81, published: 9000 },
+      { target: 82, published: 8082, mode: 'host' },
+    ])
+    const open = adapt(corpus('networks'), { 'services.db.ports.0': { way: 'everywhere' } })
+    expect(dataOf(open).services.db.ports[0]).toBe('5432:5432')
+    expect(titles(open)).toContain('db: Port 5432 is published on every node instead of on 127.0.0.1')
+  })
+
+  it('makes overlay networks with subnets only', () => {
+    expect(networks.inner).toEqual({
+      driver: 'overlay',
+      ipam: { driver: 'default', config: [{ subnet: '172.28.0.0/16' }] },
+    })
+    expect(networks.lan).toEqual({ driver: 'overlay' })
+    expect(services.vpn.networks).toEqual({ inner: { aliases: ['tunnel'] } })
+  })
+})
+
+describe('files, secrets and configs', () => {
+  it('turn into what a stack reads', () => {
+    const adapted = adapt(corpus('modern'))
+    const { services, configs, secrets, version } = dataOf(adapted)
+    expect(version).toBe('3.12')
+    expect(configs.settings).toEqual({ file: './configs/settings' })
+    expect(textOf(adapted, 'configs/settings')).toBe('[main]\nprice = 5$\n')
+    expect(secrets.token).toEqual({ external: true })
+    expect(services.app.env_file).toEqual(['./base.env'])
+    expect(services.app.labels).toEqual({ team: 'ops', version: '1.0' })
+    expect(services.app.deploy.placement.constraints).toEqual([
+      'node.platform.os == linux',
+      'node.platform.arch == aarch64',
+    ])
+    const withValue = adapt(corpus('modern'), { 'secrets.token.environment': { way: 'file' } })
+    expect(textOf(withValue, 'secrets/token')).toBe('s3cret')
+  })
+
+  it('mounts beside the file become configs, volumes, shares or folders of the nodes', () => {
+    const adapted = adapt(corpus('mounts'))
+    const { proxy, sidecar } = dataOf(adapted).services
+    expect(proxy.configs).toEqual([
+      { source: 'nginx_nginx_conf', target: '/etc/nginx/nginx.conf' },
+      { source: 'nginx_conf_d_a_conf', target: '/etc/nginx/conf.d/a.conf' },
+      { source: 'nginx_conf_d_b_conf', target: '/etc/nginx/conf.d/b.conf' },
+      { source: 'html_index_html', target: '/usr/share/nginx/html/index.html' },
+    ])
+    expect(proxy.volumes).toEqual(['/etc/localtime:/etc/localtime:ro', 'logs:/var/log/nginx', 'data:/data'])
+    expect(sidecar.configs).toEqual(proxy.configs)
+    expect(sidecar.volumes).toEqual(expect.arrayContaining(['logs:/var/log/nginx:ro']))
+    expect(adapted.problems).toContainEqual(
+      expect.objectContaining({ code: 'adapt.bindOnEveryNode', severity: 'note' }),
+    )
+
+    const shared = dataOf(
+      adapt(corpus('mounts'), { 'services.proxy.volumes.2': { way: 'nfs', text: 'nas.lab:/web' } }),
+    )
+    expect(shared.volumes.html).toEqual({
+      driver: 'local',
+      driver_opts: { type: 'nfs', o: 'addr=nas.lab,nfsvers=4,rw,hard', device: ':/web' },
+    })
+    const put = dataOf(
+      adapt(corpus('mounts'), { 'services.proxy.volumes.0': { way: 'bind', text: '/opt/nginx.conf' } }),
+    )
+    expect(put.services.proxy.volumes[0]).toBe('/opt/nginx.conf:/etc/nginx/nginx.conf:ro')
+  })
+
+  it('a named volume is local, or lies on the share that is named', () => {
+    const cifs = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'cifs', text: '//nas/db' } })
+    expect(dataOf(cifs).volumes).toEqual({
+      nextcloud: { driver: 'local' },
+      db: {
+        driver: 'local',
+        driver_opts: { type: 'cifs', o: 'addr=nas,username=guest,rw', device: '//nas/db' },
+      },
+    })
+    const own = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
+    expect(dataOf(own).volumes.db.driver_opts).toEqual({
+      type: 'cifs',
+      o: 'addr=nas,username=ann,password=${SHARE_PASSWORD},rw',
+      device: '//nas/db',
+    })
+    const without = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'nfs' } })
+    expect(without.problems).toMatchObject([{ code: 'adapt.shareMissing', severity: 'error' }])
+    expect(without.adaptations.find(({ id }) => id === 'volumes.nextcloud.driver')?.text).toBeNull()
+  })
+})
+
+describe('what talks to the engine or to the proxy', () => {
+  it('goes to managers, and its labels to the service', () => {
+    const { traefik, whoami, other } = dataOf(adapt(corpus('proxy'))).services
+    expect(traefik.deploy.placement.constraints).toEqual(['node.role == manager'])
+    expect(whoami.labels).toEqual(['com.example.team=ops'])
+    expect(whoami.deploy.labels).toEqual([
+      'traefik.enable=true',
+      'traefik.http.routers.whoami.rule=Host(`whoami.localhost`)',
+    ])
+    expect(other).toEqual({ image: 'traefik/whoami', deploy: { labels: { 'traefik.enable': 'true' } } })
+  })
+})
+
+it('a port whose variable has a default keeps it, and an address before it is seen', () => {
+  const ports = '["8080:${PORT:-80}", "127.0.0.1:${DB_PORT:-5432}:5432", "[::1]:1:2", "${AT:-0.0.0.0}:3:4"]'
+  const adapted = adapt(`services: { web: { image: a, ports: ${ports} } }`)
+  expect(dataOf(adapted).services.web.ports).toEqual(['8080:${PORT:-80}', '3:4'])
+})

@@ -1,0 +1,251 @@
+// Volumes and bind mounts of a service. What lies beside the Compose file is on one machine only; tasks may run on any.
+import { isSeq, type YAMLMap, isMap } from 'yaml'
+import { parseBytes } from '../../../../../shared/text/units.ts'
+import { filledIn, type Scene, partsOf } from '../scene.ts'
+import {
+  dropKey,
+  hasKey,
+  list,
+  mapping,
+  seqIn,
+  setKey,
+  textIn,
+  textOf,
+  valueOf,
+  word,
+  mapIn,
+  plainOf,
+  within,
+} from '../yamlNodes.ts'
+import { mountParts, targetOf, meantMount, type Mount } from './mount.ts'
+import { addConstraint } from './placement.ts'
+import { relativeBind } from './relativeBind.ts'
+
+export function adaptMounts(scene: Scene): void {
+  volumeDriver(scene)
+  memoryMounts(scene)
+  const mounts = seqIn(scene.node, 'volumes')
+  if (mounts !== null) {
+    const kept = mounts.items.flatMap((item, index) => adaptMount(scene, item, index))
+    if (kept.length === 0 && mounts.items.length > 0) dropKey(scene.node, 'volumes')
+    else mounts.items = kept
+  }
+  if (hasKey(scene.node, 'use_api_socket')) {
+    const { on } = scene.tell({
+      key: 'use_api_socket',
+      effect: 'changed',
+      title: 'use_api_socket becomes a mount of docker.sock',
+      reason: 'A stack file has no key for it.',
+      switchable: false,
+    })
+    if (on) {
+      dropKey(scene.node, 'use_api_socket')
+      const into = seqIn(scene.node, 'volumes') ?? list([])
+      into.items.push(word('/var/run/docker.sock:/var/run/docker.sock'))
+      setKey(scene.node, 'volumes', into)
+    }
+  }
+  engineSocket(scene)
+}
+
+const isRelative = (source: string): boolean =>
+  source === '.' || source === '..' || /^\.{1,2}\//.test(source) || source.startsWith('~')
+
+function adaptMount(scene: Scene, item: unknown, index: number): readonly unknown[] {
+  if (isMap(item) && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(textIn(item, 'type') ?? '')) {
+    const { on } = scene.tell({
+      key: 'volumes',
+      as: `volumes.${index}`,
+      effect: 'refused',
+      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} cannot be had in a swarm and goes`,
+      reason: 'Tasks mount volumes, folders of their node, memory and pipes.',
+      hint: 'Put what it brings into the image or into a volume.',
+      switchable: false,
+      at: item,
+    })
+    return on ? [] : [item]
+  }
+  const inner = isMap(item) ? memorySize(scene, item, index) : false
+  if (inner) return [item]
+  const mount = meantMount(scene, item)
+  if (mount === null || !isRelative(mount.source)) {
+    if (mount?.source.startsWith('/') === true && !isEngineSocket(mount.source)) note(scene, mount, item)
+    return [item]
+  }
+  return relativeBind(scene, item, index, mount)
+}
+
+/** A path that leads to the same place wherever the task runs stays; the user should know what it takes. */
+function note(scene: Scene, { source }: Mount, item: unknown): void {
+  scene.stack.problems.push({
+    severity: 'note',
+    code: 'adapt.bindOnEveryNode',
+    message: `${scene.service ?? ''} mounts ${source}, which has to be there on every node that it may run on.`,
+    hint: 'Create it on these nodes, place the service on one, or use a volume.',
+    path: `${scene.path}.volumes`,
+    place: scene.file.place(item),
+  })
+}
+
+/** `size: 64m` is for people; a stack file wants bytes. */
+function memorySize(scene: Scene, item: YAMLMap, index: number): boolean {
+  const tmpfs = valueOf(item, 'tmpfs')
+  if (!isMap(tmpfs)) return false
+  const size = filledIn(scene, textIn(tmpfs, 'size') ?? '')
+  const bytes = parseBytes(size)
+  if (/^\d+$/.test(size) || bytes === null) return false
+  scene.tell({
+    key: 'volumes',
+    as: `volumes.${index}.tmpfs.size`,
+    effect: 'changed',
+    title: `The size ${size} is written in bytes`,
+    reason: 'A stack file takes it only so.',
+    switchable: false,
+    at: valueOf(tmpfs, 'size'),
+  })
+  setKey(tmpfs, 'size', word(String(bytes)))
+  return true
+}
+
+/** Of version 2: for the named volumes of the service that say no driver themselves. */
+function volumeDriver(scene: Scene): void {
+  const { node } = scene
+  const driver = textIn(node, 'volume_driver')
+  if (driver === null) return
+  scene.tell({
+    key: 'volume_driver',
+    effect: 'changed',
+    title: `volume_driver ${driver} becomes the driver of its volumes`,
+    reason: 'A volume says its driver itself.',
+    switchable: false,
+  })
+  dropKey(node, 'volume_driver')
+  const mounts = plainOf(seqIn(node, 'volumes'))
+  if (!Array.isArray(mounts)) return
+  for (const mount of mounts) {
+    const name = typeof mount === 'string' ? (mount.split(':', 1)[0] ?? '') : ''
+    if (!/^[A-Za-z0-9][\w.-]*$/.test(name) || !String(mount).includes(':')) continue
+    const volume = within(scene.stack.main, 'volumes', name)
+    if (!hasKey(volume, 'driver') && !hasKey(volume, 'external')) setKey(volume, 'driver', word(driver))
+  }
+}
+
+const isEngineSocket = (source: string): boolean => source.endsWith('/docker.sock')
+
+function engineSocket(scene: Scene): void {
+  const { node } = scene
+  const items = seqIn(node, 'volumes')?.items ?? []
+  const item = items.find((each) => {
+    const mount = meantMount(scene, each)
+    return mount !== null && isEngineSocket(mount.source)
+  })
+  if (item === undefined) return
+  const deploy = plainOf(valueOf(node, 'deploy'))
+  if (JSON.stringify(deploy ?? '').includes('node.')) return
+  if (isGlobal(scene)) return noteAgent(scene, item)
+  const { on } = scene.tell({
+    key: 'deploy',
+    as: 'deploy.placement',
+    effect: 'changed',
+    title: 'It is placed on managers, as it talks to the engine of its node',
+    reason: 'It mounts docker.sock. Only the engine of a manager knows services and nodes.',
+    hint: 'An agent that is meant to run on every node wants deploy.mode global instead: with it, this is left out.',
+    at: item,
+  })
+  if (on) addConstraint(node, 'node.role == manager')
+}
+
+/** By the last of the merged files that says so. */
+function isGlobal(scene: Scene): boolean {
+  const modes = partsOf(scene).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'mode') ?? [])
+  return filledIn(scene, modes.at(-1) ?? '').startsWith('global')
+}
+
+/** An agent watches the engine of each node: on managers only it would miss the others. */
+function noteAgent(scene: Scene, item: unknown): void {
+  scene.stack.problems.push({
+    severity: 'note',
+    code: 'adapt.socketOnEveryNode',
+    message: `${scene.service ?? ''} mounts docker.sock and runs on every node, as its mode is global. Only the engines of managers know services and nodes.`,
+    hint: 'Where it asks for these, add the constraint node.role == manager under deploy.placement.',
+    path: `${scene.path}.volumes`,
+    place: scene.file.place(item),
+  })
+}
+
+// `tmpfs` and `shm_size`: memory that is mounted. Swarm takes it under volumes only.
+
+function memoryMounts(scene: Scene): void {
+  shmSize(scene)
+  tmpfs(scene)
+}
+
+function shmSize(scene: Scene): void {
+  const { node } = scene
+  if (!hasKey(node, 'shm_size')) return
+  const given = filledIn(scene, textIn(node, 'shm_size') ?? '')
+  const bytes = parseBytes(given)
+  const { on } = scene.tell({
+    key: 'shm_size',
+    effect: bytes === null ? 'dropped' : 'changed',
+    title: bytes === null ? 'shm_size is dropped' : `shm_size ${given} becomes memory mounted at /dev/shm`,
+    reason: 'Swarm has no key for it, but mounts memory of that size at the same place.',
+  })
+  if (!on) return
+  dropKey(node, 'shm_size')
+  if (bytes !== null) addMount(node, '/dev/shm', bytes)
+}
+
+function tmpfs(scene: Scene): void {
+  const { node } = scene
+  if (!hasKey(node, 'tmpfs')) return
+  const value = valueOf(node, 'tmpfs')
+  const mounts = (isSeq(value) ? value.items : [value]).flatMap((item) => {
+    const text = textOf(item) ?? ''
+    return text === '' ? [] : [memoryOf(scene, text)]
+  })
+  const lost = [...new Set(mounts.flatMap((mount) => mount.lost))]
+  const { on } = scene.tell({
+    key: 'tmpfs',
+    effect: mounts.length === 0 ? 'dropped' : 'changed',
+    title:
+      mounts.length === 0
+        ? 'tmpfs is dropped: it names no folder'
+        : `tmpfs becomes memory mounted at ${mounts.map(({ target }) => target).join(', ')}`,
+    reason: `Swarm ignores the key, but mounts memory that stands under volumes.${lost.length > 0 ? ` It takes only a size there: ${lost.join(', ')} goes.` : ''}`,
+  })
+  if (!on) return
+  dropKey(node, 'tmpfs')
+  for (const { target, bytes } of mounts) addMount(node, target, bytes)
+}
+
+interface Memory {
+  readonly target: string
+  /** Null where it may grow. */
+  readonly bytes: number | null
+  /** Options that a mount of a stack file has no place for. */
+  readonly lost: readonly string[]
+}
+
+/** `/run:size=64m,mode=1777` */
+function memoryOf(scene: Scene, text: string): Memory {
+  const [target = '', options = ''] = mountParts(text)
+  const given = filledIn(scene, options)
+    .split(',')
+    .filter((option) => option !== '')
+  const bytes = parseBytes(given.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
+  // What holds for all memory that Swarm mounts is not lost.
+  const held = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
+  const lost = given.filter((option) => !held.test(option) && !(bytes !== null && option.startsWith('size=')))
+  return { target, bytes, lost }
+}
+
+/** Two mounts at one place would be refused: the one that is there stays. */
+function addMount(node: YAMLMap, target: string, bytes: number | null): void {
+  const mounts = seqIn(node, 'volumes') ?? list([])
+  if (mounts.items.map(targetOf).includes(targetOf(word(target)))) return
+  const mount = mapping({ type: word('tmpfs'), target: word(target) })
+  if (bytes !== null) setKey(mount, 'tmpfs', mapping({ size: word(String(bytes)) }))
+  mounts.items.push(mount)
+  setKey(node, 'volumes', mounts)
+}

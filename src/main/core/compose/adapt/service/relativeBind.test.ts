@@ -1,0 +1,118 @@
+// What a service mounts from beside the Compose file: its own source code, keys, and files that the program writes.
+import { describe, expect, it } from 'vitest'
+import type { AdaptChoices } from '../../../../../shared/model/stack.ts'
+import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/adaptedFixture.ts'
+
+type Files = Readonly<Record<string, string>>
+const mounting = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {
+  const text = `services:\n  web: { ${keys}, volumes: ["${mount}"] }\n`
+  const adapted = adapt(sourceOf({ 'compose.yml': text, ...files }), choices)
+  const told = adapted.adaptations.find(({ key }) => key === 'volumes')
+  const { volumes, configs, secrets } = dataOf(adapted).services.web
+  return {
+    told,
+    uses: { volumes, configs, secrets },
+    ways: told?.ways.map(({ id }) => id),
+    data: dataOf(adapted),
+  }
+}
+
+describe('the source code of a service that is built', () => {
+  it.each([
+    ['build: ./frontend', './frontend:/app'],
+    ['build: { context: frontend }', './frontend/src:/app/src:ro'],
+    ['build: .', '.:/code'],
+    ['build: .', './src:/code/src'],
+    ['build: "${PWD}/data"', '$PWD/data:/app'],
+  ])('is left out, as it would hide what later images bring: %s, %s', (build, mount) => {
+    const { told, uses } = mounting(build, mount, { 'frontend/src/a.js': 'a' })
+    expect(told).toMatchObject({
+      way: 'out',
+      title: expect.stringMatching(/ is left out: it is in the image$/),
+    })
+    expect(uses).toEqual({})
+  })
+
+  it('may be mounted all the same', () => {
+    const choices = { 'services.web.volumes.0': { way: 'local' } }
+    expect(mounting('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
+  })
+
+  it.each([
+    ['data', './data:/app/data', 'local'],
+    ['data', './db:/var/lib/postgresql/data', 'local'],
+    ['settings', './nginx.conf:/etc/nginx/nginx.conf:ro', 'configs'],
+    ['what the program writes', './acme.json:/acme.json', 'bind'],
+  ])('is not %s that lies beside it', (_, mount, way) => {
+    const { told, ways } = mounting('build: .', mount, { 'nginx.conf': 'a', 'acme.json': '{}' })
+    expect(told?.way).toBe(way)
+    expect(ways).toContain('out')
+  })
+
+  it.each([
+    ['image: web', '.:/code'],
+    ['build: ./web', './website:/app'],
+    ['build: .', '../other:/other'],
+    ['build: .', '~/.ssh:/ssh'],
+  ])('is nothing from elsewhere: %s, %s', (keys, mount) => {
+    expect(mounting(keys, mount).ways).not.toContain('out')
+  })
+})
+
+describe('a private key', () => {
+  /** As YAML 1.2 reads 0400; stack files are read by 1.1. */
+  const mode = 400
+  const pem = (what: string): string => `-----BEGIN ${what}-----\nx\n-----END ${what}-----\n`
+
+  it.each([
+    ['a.key', 'x'],
+    ['a.pem', pem('EC PRIVATE KEY')],
+    ['a.p12', 'x'],
+    ['a.pfx', 'x'],
+    ['id_ed25519', pem('OPENSSH PRIVATE KEY')],
+  ])('becomes a secret at the same path, which only its owner reads: %s', (name, text) => {
+    const { told, uses, data } = mounting('image: web', `./${name}:/run/${name}`, { [name]: text })
+    const source = name.replace('.', '_')
+    expect(told?.title).toBe(`./${name} becomes a secret`)
+    expect(uses).toEqual({ secrets: [{ source, target: `/run/${name}`, mode }] })
+    expect(data.secrets).toEqual({ [source]: { file: `./${name}` } })
+  })
+
+  it('belongs to the user that the service names, and certificates beside it are configs', () => {
+    const files = { 'tls/a.pem': pem('CERTIFICATE'), 'tls/a.key': 'x' }
+    const { told, uses } = mounting('image: web, user: "${ID:-7}:8"', './tls:/tls:ro', files)
+    expect(told?.title).toBe('./tls becomes a config and a secret')
+    expect(uses).toEqual({
+      configs: [{ source: 'tls_a_pem', target: '/tls/a.pem' }],
+      secrets: [{ source: 'tls_a_key', target: '/tls/a.key', uid: '7', gid: '8', mode }],
+    })
+  })
+})
+
+it.each([
+  ['./acme.json:/acme.json', 'bind'],
+  ['./notes.txt:/notes.txt', 'bind'],
+  ['./notes.txt:/notes.txt:ro', 'configs'],
+  ['./app.json:/app.json', 'configs'],
+])('a file that the program may write stays one that it can: %s', (mount, way) => {
+  const files = { 'acme.json': '{}', 'notes.txt': 'a', 'app.json': '{}' }
+  expect(mounting('image: web', mount, files).told?.way).toBe(way)
+})
+
+it.each(['${PWD}/data', '$PWD/data', '${PWD:-.}/data'])('%s lies beside the Compose file', (source) => {
+  expect(mounting('image: web', `${source}:/data`).uses.volumes).toEqual(['data:/data'])
+})
+
+it('the few files of a folder that programs only read become configs by themselves', () => {
+  const source = sourceOf({
+    'compose.yml': `services:
+  db: {image: web, volumes: ["./checks:/checks", "./own:/config", "./data:/data"]}
+`,
+    'checks/ok.sh': '#!/bin/sh\nexit 0\n',
+    'own/app.yml': 'a: 1\n',
+    'data/seed.txt': 'a\n',
+  })
+  const { db } = dataOf(adapt(source)).services
+  expect(db.configs).toEqual([{ source: 'checks_ok_sh', target: '/checks/ok.sh', mode: 555 }])
+  expect(db.volumes).toEqual(['own:/config', 'data:/data'])
+})

@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest'
+import { adapt, dataOf, sourceOf, stackOf } from '../../../../../testing/compose/adaptedFixture.ts'
+
+/** What `web` mounts once it has taken over what `db` does. */
+const taken = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {
+  const [db, web] = [mounts, own].map((each) => JSON.stringify(each))
+  const text = `services:
+  db: { image: db, volumes: ${db} }
+  web: { image: web, volumes: ${web}, volumes_from: ["${from}"] }
+`
+  return dataOf(adapt(text)).services.web.volumes
+}
+
+it('takes over every mount whose source is a variable with a default', () => {
+  const mounts = ['${A:-/srv/a}:/a', '${B:-/srv/a}:/b', '/c']
+  expect(taken('db', mounts)).toEqual(mounts)
+})
+
+it('mounts read-only what it takes over so, whatever else was said of it', () => {
+  const mounts = ['${A:-/srv/a}:/a', '/srv/b:/b:rw', '/srv/c:/c:z', '/srv/d:/d:ro']
+  expect(taken('db:ro', mounts)).toEqual([
+    '${A:-/srv/a}:/a:ro',
+    '/srv/b:/b:ro',
+    '/srv/c:/c:z,ro',
+    '/srv/d:/d:ro',
+  ])
+})
+
+it('keeps what it mounts itself at the same place', () => {
+  expect(taken('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual(['${A:-x}:/a', '/srv/b:/b'])
+})
+
+it('goes by what all merged files say of both', () => {
+  const base = `services:
+  db: { image: db, volumes: ["/srv/a:/a", "/srv/b:/b"] }
+  web: { image: web, volumes: ["/srv/own:/b"] }
+`
+  const over = `services:
+  db: { volumes: ["/srv/other:/a", "/srv/c:/c"] }
+  web: { volumes_from: [db] }
+`
+  const adapted = adapt(sourceOf({ 'a.yml': base, 'b.yml': over }, ['a.yml', 'b.yml']))
+  const web = stackOf(adapted).services.find(({ name }) => name === 'web')
+  const mounts = web?.volumes?.map(({ source, target }) => `${source ?? ''}:${target ?? ''}`)
+  expect(mounts?.toSorted()).toEqual(['/srv/c:/c', '/srv/other:/a', '/srv/own:/b'])
+})

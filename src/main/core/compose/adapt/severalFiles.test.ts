@@ -1,0 +1,207 @@
+// Files that are merged: what each says of one service fits together when it is adapted.
+import { describe, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import {
+  adapt,
+  idsOf,
+  sourceOf,
+  stackOf,
+  textOf,
+  titles,
+} from '../../../../testing/compose/adaptedFixture.ts'
+
+const merged = (base: string, over: string, more: Readonly<Record<string, string>> = {}): StackSource =>
+  sourceOf({ 'compose.yml': base, 'over.yml': over, ...more }, ['compose.yml', 'over.yml'])
+
+describe('profiles of merged files', () => {
+  const plain = 'services: { web: { image: web }, dbg: { image: adminer, ports: ["1:1"] } }\n'
+  const profile = 'services: { dbg: { profiles: [debug] } }\n'
+  const ports = 'services: { dbg: { ports: ["8080:8080"] } }\n'
+  const whole = 'services: { web: { image: web }, dbg: { image: adminer, profiles: [debug] } }\n'
+
+  it.each([
+    ['the first', whole, ports],
+    ['the second', plain, profile],
+  ])('leave every part of a service out: profiles in %s', (_, base, over) => {
+    const adapted = adapt(merged(base, over))
+    expect(titles(adapted)).toContain('dbg: The profile debug is left out: dbg')
+    expect(stackOf(adapted).services.map(({ name }) => name)).toEqual(['web'])
+  })
+
+  it('add to each other, and go from every file', () => {
+    const source = merged(whole, 'services: { dbg: { profiles: [tools] } }\n')
+    const adapted = adapt({ ...source, profiles: ['tools'] })
+    expect(stackOf(adapted).services.map(({ name }) => name)).toEqual(['dbg', 'web'])
+    expect(textOf(adapted) + textOf(adapted, 'over.yml')).not.toContain('profiles')
+  })
+})
+
+describe('the name of a container', () => {
+  const networks = 'networks: { back: {}, front: {} }\n'
+  const named = 'container_name: my-db'
+
+  it.each([
+    ['a list in the second', `image: db, ${named}`, 'networks: [back]', { back: ['my-db'] }],
+    ['a list in the first', 'image: db, networks: [back]', named, { back: ['my-db'] }],
+    [
+      'aliases in both',
+      `image: db, ${named}, networks: [front, back]`,
+      'networks: { back: { aliases: [x] } }',
+      { front: ['my-db'], back: ['x', 'my-db'] },
+    ],
+    ['none', 'image: db', named, { default: ['my-db'] }],
+  ])('is an alias on the networks that the merged service has: %s', (_, base, over, expected) => {
+    const adapted = adapt(
+      merged(`services: { db: { ${base} } }\n${networks}`, `services: { db: { ${over} } }\n`),
+    )
+    const uses = Object.entries(stackOf(adapted).services[0]?.networks ?? {})
+    expect(Object.fromEntries(uses.map(([name, use]) => [name, use?.aliases]))).toEqual(expected)
+  })
+
+  it('is none on the network of the node, whichever file says so', () => {
+    const adapted = adapt(
+      merged(`services: { db: { image: db, ${named} } }\n`, 'services: { db: { network_mode: host } }\n'),
+    )
+    expect(titles(adapted)).toContain('db: container_name is dropped')
+    expect(Object.keys(stackOf(adapted).services[0]?.networks ?? {})).toEqual(['node_host'])
+  })
+
+  it('of a link is an alias there, too', () => {
+    const adapted = adapt(
+      merged(
+        `services: { web: { image: web, links: ["db:pg"] }, db: { image: db } }\n${networks}`,
+        'services: { db: { networks: [back] } }\n',
+      ),
+    )
+    expect(stackOf(adapted).services[0]?.networks).toEqual({ back: { aliases: ['pg'] } })
+  })
+})
+
+describe('what a later file mounts', () => {
+  const files = { 'dev.conf': 'dev', 'prod.conf': 'prod' }
+  const mounting = (...mounts: readonly string[]) =>
+    `services: { web: { image: nginx:1, volumes: ${JSON.stringify(mounts)} } }\n`
+
+  it.each([
+    './dev.conf:/etc/nginx.conf',
+    '/srv/dev.conf:/etc/nginx.conf:ro',
+    '${D:-./dev.conf}:/etc/nginx.conf',
+  ])('takes the place of %s', (before) => {
+    const adapted = adapt(
+      merged(mounting(before, '/srv/a:/a'), mounting('./prod.conf:/etc/nginx.conf'), files),
+    )
+    const [web] = stackOf(adapted).services
+    expect(web?.configs).toMatchObject([{ source: 'prod_conf', target: '/etc/nginx.conf' }])
+    expect(web?.volumes?.map(({ target }) => target)).toEqual(['/a'])
+    expect(titles(adapted).filter((title) => title.includes('gives way'))).toHaveLength(1)
+  })
+
+  it('leaves alone what the merge itself replaces', () => {
+    const source = merged(mounting('/srv/a:/a'), mounting('/srv/b:/a'))
+    expect(adapt(source).source).toEqual(source)
+  })
+})
+
+describe('a build in one of several files', () => {
+  const image = 'services: { web: { image: "nginx:1" } }\n'
+  const build = 'services: { web: { build: . } }\n'
+
+  it.each([
+    ['first', build, image],
+    ['second', image, build],
+  ])('keeps the image that the other file names, or takes the name that is given: %s', (_, base, over) => {
+    const kept = adapt(merged(base, over))
+    expect(titles(kept)).toContain('web: build becomes the image nginx:1')
+    expect(stackOf(kept).services[0]?.image).toBe('nginx:1')
+    const named = adapt(merged(base, over), { 'services.web.build': { text: 'reg.lab/web:2' } })
+    expect(stackOf(named).services[0]?.image).toBe('reg.lab/web:2')
+  })
+
+  it('is one build where both have some of it', () => {
+    const adapted = adapt(
+      merged(
+        'services: { web: { build: { context: web, args: { A: 1, B: 1 } } } }\n',
+        'services: { web: { build: { target: dev, args: [B=2] } } }\n',
+      ),
+    )
+    expect(adapted.adaptations.flatMap((each) => each.build ?? [])).toEqual([
+      {
+        image: 'shop_web:latest',
+        context: 'web',
+        dockerfile: 'Dockerfile',
+        target: 'dev',
+        args: { A: '1', B: '2' },
+      },
+    ])
+    expect(stackOf(adapted).services[0]?.image).toBe('shop_web:latest')
+  })
+})
+
+it('a file that is merged after one with include is adapted once', () => {
+  const restart = 'services: { web: { image: web, restart: always } }\n'
+  const more = { 'more.yml': 'services: { more: { image: more } }\n' }
+  const adapted = adapt(merged(`include: [more.yml]\n${restart}`, restart, more))
+  expect(adapted.adaptations.filter(({ key }) => key === 'restart')).toHaveLength(2)
+  expect(adapted.source.compose).toEqual(['compose.yml', 'more.yml', 'over.yml'])
+})
+
+it.each([
+  ['changed', 'restart: always'],
+  ['left out', 'profiles: [x]'],
+])('a service keeps what it shares with one that is %s', (_, change) => {
+  const text = `services:
+  a:
+    image: &image nginx:1
+    ${change}
+    environment: &env { A: 1 }
+  b:
+    image: *image
+    environment: &more
+      <<: *env
+  c: { image: c, environment: *more }
+`
+  const { services } = stackOf(adapt(sourceOf({ 'compose.yml': text })))
+  expect(services.slice(-2)).toMatchObject([
+    { name: 'b', image: 'nginx:1', environment: { A: '1' } },
+    { name: 'c', environment: { A: '1' } },
+  ])
+})
+
+it('several files are adapted each for itself, under ids of their own', () => {
+  const adapted = adapt(
+    merged(
+      'version: "2"\nservices:\n  a:\n    image: x\n    restart: always\n',
+      'services:\n  a:\n    restart: "no"\n    mem_limit: 5m\n',
+    ),
+  )
+  expect(idsOf(adapted)).toEqual([
+    'services.a.restart',
+    'services.a.restart@over.yml',
+    'services.a.mem_limit',
+    'version',
+    'version@over.yml',
+  ])
+  expect(parse(textOf(adapted, 'over.yml'))).toEqual({
+    version: '3.8',
+    services: {
+      a: { deploy: { restart_policy: { condition: 'none' }, resources: { limits: { memory: '5m' } } } },
+    },
+  })
+})
+
+it.each([
+  ['a policy that the other file has', 'restart: "no"', 'none'],
+  ['one policy where none has any', 'hostname: job', 'on-failure'],
+])('a service that runs once gets %s', (_, over, condition) => {
+  const waits = 'depends_on: { job: { condition: service_completed_successfully } }'
+  const base = `services: { job: { image: job }, web: { image: web, ${waits} } }\n`
+  for (const source of [
+    merged(base, `services: { job: { ${over} } }\n`),
+    merged(`services: { job: { image: job, ${over} } }\n`, base),
+  ]) {
+    const adapted = adapt(source)
+    expect(stackOf(adapted).services[0]?.deploy?.restart_policy).toEqual({ condition })
+    expect(titles(adapted).filter((title) => title.startsWith('job: '))).toHaveLength(1)
+  }
+})

@@ -1,0 +1,64 @@
+// Volumes on saved shares: chosen by name, written as the form of a volume writes them, without their password.
+import { expect, it } from 'vitest'
+import { share as shareSchema, type ShareInput, type ShareProfile } from '../../../../shared/model/share.ts'
+import type { AdaptChoices } from '../../../../shared/model/stack.ts'
+import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
+import { besideCorpus, corpus, dataOf, idsOf, stackOf } from '../../../../testing/compose/adaptedFixture.ts'
+import { adaptStack } from './adaptStack.ts'
+
+const saved = (
+  name: string,
+  share: ShareInput,
+  password: ShareProfile['password'] = 'none',
+): ShareProfile => ({
+  id: `id of ${name}`,
+  name,
+  share: shareSchema.parse(share),
+  password,
+})
+const site = saved('Site', { kind: 'nfs', server: 'nas', path: '/srv/$x', version: '4.2', extra: 'noatime' })
+const team = saved('Team files', { kind: 'cifs', server: 'files', share: 'team', user: 'web' }, 'saved')
+const adapt = (name: string, choices: AdaptChoices) =>
+  adaptStack(besideCorpus(corpus(name)), 'shop', choices, {}, [site, team])
+
+it('they are offered by name beside those that are typed, and need no text', () => {
+  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:id of Site' } })
+  expect(adapted.adaptations.find(({ id }) => id === 'volumes.db.driver')).toMatchObject({
+    title: 'The volume db lies on the share Site',
+    text: null,
+    hint: '',
+    ways: [
+      { id: 'local' },
+      { id: 'share:id of Site', label: 'The saved share Site (nas:/srv/$x)' },
+      { id: 'share:id of Team files', label: 'The saved share Team files (//files/team)' },
+      { id: 'nfs' },
+      { id: 'cifs' },
+    ],
+  })
+  expect(stackOf(adapted).volumes).toMatchObject({ db: { driver_opts: shareOptions(site.share) } })
+})
+
+it('a kept password is not written, and the user is told where to give it', () => {
+  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:id of Team files' } })
+  expect(dataOf(adapted).volumes.db.driver_opts).toEqual(
+    shareOptions(team.share, '${SHARE_PASSWORD_TEAM_FILES}'),
+  )
+  expect(adapted.adaptations.find(({ id }) => id === 'volumes.db.driver')?.hint).toBe(
+    'The password kept with Team files is not written into the file: give it in the variable SHARE_PASSWORD_TEAM_FILES, each comma in it doubled.',
+  )
+})
+
+it('a folder beside the file may go there, too', () => {
+  const id = 'services.proxy.volumes.2'
+  const adapted = adapt('mounts', { [id]: { way: 'share:id of Site' } })
+  expect(idsOf(adapted)).toContain(id)
+  expect(adapted.adaptations.find((each) => each.id === id)?.title).toMatch(
+    /becomes a volume on the share Site$/,
+  )
+  expect(dataOf(adapted).volumes.html.driver_opts.o).toBe('addr=nas,nfsvers=4.2,rw,hard,noatime')
+})
+
+it('one that was forgotten meanwhile is no way any more', () => {
+  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:gone' } })
+  expect(dataOf(adapted).volumes.db).toEqual({ driver: 'local' })
+})

@@ -1,0 +1,49 @@
+// A Compose file that lies in a folder of what was given: the paths in it begin there.
+import { expect, it } from 'vitest'
+import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
+
+/** @param beside others, by their paths from the top */
+const adaptThere = (text: string, beside: Readonly<Record<string, string>> = {}) =>
+  adapt(sourceOf({ 'deploy/compose.yml': text, ...beside }, ['deploy/compose.yml']))
+
+it.each(['web.labels', './web.labels', '../deploy/${WHO:-web}.labels'])('finds the labels in %s', (path) => {
+  const text = `services: { web: { image: web, label_file: "${path}" } }\n`
+  const adapted = adaptThere(text, { 'deploy/web.labels': 'team=ops\n', 'web.labels': 'team=none\n' })
+  expect(adapted.problems).toEqual([])
+  expect(stackOf(adapted).services[0]?.labels).toEqual({ team: 'ops' })
+})
+
+it('finds what is mounted from beside it, and from above', () => {
+  const mounts = '["./a.conf:/a.conf", "./conf.d:/conf.d:ro", "../all/b.conf:/b.conf"]'
+  const files = { 'deploy/a.conf': 'a', 'deploy/conf.d/c.conf': 'c', 'all/b.conf': 'b' }
+  const { services, configs } = stackOf(
+    adaptThere(`services: { web: { image: web, volumes: ${mounts} } }\n`, files),
+  )
+  expect(services[0]?.configs).toMatchObject([
+    { source: 'a_conf', target: '/a.conf' },
+    { source: 'conf_d_c_conf', target: '/conf.d/c.conf' },
+    { source: 'all_b_conf', target: '/b.conf' },
+  ])
+  expect(configs).toMatchObject({
+    a_conf: { file: './a.conf' },
+    conf_d_c_conf: { file: './conf.d/c.conf' },
+    all_b_conf: { file: '../all/b.conf' },
+  })
+})
+
+it.each(['.', './', '../deploy'])('offers no configs of the whole project, as mounted by %s', (path) => {
+  const text = `services: { web: { image: web, volumes: ["${path}:/src:ro"] } }\n`
+  const [told] = adaptThere(text, { 'deploy/.env': 'PASSWORD=x\n' }).adaptations
+  expect(told?.ways.map(({ id }) => id)).not.toContain('configs')
+})
+
+it('puts files that are made of configs and secrets beside it', () => {
+  const text = `services: { web: { image: web, configs: [a], secrets: [b] } }
+configs: { a: { content: x } }
+secrets: { b: { environment: B } }
+`
+  const source = sourceOf({ 'deploy/compose.yml': text, 'deploy/.env': 'B="y"\n' }, ['deploy/compose.yml'])
+  const adapted = adapt(source, { 'secrets.b.environment': { way: 'file' } })
+  expect([textOf(adapted, 'deploy/configs/a'), textOf(adapted, 'deploy/secrets/b')]).toEqual(['x', 'y'])
+  stackOf(adapted)
+})

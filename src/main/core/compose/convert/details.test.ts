@@ -1,0 +1,194 @@
+// The small parts of converting: cores, images, what is said of several mistakes at once.
+import { describe, expect, it } from 'vitest'
+import type { ComposeFile, ComposeService } from '../composeFile.ts'
+import { convertProblems, stackRequests } from '../stackRequests.ts'
+import { textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
+import { loadStack } from '../loadStack.ts'
+import { nanoCpus } from './deploy.ts'
+import { usedObjects, withObjectIds } from './fileObjects.ts'
+import { imageProblem } from './service.ts'
+
+const file = (service: Partial<ComposeService>, rest: Partial<ComposeFile> = {}): ComposeFile => ({
+  version: '3.8',
+  services: [{ name: 'web', image: 'app:1', ignored: [], ...service }],
+  networks: {},
+  volumes: {},
+  secrets: {},
+  configs: {},
+  read: { bySecrets: new Set(), byOthers: new Set(), variables: new Set() },
+  ...rest,
+})
+
+describe('cores', () => {
+  it.each([
+    ['0.5', 500_000_000],
+    ['2', 2_000_000_000],
+    ['.125', 125_000_000],
+    ['0.000000001', 1],
+    ['', 0],
+  ])('%s are counted in billionths', (text, nano) => {
+    expect(nanoCpus(text)).toBe(nano)
+  })
+
+  it.each(['many', '1/4', '1..2', '0x10', '-'])('%s is no number', (text) => {
+    expect(nanoCpus(text)).toBe('are not a number.')
+  })
+
+  it('are refused where they are finer than the engine counts', () => {
+    expect(nanoCpus('0.0000000001')).toBe('are finer than a billionth of a CPU.')
+  })
+})
+
+describe('what is written in several ways', () => {
+  const sent = (service: Partial<ComposeService>) =>
+    stackRequests(file(service), 'shop', '1.51').services[0]?.spec
+
+  it.each([
+    [0.333333333, 0.33333334],
+    [0.1, 0.1],
+    [0.123456789, 0.12345679],
+    [0, 0],
+  ])('is a ratio of %d, sent as the 32 bits that the CLI keeps', (given, ratio) => {
+    const spec = sent({ deploy: { update_config: { max_failure_ratio: given } } })
+    expect(spec).toMatchObject({ UpdateConfig: { MaxFailureRatio: ratio } })
+  })
+
+  it('is an endpoint mode in capital letters, sent in small ones', () => {
+    expect(sent({ deploy: { endpoint_mode: 'DNSRR' } })).toMatchObject({ EndpointSpec: { Mode: 'dnsrr' } })
+  })
+
+  it('is an IPv6 address of a host, sent without brackets', () => {
+    expect(sent({ extra_hosts: ['h:[::1]', 'i:::1'] })).toMatchObject({
+      TaskTemplate: { ContainerSpec: { Hosts: ['::1 h', '::1 i'] } },
+    })
+  })
+
+  it('is a host with an equals sign, cut at the first colon all the same', () => {
+    expect(sent({ extra_hosts: ['h=::1', 'i:b=c'] })).toMatchObject({
+      TaskTemplate: { ContainerSpec: { Hosts: ['::1 h', 'b:c i'] } },
+    })
+  })
+
+  it('is a number of restarts below nothing, which goes round to the most that there can be', () => {
+    const { TaskTemplate } = JSON.parse(JSON.stringify(sent({ restart: 'on-failure:-1' })))
+    expect(TaskTemplate.RestartPolicy.MaxAttempts).toBeGreaterThan(2 ** 63)
+    expect(TaskTemplate.RestartPolicy.MaxAttempts).toBeLessThan(2 ** 64)
+  })
+})
+
+describe('an image', () => {
+  it.each([
+    'nginx',
+    'nginx:1.25-alpine',
+    'docker.io/library/busybox',
+    'registry.lab:5000/team/app:1',
+    'localhost:5000/app',
+    '[::1]:5000/app',
+    'a__b/c---d:X',
+    'my_registry.lan/app',
+    `app@sha256:${'0'.repeat(64)}`,
+    `app:1@sha256:${'0'.repeat(64)}`,
+  ])('can be called %s', (image) => {
+    expect(imageProblem(image)).toBeNull()
+  })
+
+  it.each([
+    ['', 'it is empty.'],
+    ['APP', 'its name has capital letters.'],
+    ['app:', 'the tag is empty.'],
+    ['app:one two', 'one two is no tag.'],
+    ['app@sha256:12', 'what follows the @ is no digest.'],
+    [`app@md5:${'0'.repeat(32)}`, 'what follows the @ is no digest.'],
+    ['app//x', 'app//x is no name of an image.'],
+    ['-bad-.host/app', '-bad-.host is no name of a registry.'],
+    ['app:1 ', 'a blank stands before or after it.'],
+    [' app:1', 'a blank stands before or after it.'],
+  ])('cannot be called %s', (image, reason) => {
+    expect(imageProblem(image)).toBe(reason)
+  })
+})
+
+describe('a file that cannot be converted', () => {
+  const bad = file({
+    networks: { front: null },
+    secrets: [{ source: 'key' }],
+    volumes: [{ type: 'volume', source: 'data', target: '/data' }],
+    deploy: { mode: 'global', replicas: 2 },
+  })
+
+  it('tells every mistake with its path, where the CLI stops at the first', () => {
+    expect(convertProblems(bad).map(({ path }) => path)).toEqual([
+      'services.web.volumes[0]',
+      'services.web.secrets',
+      'services.web.networks.front',
+      'services.web.deploy.replicas',
+    ])
+  })
+
+  it('puts no two secrets in one place', () => {
+    const two = file(
+      { secrets: [{ source: 'a' }, { source: 'b', target: 'a' }] },
+      { secrets: { a: { external: true }, b: { external: true } } },
+    )
+    expect(convertProblems(two)).toEqual([
+      {
+        path: 'services.web.secrets[1]',
+        at: ['services', 'web', 'secrets', 1],
+        message: 'The service web has two secrets at a: a and b.',
+        hint: 'Give one of them another target, or leave it out.',
+      },
+    ])
+  })
+
+  it('is refused with the first of them in words', () => {
+    expect(() => stackRequests(bad, 'shop', '1.51')).toThrow(
+      'The mount on /data of web uses the volume data, which the file does not declare.',
+    )
+  })
+})
+
+describe('the ids of secrets and configs', () => {
+  it('are filled in by the engine’s names, in a credential spec too', () => {
+    const { services } = stackRequests(
+      file(
+        { configs: [{ source: 'site' }], secrets: [{ source: 'key' }], credential_spec: { config: 'spec' } },
+        { configs: { site: {}, spec: {} }, secrets: { key: { external: true } } },
+      ),
+      'shop',
+      '1.51',
+    )
+    const [web] = services
+    expect(usedObjects(web!.spec)).toEqual({ secrets: ['key'], configs: ['shop_site', 'shop_spec'] })
+    const filled = withObjectIds(web!.spec, {
+      secrets: { key: 'k1' },
+      configs: { shop_site: 'c1', shop_spec: 'c2' },
+    })
+    expect(filled).toMatchObject({
+      TaskTemplate: {
+        ContainerSpec: {
+          Secrets: [{ SecretID: 'k1', SecretName: 'key' }],
+          Configs: [
+            { ConfigID: 'c1', ConfigName: 'shop_site' },
+            { ConfigID: 'c2', Runtime: {} },
+          ],
+          Privileges: { CredentialSpec: { Config: 'c2' } },
+        },
+      },
+    })
+  })
+})
+
+describe('what only converting finds out', () => {
+  it('is told with the rest of a file’s problems, at its place', () => {
+    const text = 'services:\n  web.1:\n    image: app:1\n    deploy:\n      mode: sometimes\n'
+    const { problems } = loadStack(textSource({ 'stack.yml': text }, 'stack.yml'))
+    expect(problems).toContainEqual({
+      severity: 'error',
+      code: 'compose.convert',
+      path: 'services.web.1.deploy.mode',
+      message: 'The mode sometimes of web.1 is not known.',
+      hint: 'Use replicated, global, replicated-job or global-job.',
+      place: expect.objectContaining({ file: 'stack.yml', line: 5 }),
+    })
+  })
+})

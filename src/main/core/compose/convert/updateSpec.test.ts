@@ -1,0 +1,123 @@
+// A second deploy, against what the docker CLI sent for it.
+import { describe, expect, it } from 'vitest'
+import { corpusSource } from '../../../../testing/compose/corpus/corpusSource.ts'
+import { inOrder } from '../../../../testing/compose/corpus/recording.ts'
+import type { Recorded } from '../../../../testing/compose/corpus/recordingEngine.ts'
+import { digests, scenarios, secondDeploys } from '../../../../testing/compose/corpus/updates.ts'
+import { loadStack } from '../loadStack.ts'
+import { type Json, stackRequests } from '../stackRequests.ts'
+import { withObjectIds } from './fileObjects.ts'
+import {
+  imageOf,
+  type LiveObject,
+  looksUpImage,
+  type LookedUp,
+  objectChange,
+  objectRequest,
+  sameValue,
+  serviceRequest,
+  type SpecRequest,
+} from './updateSpec.ts'
+
+const apiVersion = '1.51'
+const wanted = () => {
+  const { file } = loadStack(corpusSource('updates', 'second'))
+  if (file === null) throw new Error('second.yml cannot be loaded')
+  return stackRequests(file, 's', apiVersion)
+}
+
+const named = (list: readonly LiveObject[], name: string): LiveObject | null =>
+  list.find(({ Spec }) => Spec['Name'] === name) ?? null
+
+/** In the shape of a recording. */
+const sent = (kind: string, request: SpecRequest): Recorded => ({
+  method: 'POST',
+  path: request.kind === 'create' ? `/${kind}/create` : `/${kind}/${request.id}/update`,
+  query: request.kind === 'create' ? {} : { version: String(request.version) },
+  body: request.body,
+})
+
+/** What a registry with these digests says, as the service actions put it. */
+function lookUp(image: string, gone: readonly string[]): LookedUp {
+  const digest = gone.includes(image) ? undefined : digests[image]
+  return digest === undefined
+    ? { image, platforms: null }
+    : {
+        image: `${image}@${digest}`,
+        platforms: [
+          { Architecture: 'amd64', OS: 'linux' },
+          { Architecture: '', OS: 'linux' },
+        ],
+      }
+}
+
+/** The CLI leaves an empty architecture out. */
+const spoken = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value).replaceAll('"Architecture":"",', ''))
+
+describe('a second deploy', () => {
+  it.each(scenarios)('$name, as the docker CLI does', ({ name, resolveImage, gone }) => {
+    const recorded = secondDeploys()[name]!
+    const { services, secrets, configs } = recorded.live
+    const file = wanted()
+    const ids = {
+      secrets: Object.fromEntries(file.secrets.map((each) => [each.name, `secret-id-of-${each.name}`])),
+      configs: Object.fromEntries(file.configs.map((each) => [each.name, `config-id-of-${each.name}`])),
+    }
+    const lookups: string[] = []
+    const requests = [
+      ...file.secrets.map(({ name: key, body }) => sent('secrets', objectRequest(named(secrets, key), body))),
+      ...file.configs.map(({ name: key, body }) => sent('configs', objectRequest(named(configs, key), body))),
+      ...file.services.map(({ name: key, spec }) => {
+        const present = named(services, key)
+        const image = imageOf(spec)
+        const asks = looksUpImage(present, spec, resolveImage)
+        if (asks) lookups.push(image)
+        const answer = asks ? lookUp(image, gone ?? []) : null
+        return sent('services', serviceRequest(present, withObjectIds(spec, ids), resolveImage, answer))
+      }),
+    ]
+    expect(lookups.toSorted()).toEqual(recorded.lookups)
+    const posted = recorded.requests.filter(({ method }) => method === 'POST')
+    expect(spoken(inOrder(requests))).toEqual(posted)
+  })
+
+  it('removes services first, and nothing but services, where it prunes', () => {
+    const { order, requests } = secondDeploys()['prunes']!
+    expect(order).toEqual(['DELETE services', 'POST secrets', 'POST configs', 'POST services'])
+    expect(requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)).toEqual([
+      '/services/service-id-of-s_old',
+    ])
+  })
+})
+
+describe('what an update of a secret or config would change', () => {
+  const of = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
+
+  it('is its labels, which the engine takes', () => {
+    const present = of({ Name: 's_key', Labels: { a: '1' } })
+    expect(objectChange('secret', present, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
+      labels: true,
+      data: null,
+      driver: false,
+    })
+  })
+
+  it('is its data, which the engine refuses, as far as it can be read', () => {
+    const present = of({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
+    expect(objectChange('config', present, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
+    expect(objectChange('config', present, { Name: 's_conf', Data: 'YQ==' })).toEqual({
+      labels: false,
+      data: false,
+      driver: false,
+    })
+  })
+})
+
+describe('two values', () => {
+  it('are the same whatever the order of their keys, and whether nothing is said as null or not at all', () => {
+    expect(sameValue({ a: 1, b: [{ c: null }] }, { b: [{}], a: 1 })).toBe(true)
+    expect(sameValue({ a: 0 }, {})).toBe(false)
+    expect(sameValue([1, 2], [2, 1])).toBe(false)
+  })
+})

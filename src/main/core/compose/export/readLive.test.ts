@@ -1,0 +1,61 @@
+// A live stack whose networks the engine tells in part: the swarm's own `host` is not listed, its address pool not named.
+import { afterEach, expect, it } from 'vitest'
+import { standInEngine, type EngineStandIn } from '../../../../testing/docker/engineStandIn.ts'
+import { exportLive } from './readLive.ts'
+
+const { signal } = new AbortController()
+let standIn: EngineStandIn | null = null
+afterEach(() => standIn?.close())
+
+const service = {
+  ID: 's1',
+  Version: { Index: 1 },
+  Spec: {
+    Name: 'mon_exporter',
+    Labels: { 'com.docker.stack.namespace': 'mon' },
+    TaskTemplate: {
+      ContainerSpec: { Image: 'node-exporter:1' },
+      Networks: [{ Target: 'swarm-host' }],
+    },
+    Mode: { Global: {} },
+  },
+}
+
+it('is written with the name of the network, as one that is there already', async () => {
+  standIn = await standInEngine(({ path }) => {
+    const answers: Readonly<Record<string, unknown>> = {
+      '/services': [service],
+      '/networks': [{ Id: 'local-host', Name: 'host', Scope: 'local', Driver: 'host' }],
+      '/networks/swarm-host': { Id: 'swarm-host', Name: 'host', Scope: 'swarm' },
+      '/swarm': {},
+    }
+    return { body: answers[path] ?? [] }
+  })
+  const { source } = await exportLive(standIn.engine, { stack: 'mon' }, signal)
+  expect(source.files[0]?.text).toContain('    networks:\n      - host\n')
+  expect(source.files[0]?.text).toContain('\nnetworks:\n  host:\n    external: true\n')
+})
+
+it('leaves out a subnet that the swarm chose from its default pool', async () => {
+  const labels = { 'com.docker.stack.namespace': 'mon' }
+  const network = {
+    Id: 'n1',
+    Name: 'mon_net',
+    Scope: 'swarm',
+    Driver: 'overlay',
+    Labels: labels,
+    IPAM: { Config: [{ Subnet: '10.0.8.0/24' }] },
+  }
+  const { TaskTemplate } = service.Spec
+  const Spec = { ...service.Spec, TaskTemplate: { ...TaskTemplate, Networks: [{ Target: 'n1' }] } }
+  standIn = await standInEngine(({ path }) => {
+    const answers: Readonly<Record<string, unknown>> = {
+      '/services': [{ ...service, Spec }],
+      '/networks': [network],
+      '/swarm': { DefaultAddrPool: null, SubnetSize: 24 },
+    }
+    return { body: answers[path] ?? [] }
+  })
+  const { source } = await exportLive(standIn.engine, { stack: 'mon' }, signal)
+  expect(source.files[0]?.text).not.toContain('subnet')
+})

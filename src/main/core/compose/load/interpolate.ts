@@ -1,0 +1,157 @@
+// Fills variables into the values of a tree (never into its keys), and turns what was filled in into the type that its key
+// wants.
+import { assertNever } from '../../../../shared/errors.ts'
+import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
+import { orWords, typeWords } from '../../../../shared/compose/shape.ts'
+import { plainNumber } from './amounts.ts'
+import type { Path, Problems } from './problems.ts'
+import { substitute } from './template.ts'
+import type { Entry, Leaf, MapTree, Span, Tree } from './tree.ts'
+import { placeOf } from './tree.ts'
+import type { Variables } from './variables.ts'
+
+export function interpolate(tree: MapTree, variables: Variables, problems: Problems): MapTree {
+  const entries = new Map<string, Entry>()
+  for (const [key, entry] of tree.entries) {
+    entries.set(key, { ...entry, value: filled(entry.value, [key], variables, problems) })
+  }
+  return { ...tree, entries }
+}
+
+function filled(tree: Tree, path: Path, variables: Variables, problems: Problems): Tree {
+  switch (tree.kind) {
+    case 'leaf':
+      return tree.type === 'text' && typeof tree.value === 'string' && tree.value.includes('$')
+        ? filledLeaf(tree, tree.value, path, variables, problems)
+        : tree
+    case 'list': {
+      const items = tree.items.map((each, index) => filled(each, [...path, index], variables, problems))
+      return items.every((each, index) => each === tree.items[index]) ? tree : { ...tree, items }
+    }
+    case 'map': {
+      let changed = false
+      const entries = new Map<string, Entry>()
+      for (const [key, entry] of tree.entries) {
+        const value = filled(entry.value, [...path, key], variables, problems)
+        changed ||= value !== entry.value
+        entries.set(key, value === entry.value ? entry : { ...entry, value })
+      }
+      return changed ? { ...tree, entries } : tree
+    }
+    default:
+      return assertNever(tree)
+  }
+}
+
+function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, problems: Problems): Leaf {
+  const { text: after, uses, faults, settledAt } = substitute(text, variables.lookup)
+  for (const { name, fallback, required } of uses) {
+    const span = spanOf(leaf, name)
+    variables.used(name, fallback, placeOf(span))
+    if (fallback === null && !required && variables.lookup(name) === undefined) {
+      problems.warning(
+        'variableUnset',
+        path,
+        span,
+        `The variable ${name} has no value; nothing is filled in.`,
+        `Give ${name} a value, or write a default: \${${name}:-default}.`,
+      )
+    }
+  }
+  for (const fault of faults) {
+    // The CLI refuses a text only for what is wrong after its last good variable
+    const forgotten = fault.at < settledAt
+    switch (fault.kind) {
+      case 'invalid':
+        if (forgotten) {
+          problems.warning(
+            'variable',
+            path,
+            spanOf(leaf, fault.near),
+            `${fault.near} is no variable that can be filled in; its dollar sign is left out.`,
+            'Write $$ for a dollar sign, or ${NAME} for a variable.',
+          )
+          break
+        }
+        problems.error(
+          'variable',
+          path,
+          spanOf(leaf, fault.near),
+          `${fault.near} is no variable that can be filled in.`,
+          'Write $$ for a dollar sign, or ${NAME} for a variable.',
+        )
+        break
+      case 'missing':
+        if (forgotten) {
+          problems.warning(
+            'variableMissing',
+            path,
+            spanOf(leaf, fault.name),
+            `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'} and needs one; nothing is filled in, since another variable follows it.`,
+            `Give ${fault.name} a value.`,
+          )
+          break
+        }
+        problems.error(
+          'variableMissing',
+          path,
+          spanOf(leaf, fault.name),
+          `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}${fault.reason === '' ? ' and needs one.' : `: ${fault.reason}`}`,
+          `Give ${fault.name} a value.`,
+        )
+        break
+      case 'foreign':
+        problems.warning(
+          'variableForeign',
+          path,
+          spanOf(leaf, fault.written),
+          `${fault.written} is filled in here, and refused by docker stack deploy.`,
+          'Use the form ${NAME:-default} if the file is to be deployed with it, too.',
+        )
+        break
+      case 'nested':
+        problems.warning(
+          'variableNested',
+          path,
+          spanOf(leaf, fault.written),
+          'A variable inside another one’s default is not filled in, but taken as it is written.',
+          'Give the variable a value, or a default without $.',
+        )
+        break
+    }
+  }
+  return after === text ? leaf : casted(leaf, after, path, problems)
+}
+
+function casted(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf {
+  const shapes = shapesAt(path.map((part) => (typeof part === 'number' ? '[]' : part)))
+  const types = shapes.flatMap((shape) => (shape.kind === 'scalar' ? shape.types : []))
+  if (types.length === 0 || types.includes('text')) return { ...leaf, value: text, shown: text }
+  const number = types.includes('flag') ? null : plainNumber(text)
+  if (number !== null && Number.isSafeInteger(number))
+    return { ...leaf, value: number, shown: String(number), type: 'whole' }
+  if (number !== null && types.includes('number'))
+    return { ...leaf, value: number, shown: text, type: 'float' }
+  if (types.includes('flag') && /^(?:y|yes|true|on|n|no|false|off)$/i.test(text)) {
+    const value = /^(?:y|yes|true|on)$/i.test(text)
+    return { ...leaf, value, shown: String(value), type: 'flag' }
+  }
+  problems.error(
+    'variableType',
+    path,
+    leaf.span,
+    `${pathEnd(path)} becomes “${short(text)}”, which is not ${orWords(types.map((type) => typeWords[type]))}.`,
+    'Give the variable another value.',
+  )
+  return { ...leaf, value: null, shown: '', type: 'unknown' }
+}
+
+const pathEnd = (path: Path): string => path.findLast((part) => typeof part === 'string') ?? 'The value'
+const short = (text: string): string => (text.length > 40 ? `${text.slice(0, 40)}…` : text)
+
+/** Where a piece of text stands in what was written; the whole of it where that cannot be told. */
+function spanOf(leaf: Leaf, piece: string): Span {
+  const { source, from, to } = leaf.span
+  const found = source.text.slice(from, to).indexOf(piece)
+  return found === -1 ? leaf.span : { source, from: from + found, to: from + found + piece.length }
+}

@@ -1,0 +1,92 @@
+// A YAML file as plain data that still knows where each part stands. Anchors and merge keys are resolved; the same part may
+// be reached by several ways, so a tree is never changed.
+import { LineCounter } from 'yaml'
+import type { ComposePlace } from '../../../../shared/model/stack.ts'
+
+/** One file's text, from which places are told. */
+export class SourceText {
+  readonly file: string
+  readonly text: string
+  readonly lines = new LineCounter()
+  /** Characters that were taken off before the text, such as a byte order mark; none is counted as a column. */
+  constructor(file: string, text: string) {
+    this.file = file
+    this.text = text
+    let at = -1
+    do {
+      this.lines.addNewLine(at + 1)
+      at = text.indexOf('\n', at + 1)
+    } while (at !== -1)
+  }
+
+  place(from: number, to: number): ComposePlace {
+    const start = this.lines.linePos(Math.min(from, this.text.length))
+    const end = this.lines.linePos(Math.max(from, Math.min(to, this.text.length)))
+    return { file: this.file, line: start.line, column: start.col, endLine: end.line, endColumn: end.col }
+  }
+}
+
+export interface Span {
+  readonly source: SourceText
+  readonly from: number
+  readonly to: number
+}
+
+export const placeOf = ({ source, from, to }: Span): ComposePlace => source.place(from, to)
+
+export type Value = string | number | boolean | null
+
+export interface Leaf {
+  readonly kind: 'leaf'
+  /** A number that is too large to be exact is a float, as it is for the CLI. */
+  readonly value: Value
+  /** As the CLI writes it where a text is wanted: `0440` is `288`, `1.0` is `1`. */
+  readonly shown: string
+  /** `time`: a date in no quotes, which is no text for the CLI. `unknown`: what is wrong with it has been said, so that it is not looked at any further. */
+  readonly type: 'text' | 'whole' | 'float' | 'flag' | 'nothing' | 'time' | 'unknown'
+  /** Of `yes`, `off` and the like without quotes: text, which docker CLIs before 28 read as true or false. */
+  readonly onceFlag?: boolean
+  readonly span: Span
+}
+
+export interface ListTree {
+  readonly kind: 'list'
+  readonly items: readonly Tree[]
+  readonly span: Span
+}
+
+export interface Entry {
+  readonly key: string
+  readonly keySpan: Span
+  readonly value: Tree
+}
+
+export interface MapTree {
+  readonly kind: 'map'
+  readonly entries: ReadonlyMap<string, Entry>
+  readonly span: Span
+}
+
+export type Tree = Leaf | ListTree | MapTree
+
+export const at = (tree: Tree | undefined, ...path: readonly string[]): Tree | undefined => {
+  let here = tree
+  for (const part of path) here = here?.kind === 'map' ? here.entries.get(part)?.value : undefined
+  return here
+}
+
+export const entriesOf = (tree: Tree | undefined): readonly Entry[] =>
+  tree?.kind === 'map' ? [...tree.entries.values()] : []
+
+export const itemsOf = (tree: Tree | undefined): readonly Tree[] => (tree?.kind === 'list' ? tree.items : [])
+
+export const isNothing = (tree: Tree | undefined): boolean =>
+  tree === undefined || (tree.kind === 'leaf' && tree.type === 'nothing')
+
+export const textLeaf = (value: string, span: Span): Leaf => ({
+  kind: 'leaf',
+  value,
+  shown: value,
+  type: 'text',
+  span,
+})

@@ -1,0 +1,415 @@
+import { describe, expect, it } from 'vitest'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { loadStack } from './loadStack.ts'
+
+const source = (files: Readonly<Record<string, string>>, more: Partial<StackSource> = {}): StackSource => ({
+  files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  compose: [Object.keys(files)[0] ?? ''],
+  env: {},
+  profiles: [],
+  ...more,
+})
+
+const web = (lines: string): string => `version: "3.8"\nservices:\n  web:\n    image: app:1\n${lines}`
+const codes = (given: StackSource): readonly string[] =>
+  loadStack(given).problems.map((each) => `${each.severity} ${each.code}`)
+
+describe('variables', () => {
+  const file = web(
+    '    user: "${WHO}"\n    hostname: "${HOST:-box}"\n    labels: {a: "$DB_PASSWORD", b: $NOBODY}\n',
+  )
+  const {
+    file: loaded,
+    check,
+    problems,
+  } = loadStack(
+    source({ 'stack.yml': file, '.env': 'WHO=file\nDB_PASSWORD="hush hush"\n' }, { env: { WHO: 'given' } }),
+  )
+
+  it('are taken from what is given, then from .env, then from their default', () => {
+    expect(loaded?.services[0]).toMatchObject({
+      user: 'given',
+      hostname: 'box',
+      labels: { a: 'hush hush', b: '' },
+    })
+  })
+
+  it('are listed with where they come from, and what looks secret is hidden', () => {
+    expect(check.variables.map(({ name, value, from }) => [name, value, from])).toEqual([
+      ['WHO', 'given', 'given'],
+      ['HOST', 'box', 'default'],
+      ['DB_PASSWORD', null, 'envFile'],
+      ['NOBODY', null, 'missing'],
+    ])
+    expect(check.variables[0]?.places).toEqual([
+      { file: 'stack.yml', line: 5, column: 14, endLine: 5, endColumn: 17 },
+    ])
+  })
+
+  it('without a value are warned of, and no warning holds a value', () => {
+    expect(problems.map((each) => [each.code, each.path])).toEqual([
+      ['compose.variableUnset', 'services.web.labels.b'],
+    ])
+    expect(JSON.stringify(check)).not.toContain('hush')
+  })
+
+  it('are not filled in from .env where that is a file like others, as for docker stack deploy', () => {
+    const given = source(
+      {
+        'stack.yml': web('    env_file: .env\n    user: "${WHO:-me}"\n'),
+        '.env': 'WHO=file\nALONE@HOME\nPW="a$$b"\n',
+      },
+      { readsDotEnv: false },
+    )
+    const { file: loaded, problems } = loadStack(given)
+    expect(loaded?.services[0]).toMatchObject({ user: 'me', environment: { WHO: 'file', PW: '"a$$b"' } })
+    expect(problems.map(({ severity, code, place }) => [severity, code, place?.file, place?.line])).toEqual([
+      ['warning', 'compose.dotEnvUnread', 'stack.yml', 6],
+      ['warning', 'compose.quotedValue', '.env', 3],
+    ])
+    // An env_file may have the second line, a file of variables not.
+    expect(codes({ ...given, readsDotEnv: true })).toContain('error compose.envLine')
+  })
+
+  it('that are empty in a service take what was given, and nothing of .env, as the CLI has none', () => {
+    const { file: loaded } = loadStack(
+      source(
+        {
+          'stack.yml': web(
+            '    env_file: a.env\n    environment: {HTTP_PROXY: "", GIVEN: "", ALONE: , OWN: ""}\n',
+          ),
+          'a.env': 'NO_PROXY=\nGIVEN2=\nALONE2\nOWN=a\n',
+          '.env': 'HTTP_PROXY=file\nNO_PROXY=file\nALONE=file\nALONE2=file\n',
+        },
+        { env: { GIVEN: 'given', GIVEN2: 'given' } },
+      ),
+    )
+    expect(loaded?.services[0]?.environment).toEqual({
+      NO_PROXY: '',
+      GIVEN2: 'given',
+      ALONE2: 'file',
+      OWN: '',
+      HTTP_PROXY: '',
+      GIVEN: 'given',
+      ALONE: 'file',
+    })
+  })
+
+  it('that stand on several lines of .env are filled in, and a key among them is not told', () => {
+    const read = (value: string) =>
+      loadStack(source({ 's.yml': web('    user: "$LOGIN"\n'), '.env': `LOGIN=${value}\n` }))
+    expect(read('"a\nb"').file?.services[0]?.user).toBe('a\nb')
+    const { variables } = read('"-----BEGIN PRIVATE KEY-----\nhush"').check
+    expect(variables).toMatchObject([{ name: 'LOGIN', from: 'envFile', value: null }])
+  })
+
+  it('that are wrong are only warned of where a good one follows, as the CLI takes them', () => {
+    const given = (test: string) =>
+      loadStack(source({ 's.yml': web(`    healthcheck: {test: "${test}"}\n`) }, { env: { A: 'x' } }))
+    const { file, problems } = given('[ $? = 2 ] && echo ${U:?need}$A')
+    expect(file?.services[0]?.healthcheck?.test).toEqual(['CMD-SHELL', '[ ? = 2 ] && echo x'])
+    expect(problems.map(({ severity, code }) => [severity, code])).toEqual([
+      ['warning', 'compose.variable'],
+      ['warning', 'compose.variableMissing'],
+    ])
+    expect(given('echo $A $?').problems.map((each) => each.severity)).toEqual(['error'])
+  })
+
+  it('are not filled into the version', () => {
+    const text = 'version: "${V:-3.8}"\nservices: {web: {image: a}}\n'
+    expect(codes(source({ 's.yml': text }))).toEqual(['error compose.version'])
+  })
+
+  it('are not filled into keys', () => {
+    const { file } = loadStack(source({ 'stack.yml': web('    labels: {$A: b}\n') }, { env: { A: 'x' } }))
+    expect(file?.services[0]?.labels).toEqual({ $A: 'b' })
+  })
+
+  it('become numbers and flags where the key wants them', () => {
+    const { file } = loadStack(
+      source(
+        { 'stack.yml': web('    tty: "${T}"\n    deploy: {replicas: "${N:-3}"}\n') },
+        { env: { T: 'on' } },
+      ),
+    )
+    expect(file?.services[0]).toMatchObject({ tty: true, deploy: { replicas: 3 } })
+  })
+})
+
+describe('files beside the stack', () => {
+  it('are found from the folder of the first compose file', () => {
+    const given = source({
+      'deploy/stack.yml': web('    env_file: ../web.env\nconfigs:\n  site: {file: ./site.conf}\n'),
+      'web.env': '# note\nA=own one\nB\nEMPTY=\n',
+      'deploy/site.conf': 'listen 80',
+    })
+    const { file, check } = loadStack({ ...given, env: { B: 'outside', EMPTY: 'filled' } })
+    expect(check.problems).toEqual([])
+    expect(file?.services[0]?.environment).toEqual({ A: 'own one', B: 'outside', EMPTY: 'filled' })
+    expect(Buffer.from(file?.configs['site']?.data ?? []).toString()).toBe('listen 80')
+  })
+
+  it('are found by their path on the machine, too', () => {
+    const { file, problems } = loadStack(
+      source(
+        {
+          'stack.yml': `${web('    env_file: $PWD/a.env\n')}secrets: {x: {file: "$PWD/x.txt"}}\n`,
+          'a.env': 'A=1\n',
+          'x.txt': 'hush',
+        },
+        { env: { PWD: '/srv/shop' } },
+      ),
+    )
+    expect(problems).toEqual([])
+    expect(file?.services[0]?.environment).toEqual({ A: '1' })
+    expect(Buffer.from(file?.secrets['x']?.data ?? []).toString()).toBe('hush')
+  })
+
+  it('name variables whose values come from outside, with their places', () => {
+    const { check } = loadStack(
+      source(
+        { 'stack.yml': web('    env_file: a.env\n    environment: [TOKEN, A=1]\n'), 'a.env': 'MODE\nB=2\n' },
+        { env: { TOKEN: 'hush' } },
+      ),
+    )
+    expect(
+      check.variables.map(({ name, from, value, places }) => [name, from, value, places[0]?.file]),
+    ).toEqual([
+      ['MODE', 'missing', null, 'a.env'],
+      ['TOKEN', 'given', null, 'stack.yml'],
+    ])
+  })
+
+  it('are named where they are missing', () => {
+    const { check } = loadStack(
+      source({ 'stack.yml': web('    env_file: [a.env]\nsecrets:\n  key: {file: key.txt}\n') }),
+    )
+    expect(check.missingFiles).toEqual([
+      { path: 'a.env', neededBy: 'services.web' },
+      { path: 'key.txt', neededBy: 'secrets.key' },
+    ])
+    expect(codes(source({ 'b.yml': web('') }, { compose: ['a.yml'] }))).toEqual(['error compose.fileMissing'])
+  })
+
+  it('of variables are refused at the line that is none', () => {
+    const { problems } = loadStack(
+      source({ 'stack.yml': web('    env_file: a.env\n'), 'a.env': 'A=1\nB C=2\n' }),
+    )
+    expect(problems.map((each) => [each.place?.file, each.place?.line, each.message])).toEqual([
+      ['a.env', 2, 'The name B C has blanks in it or after it.'],
+    ])
+  })
+
+  it('of variables keep quotes around and a comment after a value, and are warned of it there, as lists are', () => {
+    const { file, problems } = loadStack(
+      source({
+        'stack.yml': web(`    env_file: a.env\n    environment:\n      - TZ="UTC"\n      - "B=it's"\n`),
+        'a.env': "A=1\nPIN='hush'\nHOST=db  # the old one\n",
+      }),
+    )
+    expect(file?.services[0]?.environment).toEqual({
+      A: '1',
+      PIN: "'hush'",
+      HOST: 'db  # the old one',
+      TZ: '"UTC"',
+      B: "it's",
+    })
+    expect(problems.map((each) => [each.place?.file, each.place?.line, each.message])).toEqual([
+      ['a.env', 2, 'The quotes around PIN become part of its value.'],
+      ['a.env', 3, 'The comment after HOST becomes part of its value.'],
+      ['stack.yml', 7, 'The quotes around TZ become part of its value.'],
+    ])
+  })
+
+  it('hold a relative bind, which is made absolute where the folder is known, and warned of', () => {
+    const given = source(
+      { 'stack.yml': web('    volumes: ["./a:/a", "~/b:/b"]\n') },
+      { env: { PWD: '/srv/shop', HOME: '/home/reader' } },
+    )
+    expect(loadStack(given).file?.services[0]?.volumes?.map((each) => each.source)).toEqual([
+      '/srv/shop/a',
+      '/home/reader/b',
+    ])
+    expect(codes(given)).toEqual(['warning compose.relativeBind'])
+    const { env: _, ...rest } = given
+    const imported = { ...rest, env: {}, origin: { folder: '/srv/shop', home: '/home/reader' } }
+    expect(loadStack(imported)).toEqual(loadStack(given))
+    // All variables of a shell that stood elsewhere were given with them.
+    const elsewhere = loadStack({ ...imported, env: { PWD: '/builds/ci' } })
+    expect(elsewhere.file?.services[0]?.volumes?.[0]?.source).toBe('/srv/shop/a')
+  })
+
+  it('may stay away where a secret that reads one stays as it is live, and win over that where they are given', () => {
+    const files = { 'stack.yml': `${web('    secrets: [key]\n')}secrets:\n  key: {file: ./key.txt}\n` }
+    const kept = loadStack(source(files, { kept: ['key.txt'] }))
+    expect([kept.problems, kept.check.missingFiles]).toEqual([[], []])
+    expect(kept.file?.secrets['key']).toEqual({ file: './key.txt' })
+    const again = loadStack(source({ ...files, 'key.txt': 'hush' }, { kept: ['key.txt'] }))
+    expect(Buffer.from(again.file?.secrets['key']?.data ?? []).toString()).toBe('hush')
+    // Nothing else can be made of a file that is not here.
+    const config = { 'stack.yml': `${web('')}configs:\n  key: {file: ./key.txt}\n` }
+    expect(codes(source(config, { kept: ['key.txt'] }))).toEqual(['error compose.fileMissing'])
+  })
+})
+
+describe('a file for one machine', () => {
+  it.each([
+    ['of version 2', 'version: "2.4"\nservices:\n  web:\n    image: app:1\n    mem_limit: 5m\n'],
+    [
+      'with keys that only Compose knows',
+      'services:\n  web:\n    image: app:1\n    profiles: [debug, more]\n',
+    ],
+    ['that only builds', 'services:\n  web:\n    build: .\n'],
+    ['whose services wait for each other', web('    depends_on: {db: {condition: service_started}}\n')],
+  ])('does not fit a swarm, and its services are listed all the same: %s', (_, text) => {
+    const { check } = loadStack(source({ 'stack.yml': text }))
+    expect(check.fitsSwarm).toBe(false)
+    expect(check.services.map((each) => each.name)).toEqual(['web'])
+    expect(check.problems.some((each) => each.severity === 'error')).toBe(true)
+  })
+
+  it('is one that Swarm takes where nothing in it is for one machine', () => {
+    const { check } = loadStack(
+      source({ 'stack.yml': 'services:\n  web:\n    image: app:1\n    restart: always\n' }),
+    )
+    expect(check.fitsSwarm).toBe(true)
+    expect(check.problems.map((each) => each.message)).toEqual(['restart of web becomes a restart policy.'])
+  })
+
+  it('lists its profiles', () => {
+    const text = 'services:\n  a: {image: x, profiles: [debug]}\n  b: {image: x, profiles: [debug, more]}\n'
+    expect(loadStack(source({ 'stack.yml': text })).check.profiles).toEqual(['debug', 'more'])
+  })
+})
+
+describe('several files', () => {
+  const two = (first: string, second: string) =>
+    loadStack(source({ 'a.yml': first, 'b.yml': second }, { compose: ['a.yml', 'b.yml'] }))
+
+  it('must be of one version', () => {
+    const { file, problems } = two(web(''), web('').replace('3.8', '3.7'))
+    expect(file).toBeNull()
+    expect(problems.map((each) => [each.code, each.place?.file])).toEqual([
+      ['compose.versionMismatch', 'b.yml'],
+    ])
+    expect(two('version: "3"\nservices: {}\n', 'services: {}\n').problems).toEqual([])
+  })
+
+  it('keep the last port of each published number, and those that are lost are named', () => {
+    const merged = (first: string, second: string) => {
+      const { file, problems } = two(web(`    ${first}\n`), web(`    ${second}\n`))
+      return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
+    }
+    const lost = (port: string): string =>
+      `The port ${port} of web is left out: of ports with one published number, or with none, merging keeps the last.`
+    expect(merged('ports: ["53:53", "53:53/udp"]', 'hostname: h')).toEqual([[53], [lost('53:53/tcp')]])
+    expect(merged('ports: ["80:80"]', 'ports: ["80:81"]')).toEqual([[81], [lost('80:80/tcp')]])
+    expect(merged('ports: ["80", "81"]', 'hostname: h')).toEqual([[81], [lost('80/tcp')]])
+    expect(merged('ports: ["80:80"]', 'ports: ["80:80", "81:81"]')).toEqual([[80, 81], []])
+  })
+
+  it('lose options of logging where the first has none, and an empty list adds nothing', () => {
+    const { file } = two(
+      web('    logging: {driver: syslog}\n'),
+      web('    logging: {driver: syslog, options: {b: 2}}\n    dns: []\n'),
+    )
+    expect(file?.services[0]?.logging).toEqual({ driver: 'syslog' })
+    expect(file?.services[0]).not.toHaveProperty('dns')
+  })
+
+  it('are told apart in what is said of them', () => {
+    const { problems } = two(web('    a: 1\n'), web('    b: 1\n'))
+    expect(problems.map((each) => [each.place?.file, each.path])).toEqual([
+      ['a.yml', 'services.web.a'],
+      ['b.yml', 'services.web.b'],
+    ])
+  })
+})
+
+describe('YAML', () => {
+  it('is read with anchors and merge keys, own keys winning', () => {
+    const { file } = loadStack(
+      source({
+        'stack.yml': `x-a: &a {image: app:1, tty: true}\nx-b: &b {user: b, tty: false}\nservices:\n  web:\n    <<: [*a, *b]\n    image: app:2\n`,
+      }),
+    )
+    expect(file?.services[0]).toMatchObject({ image: 'app:2', tty: true, user: 'b' })
+  })
+
+  it('of several documents is read to the end of the first, with a warning', () => {
+    const given = source({ 'stack.yml': `${web('')}---\nservices: 5\n` })
+    expect(codes(given)).toEqual(['warning compose.severalDocuments'])
+    expect(loadStack(given).file?.services.length).toBe(1)
+  })
+
+  it('keys that are ignored are each named with the reason', () => {
+    const { problems, file } = loadStack(
+      source({ 'stack.yml': web('    container_name: a\n    privileged: true\n') }),
+    )
+    expect(problems.map((each) => [each.severity, each.path])).toEqual([
+      ['warning', 'services.web.container_name'],
+      ['warning', 'services.web.privileged'],
+    ])
+    expect(problems.every((each) => each.hint !== '')).toBe(true)
+    expect(file?.services[0]?.ignored).toEqual(['container_name', 'privileged'])
+  })
+
+  it('ports that two services publish are warned of', () => {
+    expect(
+      codes(source({ 's.yml': `${web('    ports: ["80:80"]\n')}  b: {image: x, ports: ["80:81"]}\n` })),
+    ).toEqual(['warning compose.duplicatePort'])
+  })
+})
+
+it('a date in no quotes gets a time, as by docker command lines from 28 on, and is warned of at its place', () => {
+  const { file, problems } = loadStack(
+    source({ 's.yml': web('    environment:\n      RELEASED: 2020-01-01\n      QUOTED: "2020-01-01"\n') }),
+  )
+  expect(file?.services[0]?.environment).toEqual({
+    RELEASED: '2020-01-01 00:00:00 +0000 UTC',
+    QUOTED: '2020-01-01',
+  })
+  expect(problems).toMatchObject([
+    {
+      severity: 'warning',
+      code: 'compose.date',
+      place: { line: 6, column: 17 },
+      hint: 'Put it into quotes.',
+    },
+  ])
+})
+
+describe('what only docker command lines before 28 take', () => {
+  it('is taken as they take it, with a warning', () => {
+    const { file, problems } = loadStack(
+      source({
+        'stack.yml': web(
+          '    read_only: yes\n    environment: {A: yes}\n    deploy: {resources: {limits: {memory: 512Mi}}}\n',
+        ),
+      }),
+    )
+    expect(file?.services[0]).toMatchObject({
+      read_only: true,
+      environment: { A: 'yes' },
+      deploy: { resources: { limits: { memory: 2 ** 29 } } },
+    })
+    expect(problems.map(({ severity, code, place }) => [severity, code, place?.line])).toEqual([
+      ['warning', 'compose.onceFlag', 5],
+      ['warning', 'compose.sizeUnit', 7],
+    ])
+  })
+})
+
+it('a no-break space in a command is told, in a label it may be meant', () => {
+  const text =
+    'services:\n  web:\n    image: web\n    command: serve\u00A0--all\n    labels: {title: "Qui\u00A0?"}\n'
+  const source = {
+    files: [{ path: 'a.yml', text, encoding: 'utf8' as const }],
+    compose: ['a.yml'],
+    env: {},
+    profiles: [],
+  }
+  expect(loadStack(source).problems.map(({ message }) => message)).toEqual([
+    'There is a no-break space in the command of web: it looks like a space, and separates no words.',
+  ])
+})

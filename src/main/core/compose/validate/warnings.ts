@@ -1,0 +1,55 @@
+// Keys that are read and then not used, each with its reason: nothing is dropped silently.
+import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
+import type { Problems } from '../load/problems.ts'
+import { at, entriesOf, type MapTree } from '../load/tree.ts'
+
+/** In a command it separates no words, and is part of a program's name or argument. */
+const noBreakSpace = /[\u00A0\u2007\u202F]/
+
+/** A no-break space looks like a space: it comes along from web pages and chats. In labels and texts it may be meant. */
+export function warnOfNoBreakSpaces(tree: MapTree, problems: Problems): void {
+  for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
+    for (const path of [['command'], ['entrypoint'], ['healthcheck', 'test']]) {
+      const found = at(value, ...path)
+      for (const leaf of found?.kind === 'list' ? found.items : [found]) {
+        if (leaf?.kind !== 'leaf' || !noBreakSpace.test(leaf.shown)) continue
+        problems.warning(
+          'noBreakSpace',
+          ['services', name, ...path],
+          leaf.span,
+          `There is a no-break space in the ${path.join('.')} of ${name}: it looks like a space, and separates no words.`,
+          'Put a plain space in its place.',
+        )
+      }
+    }
+  }
+}
+
+export function warnOfIgnored(tree: MapTree, problems: Problems): void {
+  for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
+    for (const entry of entriesOf(value)) {
+      const known = serviceKeys.find((each) => each.name === entry.key)
+      if (known === undefined || known.ignored === '' || entry.key === 'restart') continue
+      problems.warning(
+        'ignored',
+        ['services', name, entry.key],
+        entry.keySpan,
+        `${entry.key} of ${name} is ignored.`,
+        known.ignored,
+      )
+    }
+    const restart = value.kind === 'map' ? value.entries.get('restart') : undefined
+    if (restart !== undefined) {
+      const policy = at(value, 'deploy', 'restart_policy') !== undefined
+      problems.warning(
+        'ignored',
+        ['services', name, 'restart'],
+        restart.keySpan,
+        policy ? `restart of ${name} is ignored.` : `restart of ${name} becomes a restart policy.`,
+        policy
+          ? 'deploy.restart_policy is what counts.'
+          : 'Write deploy.restart_policy instead, which says more.',
+      )
+    }
+  }
+}

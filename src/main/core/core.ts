@@ -1,0 +1,82 @@
+// What every room stands on: the store, the saved connections with their links, and the live pictures.
+import type { Caller } from '../../shared/contract/index.ts'
+import type { AppDeps } from './deps.ts'
+import { openHost } from './hosts/openHost.ts'
+import type { OpenHost } from './hosts/host.ts'
+import type { LinkDeps } from './docker/linkDeps.ts'
+import { AllNodeLinks } from './nodeLinks/allNodeLinks.ts'
+import { connectNodes } from './nodeLinks/connectNodes.ts'
+import { pinnedKeys } from './ssh/pinnedKeys.ts'
+import { WorkTracker } from './jobs/runningWork.ts'
+import { openStore, type Store } from './store/store.ts'
+import { WakeWatch } from './jobs/wakeWatch.ts'
+import { Clusters, type ClusterObservers } from './state/clusters.ts'
+
+export interface Core {
+  readonly deps: AppDeps
+  /** Who asks where the program acts by itself. */
+  readonly self: Caller
+  readonly store: Store
+  readonly linkDeps: LinkDeps
+  readonly openHost: OpenHost
+  readonly clusters: Clusters
+  readonly nodeLinks: AllNodeLinks
+  readonly work: WorkTracker
+  readonly wake: WakeWatch
+}
+
+/** Errors: `store.failed`. */
+export async function openCore(
+  deps: AppDeps,
+  observers: ClusterObservers,
+): Promise<Core & { close(): Promise<unknown> }> {
+  const store = await openStore(deps)
+  const isOnline = deps.isOnline ?? (() => true)
+  const wake = new WakeWatch(isOnline, deps.log)
+  const linkDeps: LinkDeps = {
+    homeDir: deps.homeDir,
+    env: deps.env,
+    platform: deps.platform,
+    dataDir: deps.dataDir,
+    log: deps.log,
+    isOnline,
+    onResume: (listener) => wake.onResume(listener),
+    pinnedElsewhere: (host, port) =>
+      pinnedKeys(
+        store.connections.list().map(({ endpoint }) => endpoint),
+        host,
+        port,
+      ),
+    // Loaded only for those who look at the demo.
+    startDemo:
+      deps.startDemo ??
+      (async (size) => {
+        const { startDemoEngine } = await import('../../demo/engine.ts')
+        return startDemoEngine(size)
+      }),
+  }
+  const clusters = new Clusters(store, linkDeps, () => nodeLinks, observers)
+  deps.lateSecrets
+    ?.then((secrets) => store.secrets.adopt(secrets))
+    .then(() => clusters.retrySecretless())
+    .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
+  const open = openHost(linkDeps)
+  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, linkDeps })
+  const stopConnecting = connectNodes(clusters, nodeLinks)
+  return {
+    deps,
+    self: { via: deps.host, user: deps.user },
+    store,
+    linkDeps,
+    openHost: open,
+    clusters,
+    nodeLinks,
+    work: new WorkTracker(),
+    wake,
+    close: () => {
+      wake.close()
+      stopConnecting()
+      return Promise.all([nodeLinks.close(), clusters.close()])
+    },
+  }
+}

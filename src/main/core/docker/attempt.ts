@@ -1,0 +1,77 @@
+// One attempt to open something on another machine, within a time limit that stands still while the user is asked.
+import { AppError } from '../../../shared/errors.ts'
+import type { Ask, Attempt } from './linkDeps.ts'
+import { toAppError } from './toAppError.ts'
+import { lowerFirst } from '../../../shared/text/words.ts'
+
+/** A person may wait 10 s for an answer: the attempt ends a little before. */
+const attemptMs = 9000
+const tcpTimeoutMs = 6000
+
+export interface AttemptOptions {
+  readonly signal: AbortSignal
+  readonly onStep: (step: string) => void
+  readonly ask: Ask | null
+}
+
+/**
+ * Takes at most 9 s, not counting the time in which the user answers questions.
+ * @param firstStep in words, as in `Connecting to db1`
+ * @throws AppError whatever went wrong, or `timeout`; the signal's reason where the caller gave up
+ */
+export async function withinAttempt<T>(
+  firstStep: string,
+  options: AttemptOptions,
+  work: (attempt: Attempt) => Promise<T>,
+): Promise<T> {
+  let step = firstStep
+  const stopped = new AbortController()
+  const clock = attemptClock(attemptMs, () => {
+    stopped.abort(
+      new AppError('timeout', `No link within ${attemptMs / 1000} s; it was still: ${lowerFirst(step)}.`),
+    )
+  })
+  const { ask } = options
+  const attempt: Attempt = {
+    signal: AbortSignal.any([options.signal, stopped.signal]),
+    tcpTimeoutMs,
+    onStep: (next) => {
+      step = next
+      options.onStep(next)
+    },
+    unhurried: (work) => clock.pausedDuring(work),
+    ask: ask && ((question) => clock.pausedDuring(() => ask(question))),
+  }
+  attempt.onStep(step)
+  try {
+    return await work(attempt)
+  } catch (error) {
+    if (attempt.signal.aborted) throw toAppError(attempt.signal.reason, step)
+    throw toAppError(error, step)
+  } finally {
+    clock.stop()
+  }
+}
+
+/** Calls back once the time is used up; it does not run while a question is open. */
+function attemptClock(
+  ms: number,
+  onEnd: () => void,
+): { stop(): void; pausedDuring<T>(work: () => Promise<T>): Promise<T> } {
+  let left = ms
+  let started = performance.now()
+  let timer = setTimeout(onEnd, left)
+  return {
+    stop: () => clearTimeout(timer),
+    async pausedDuring(work) {
+      clearTimeout(timer)
+      left -= performance.now() - started
+      try {
+        return await work()
+      } finally {
+        started = performance.now()
+        timer = setTimeout(onEnd, Math.max(left, 1000))
+      }
+    },
+  }
+}

@@ -1,0 +1,94 @@
+// GET /system/df in the two shapes that engines answer it in.
+import { z } from 'zod'
+import { abortable } from '../../../shared/rpc/flowControl.ts'
+import { askJson } from './ask.ts'
+import type { Engine } from './engine.ts'
+import { list, parseRecord, whole } from './fields.ts'
+import { compareApi } from './negotiate.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+export type DiskUseOf = 'image' | 'container' | 'volume' | 'build-cache'
+
+const group = z.object({ Items: list(z.unknown()), TotalSize: whole }).nullish()
+const record = z.object({
+  ImageUsage: group,
+  ContainerUsage: group,
+  VolumeUsage: group,
+  BuildCacheUsage: group,
+  // Before API 1.52.
+  LayersSize: whole,
+  Images: list(z.unknown()),
+  Containers: list(z.unknown()),
+  Volumes: list(z.unknown()),
+  BuildCache: list(z.unknown()),
+})
+
+/** Sizes of volumes are counted file by file; whoever asks may give up earlier. */
+const patienceMs = 180_000
+
+export interface DiskUse {
+  /** All images together, shared layers once. */
+  readonly imageBytes: number
+  readonly images: readonly unknown[]
+  readonly containers: readonly unknown[]
+  readonly volumes: readonly unknown[]
+  readonly buildCache: readonly unknown[]
+}
+
+interface Count {
+  hasBegun: boolean
+  readonly answer: Promise<DiskUse>
+}
+/** By what is counted. An engine counts for one at a time and refuses all others. */
+const counts = new WeakMap<Engine, Map<string, Count>>()
+
+/**
+ * Whoever asks while the engine counts gets the answer of the next count, together with all others who wait: the present one may
+ * not know what has just changed.
+ * Engine 20.10 counts everything, whatever is asked for. @throws AppError as askJson
+ */
+export function diskUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortSignal): Promise<DiskUse> {
+  const own = counts.get(engine) ?? new Map<string, Count>()
+  counts.set(engine, own)
+  const key = of.toSorted().join()
+  const last = own.get(key)
+  if (last?.hasBegun === false) return abortable(last.answer, signal)
+  const begin = async (): Promise<DiskUse> => {
+    await last?.answer.catch(() => {})
+    count.hasBegun = true
+    return countedInTurn(engine, of)
+  }
+  const count: Count = { hasBegun: last === undefined, answer: Promise.resolve().then(begin) }
+  own.set(key, count)
+  const forget = (): void => void (own.get(key) === count && own.delete(key))
+  count.answer.then(forget, forget)
+  return abortable(count.answer, signal)
+}
+
+/** Waits while the engine counts something else, or for another program. */
+async function countedInTurn(engine: Engine, of: readonly DiskUseOf[]): Promise<DiskUse> {
+  const limit = AbortSignal.timeout(patienceMs)
+  for (;;) {
+    try {
+      return await countedUse(engine, of, limit)
+    } catch (error) {
+      if (limit.aborted || !/disk usage operation is already running/i.test(String(error))) throw error
+      await pause(500, limit)
+    }
+  }
+}
+
+async function countedUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortSignal): Promise<DiskUse> {
+  const speaks = (api: string): boolean => compareApi(engine.apiVersion, api) >= 0
+  const query = { ...(speaks('1.42') ? { type: of } : {}), ...(speaks('1.52') ? { verbose: true } : {}) }
+  const about = 'the disk space in use'
+  const question = { path: '/system/df', query, about, patienceMs }
+  const answer = parseRecord(record, await askJson(engine, question, signal), about)
+  return {
+    imageBytes: answer.ImageUsage?.TotalSize ?? answer.LayersSize,
+    images: answer.ImageUsage?.Items ?? answer.Images,
+    containers: answer.ContainerUsage?.Items ?? answer.Containers,
+    volumes: answer.VolumeUsage?.Items ?? answer.Volumes,
+    buildCache: answer.BuildCacheUsage?.Items ?? answer.BuildCache,
+  }
+}

@@ -1,0 +1,62 @@
+// How an endpoint reads: its address line for people, and a hop's name.
+import { assertNever } from '../../../shared/errors.ts'
+import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+
+export const usualSocket = '/var/run/docker.sock'
+
+/**
+ * One line for people, as in `ssh deploy@10.20.0.11 through bastion.ams`. Another socket than the usual one follows the host, as
+ * docker writes it.
+ */
+export function addressOf(endpoint: Endpoint): string {
+  switch (endpoint.kind) {
+    case 'local':
+      return `local ${endpoint.socket}`
+    case 'tls':
+      return `tls ${hostAndPort(endpoint.host, endpoint.port)}`
+    case 'demo':
+      return 'demo swarm on this machine'
+    case 'ssh': {
+      const through = endpoint.jump.map((hop) => hostAndPort(hop.host, hop.port, 22)).join(', ')
+      const socket = endpoint.socket === usualSocket ? '' : endpoint.socket
+      return `ssh ${hopName(endpoint)}${socket}${through && ` through ${through}`}`
+    }
+    default:
+      return assertNever(endpoint)
+  }
+}
+
+/** The engine's socket on its own machine; null where it is reached by no socket. */
+export const socketOf = (endpoint: Endpoint): string | null =>
+  endpoint.kind === 'local' || endpoint.kind === 'ssh' ? endpoint.socket : null
+
+/** `host:port`, the port left out where it is the usual one, IPv6 in brackets. */
+export function hostAndPort(host: string, port: number, usual?: number): string {
+  const bare = bareHost(host)
+  if (port === usual) return bare
+  return `${bare.includes(':') ? `[${bare}]` : bare}:${port}`
+}
+
+/** The host without the brackets of an IPv6 literal. */
+export const bareHost = (host: string): string => host.replace(/^\[(.*)\]$/, '$1')
+
+/** The parts of `[ssh://][user@]host[:port][/path]`, as ssh and docker write where to. */
+export function sshTarget(text: string): {
+  readonly host: string
+  readonly port: number | null
+  readonly user: string | null
+  readonly path: string | null
+} {
+  const [, user, host = text, port, path] =
+    /^(?:ssh:\/\/)?(?:([^@/\s]+)@)?(\[[^\]]+\]|[^:/\s]+)(?::(\d+))?(\/.*)?$/.exec(text) ?? []
+  return {
+    host: bareHost(host),
+    port: port === undefined ? null : Number(port),
+    user: user ?? null,
+    path: path === undefined || path === '/' ? null : path,
+  }
+}
+
+/** `user@host:port` of one hop, for messages. */
+export const hopName = (hop: Pick<SshHop, 'host' | 'port' | 'user'>): string =>
+  `${hop.user}@${hostAndPort(hop.host, hop.port, 22)}`

@@ -1,0 +1,176 @@
+// A program in a container that runs, without a terminal, to its end.
+import type { Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from './engine.ts'
+import { engineRequest } from './engineRequest.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+export interface ExecOptions {
+  readonly signal: AbortSignal
+  /** Left out: the container's own. `0` is root, whatever the image calls it. */
+  readonly user?: string
+  /** As in `NAME=value`, besides the container's own. */
+  readonly env?: readonly string[]
+  /** Fed to its standard input, which then ends. What this throws ends the program, and is thrown. */
+  readonly input?: AsyncIterable<Uint8Array>
+}
+
+export interface ExecResult {
+  /** null where nobody can tell. */
+  readonly code: number | null
+  readonly stdout: Buffer
+  readonly stderr: string
+}
+
+/** Errors: `engine.notFound`, `engine.conflict` where the container does not run; `terminal.noShell` where it has no such program. */
+export async function execIn(
+  engine: Engine,
+  container: string,
+  command: readonly string[],
+  options: ExecOptions,
+): Promise<ExecResult> {
+  const stdout: Buffer[] = []
+  const running = execStream(engine, container, command, options)
+  let next = await running.next()
+  while (next.done !== true) {
+    stdout.push(next.value)
+    next = await running.next()
+  }
+  return { ...next.value, stdout: Buffer.concat(stdout) }
+}
+
+/** Its output as it comes, then how it ended. Errors: as above. */
+export async function* execStream(
+  engine: Engine,
+  container: string,
+  command: readonly string[],
+  { signal, user, env, input }: ExecOptions,
+): AsyncGenerator<Buffer, Omit<ExecResult, 'stdout'>> {
+  const about = 'container'
+  const exec = engine.docker.getExec(
+    idIn(
+      await engineRequest(
+        engine,
+        {
+          method: 'POST',
+          path: `/containers/${encodeURIComponent(container)}/exec`,
+          body: {
+            AttachStdout: true,
+            AttachStderr: true,
+            Cmd: command,
+            ...(user === undefined ? {} : { User: user }),
+            ...(env === undefined ? {} : { Env: env }),
+            ...(input === undefined ? {} : { AttachStdin: true }),
+          },
+          about,
+        },
+        signal,
+      ),
+    ),
+  )
+  const stream = await exec.start({
+    abortSignal: signal,
+    ...(input === undefined ? {} : { hijack: true, stdin: true }),
+  })
+  if (input !== undefined) void feed(stream, input, signal)
+  let stderr = ''
+  /** What may be the engine's word that there is no such program: it comes as the output of one. */
+  let refusal: Buffer | null = null
+  let isFirst = true
+  try {
+    for await (const { isError, bytes } of demultiplexed(stream)) {
+      if (isError) {
+        if (stderr.length < mostSaid) stderr += bytes.toString('utf8')
+        continue
+      }
+      if (isFirst && bytes.subarray(0, notStarted.length).toString('latin1') === notStarted) refusal = bytes
+      else {
+        if (refusal !== null) yield refusal
+        refusal = null
+        yield bytes
+      }
+      isFirst = false
+    }
+  } finally {
+    stream.destroy()
+  }
+  const code = await exitCode(engine, exec.id, signal)
+  if ((code === 126 || code === 127) && (refusal !== null || stderr.startsWith(notStarted)))
+    throw new AppError('terminal.noShell', `The image has no ${command[0] ?? 'such program'}.`)
+  if (refusal !== null) yield refusal
+  return { code, stderr }
+}
+
+/** Never rejects: an error of the input goes to whoever reads the program's output. */
+async function feed(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+  const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
+  // Once it is hijacked, the request's own signal no longer ends it.
+  signal.addEventListener('abort', stop, { once: true })
+  let goOn = (): void => {}
+  stream.on('drain', () => goOn())
+  stream.once('close', () => {
+    signal.removeEventListener('abort', stop)
+    goOn()
+  })
+  try {
+    for await (const piece of input) {
+      // A program that ends early says why in its output.
+      if (!stream.writable) return
+      if (stream.write(piece)) continue
+      await new Promise<void>((resolve) => (goOn = resolve))
+    }
+    stream.end()
+  } catch (error) {
+    stream.destroy(error instanceof Error ? error : new Error(String(error)))
+  }
+}
+
+const notStarted = 'OCI runtime exec failed'
+
+const mostSaid = 4000
+
+const idIn = (answer: unknown): string =>
+  typeof answer === 'object' && answer !== null && 'Id' in answer ? String(answer.Id) : ''
+
+/** The engine closes the output a moment before it knows how the program ended. */
+async function exitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
+  for (let tries = 0; tries < 20; tries += 1) {
+    const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this program' } as const
+    const said = await engineRequest(engine, request, signal)
+    if (typeof said !== 'object' || said === null) return null
+    if (!('Running' in said && said.Running === true))
+      return 'ExitCode' in said && typeof said.ExitCode === 'number' ? said.ExitCode : null
+    await pause(50, signal)
+  }
+  return null
+}
+
+interface Piece {
+  readonly isError: boolean
+  readonly bytes: Buffer
+}
+
+/** Each frame has a head of 8 bytes with its stream and length. */
+export async function* demultiplexed(stream: AsyncIterable<unknown>): AsyncGenerator<Piece> {
+  let waiting: Buffer = Buffer.alloc(0)
+  /** Bytes that the present frame still has. */
+  let left = 0
+  let isError = false
+  for await (const chunk of stream) {
+    if (!Buffer.isBuffer(chunk)) continue
+    waiting = waiting.length === 0 ? chunk : Buffer.concat([waiting, chunk])
+    while (waiting.length > 0) {
+      if (left === 0) {
+        if (waiting.length < 8) break
+        isError = waiting[0] === 2
+        left = waiting.readUInt32BE(4)
+        waiting = waiting.subarray(8)
+        continue
+      }
+      const bytes = waiting.subarray(0, left)
+      left -= bytes.length
+      waiting = waiting.subarray(bytes.length)
+      yield { isError, bytes }
+    }
+  }
+}

@@ -1,0 +1,229 @@
+// Making, joining and leaving a swarm: what is sent, and what the engine's refusals mean.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from './engine.ts'
+import {
+  standInEngine,
+  type Answer,
+  type EngineStandIn,
+  type Recorded,
+} from '../../../testing/docker/engineStandIn.ts'
+import { FakeMachines } from '../../../testing/state/fakeMachines.ts'
+import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readStanding } from './membership.ts'
+
+const { signal } = new AbortController()
+const token = 'SWMTKN-1-aaa-bbb'
+
+describe('on an engine', () => {
+  let machines: FakeMachines
+  const engineOf = (name: string): Promise<Engine> => machines.host(name).engine(signal)
+  beforeEach(async () => {
+    machines = await FakeMachines.of(2)
+  })
+  afterEach(() => machines.close())
+
+  it('a swarm is made, joined with its token, and left again', async () => {
+    const [one, two] = await Promise.all([engineOf('m1'), engineOf('m2')])
+    const first = await initSwarm(one, { advertiseAddr: '10.0.0.1', labels: { made: 'here' } }, signal)
+    expect(await readStanding(one, signal)).toMatchObject({
+      state: 'active',
+      manager: true,
+      nodeId: first,
+      swarmLabels: { made: 'here' },
+    })
+    const joinToken = await readJoinToken(one, 'worker', signal)
+    const nodeId = await joinSwarm(
+      two,
+      { remoteAddrs: ['10.0.0.1:2377'], joinToken, advertiseAddr: '10.0.0.2' },
+      signal,
+    )
+    expect(await readStanding(two, signal)).toMatchObject({
+      nodeId,
+      manager: false,
+      swarmId: null,
+      managers: [{ nodeId: first, address: '10.0.0.1:2377' }],
+    })
+    await leaveSwarm(two, { force: false }, signal)
+    expect(await readStanding(two, signal)).toMatchObject({ state: 'inactive', nodeId: null })
+    await leaveSwarm(two, { force: false }, signal)
+  })
+
+  it('a machine in a swarm neither makes nor joins another', async () => {
+    const one = await engineOf('m1')
+    await initSwarm(one, { advertiseAddr: '10.0.0.1' }, signal)
+    await expect(initSwarm(one, { advertiseAddr: '10.0.0.1' }, signal)).rejects.toMatchObject({
+      code: 'swarm.already',
+    })
+    await expect(joinSwarm(one, { remoteAddrs: ['x'], joinToken: token }, signal)).rejects.toMatchObject({
+      code: 'swarm.already',
+    })
+  })
+
+  it('a join that the engine goes on with ends with the error it ends in, or with the time', async () => {
+    const two = await engineOf('m2')
+    const options = { remoteAddrs: ['10.0.0.99:2377'], joinToken: token, limitMs: 700 }
+    machines.meddle = (request) => {
+      const machine = machines.machine('m2')
+      if (request === 'm2 GET /info' && machine.state === 'pending') machine.state = 'error'
+    }
+    await expect(joinSwarm(two, options, signal)).rejects.toMatchObject({
+      code: 'engine.failed',
+      message: 'Joining the swarm: half way.',
+    })
+    machines.meddle = () => {}
+    await leaveSwarm(two, { force: true }, signal)
+    await expect(joinSwarm(two, options, signal)).rejects.toMatchObject({ code: 'timeout' })
+    expect((await readStanding(two, signal)).state).toBe('pending')
+  })
+})
+
+describe('what is sent', () => {
+  let stand: EngineStandIn
+  const active = { Swarm: { NodeID: 'n1', LocalNodeState: 'active' } }
+  const open = async (answer: (request: Recorded) => Answer | undefined): Promise<void> => {
+    stand = await standInEngine((request) => (request.path === '/info' ? { body: active } : answer(request)))
+  }
+  const refuse = (message: string) => open(() => ({ status: 503, body: { message } }))
+  afterEach(() => stand.close())
+
+  it('is what the docker command line would send', async () => {
+    await open(({ path }) => ({ body: path === '/swarm/init' ? 'n1' : '' }))
+    await initSwarm(
+      stand.engine,
+      {
+        advertiseAddr: '10.0.0.1',
+        defaultAddrPool: ['10.20.0.0/16'],
+        subnetSize: 26,
+        dataPathPort: 5789,
+        autolock: true,
+      },
+      signal,
+    )
+    await joinSwarm(
+      stand.engine,
+      { remoteAddrs: ['10.0.0.1:2377'], joinToken: token, advertiseAddr: '10.0.0.2' },
+      signal,
+    )
+    await leaveSwarm(stand.engine, { force: true }, signal)
+    const sent = stand.requests.filter(({ method }) => method === 'POST')
+    const bodyOf = ({ path, body }: Recorded): unknown => (path === '/swarm/leave' ? 'none is read' : body)
+    expect(sent.map((each) => [each.path, each.query.toString(), bodyOf(each)])).toEqual([
+      [
+        '/swarm/init',
+        '',
+        {
+          ListenAddr: '0.0.0.0:2377',
+          AdvertiseAddr: '10.0.0.1',
+          DataPathAddr: '',
+          DataPathPort: 5789,
+          DefaultAddrPool: ['10.20.0.0/16'],
+          SubnetSize: 26,
+          ForceNewCluster: false,
+          Availability: 'active',
+          AutoLockManagers: true,
+          Spec: { EncryptionConfig: { AutoLockManagers: true } },
+        },
+      ],
+      [
+        '/swarm/join',
+        '',
+        {
+          ListenAddr: '0.0.0.0:2377',
+          AdvertiseAddr: '10.0.0.2',
+          DataPathAddr: '',
+          RemoteAddrs: ['10.0.0.1:2377'],
+          JoinToken: token,
+          Availability: 'active',
+        },
+      ],
+      ['/swarm/leave', 'force=1', 'none is read'],
+    ])
+  })
+
+  it.each([
+    [
+      'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster',
+      'swarm.tokenRefused',
+    ],
+    ['invalid join token', 'swarm.tokenRefused'],
+    ['remote CA does not match fingerprint. Expected: 9556fe7dcf56', 'swarm.tokenRefused'],
+    [
+      'rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp 10.0.0.9:2377: connect: connection refused"',
+      'docker.unreachable',
+    ],
+    [
+      "manager stopped: can't initialize raft node: rpc error: code = Unknown desc = could not connect to prospective new cluster member using its advertised address: context deadline exceeded",
+      'docker.unreachable',
+    ],
+    [
+      'error while validating Root CA Certificate: x509: certificate has expired or is not yet valid: current time 2026-01-01T00:00:00Z is before 2026-02-01T00:00:00Z',
+      'engine.failed',
+    ],
+    ['--live-restore daemon configuration is incompatible with swarm mode', 'engine.invalid'],
+    ['--firewall-backend=nftables is incompatible with swarm mode', 'engine.invalid'],
+    ['rpc error: code = DeadlineExceeded desc = context deadline exceeded', 'docker.unreachable'],
+    ['disk on fire', 'engine.failed'],
+  ])('a join refused with “%s” is %s, and no token is said', async (message, code) => {
+    await refuse(message)
+    const failure: unknown = await joinSwarm(
+      stand.engine,
+      { remoteAddrs: ['10.0.0.9:2377'], joinToken: token },
+      signal,
+    ).catch((error: unknown) => error)
+    expect(failure).toMatchObject({ code })
+    expect(JSON.stringify(failure)).not.toContain(token)
+  })
+
+  it('no token and no key that an engine repeats is in what is said of it, nor in its cause', async () => {
+    const key = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
+    const words = `cannot use ${token} or ${key}`
+    const options = { remoteAddrs: ['10.0.0.9:2377'], joinToken: token, limitMs: 1 }
+    const attempts = [
+      () => initSwarm(stand.engine, { advertiseAddr: '10.0.0.1' }, signal),
+      () => joinSwarm(stand.engine, options, signal),
+      () => leaveSwarm(stand.engine, { force: false }, signal),
+    ]
+    const said: string[] = []
+    const refused = async (attempt: () => Promise<unknown>): Promise<void> => {
+      const error: unknown = await attempt().catch((failure: unknown) => failure)
+      if (!(error instanceof AppError)) throw new Error('it was not refused')
+      said.push(`${JSON.stringify(error.toData())} ${String(error.cause)}`)
+    }
+    for (const message of [words, `invalid join token: ${words}`, `last manager: ${words}`]) {
+      await refuse(message)
+      for (const attempt of attempts) await refused(attempt)
+      await stand.close()
+    }
+    for (const LocalNodeState of ['error', 'pending']) {
+      stand = await standInEngine(({ path }) => ({
+        body: path === '/info' ? { Swarm: { LocalNodeState, Error: words } } : '',
+      }))
+      await refused(() => joinSwarm(stand.engine, options, signal))
+      if (LocalNodeState === 'error') await stand.close()
+    }
+    expect(said.join()).toContain('cannot use SWMTKN-1-… or SWMKEY-1-…')
+    for (const text of said) {
+      expect(text).not.toContain(token)
+      expect(text).not.toContain(key)
+    }
+  })
+
+  it.each([
+    [
+      'You are attempting to leave the swarm on a node that is participating as a manager. Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message.',
+      'swarm.lastManager',
+      'This is the last manager: with it the swarm ends.',
+    ],
+    [
+      'You are attempting to leave the swarm on a node that is participating as a manager. Removing this node leaves 1 managers out of 2. Without a Raft quorum your swarm will be inaccessible. The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to suppress this message.',
+      'swarm.quorumAtRisk',
+      'Without it 1 of 2 managers are left: no majority.',
+    ],
+  ])('leaving refused with “%s” is %s', async (message, code, said) => {
+    await refuse(message)
+    await expect(leaveSwarm(stand.engine, { force: false }, signal)).rejects.toMatchObject({
+      code,
+      message: said,
+    })
+  })
+})

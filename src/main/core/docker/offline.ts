@@ -1,0 +1,33 @@
+// Attributes a failed connection to this computer being offline. Only failures are relabeled, so a wrong offline signal never
+// hides a cluster that answers.
+import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import type { Endpoint } from '../../../shared/model/connection.ts'
+import { bareHost } from './endpoint.ts'
+
+const NETWORK_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'ssh.unreachable',
+  'ssh.jumpFailed',
+  'docker.unreachable',
+  'link.lost',
+  'timeout',
+])
+
+const LOOPBACK = /^(?:(?:.+\.)?localhost|127(?:\.\d+){3}|::1)$/i
+
+function needsNetwork(endpoint: Endpoint): boolean {
+  if (endpoint.kind === 'local' || endpoint.kind === 'demo') return false
+  const firstHop = endpoint.kind === 'ssh' ? (endpoint.jump[0] ?? endpoint) : endpoint
+  return !LOOPBACK.test(bareHost(firstHop.host))
+}
+
+/** Call while the computer is offline. Returns other errors unchanged. `isOffline` recognizes the result. */
+export function attributeToOffline(error: AppError, endpoint: Endpoint): AppError {
+  // A host that refuses a connection is reachable.
+  const isNetworkError = NETWORK_ERRORS.has(error.code) && error.details?.['reason'] !== 'refused'
+  if (!isNetworkError || !needsNetwork(endpoint)) return error
+  return new AppError(error.code, `This computer is offline. ${error.message}`, {
+    hint: 'Check the network connection. Swarmdeck reconnects automatically.',
+    details: { ...error.details, offline: true },
+    cause: error,
+  })
+}

@@ -1,0 +1,96 @@
+// What becomes of a question on a connection that the engine has closed meanwhile.
+import { connect, createServer, type Socket } from 'node:net'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import Dockerode from 'dockerode'
+import { afterEach, expect, it } from 'vitest'
+import { toSocketPath } from '../../../shared/text/localPath.ts'
+import { dockerOver } from './dockerClient.ts'
+import { LinkAgent } from './linkAgent.ts'
+import { engineRequest } from './engineRequest.ts'
+import { askJson } from './ask.ts'
+
+const closing: (() => void)[] = []
+afterEach(() => {
+  for (const close of closing.splice(0)) close()
+})
+const signal = new AbortController().signal
+
+/** An engine that hangs up on the first `breaks` requests and answers the others. */
+async function hangingUp(breaks: number) {
+  const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
+  const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
+  let asked = 0
+  const sockets = new Set<Socket>()
+  const server = createServer((socket) => {
+    sockets.add(socket)
+    socket.on('error', () => {})
+    socket.on('data', () => {
+      asked += 1
+      if (asked <= breaks) socket.destroy()
+      else socket.end('HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n[]')
+    })
+  })
+  await new Promise<void>((resolve) => {
+    server.listen(socketPath, resolve)
+  })
+  closing.push(() => {
+    for (const socket of sockets) socket.destroy()
+    server.close()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  const engine = { docker: new Dockerode({ socketPath }), apiVersion: '1.45', engineVersion: '26.1' }
+  return { engine, asked: () => asked }
+}
+
+it('a question is asked once more, and no more often', async () => {
+  const once = await hangingUp(1)
+  expect(await askJson(once.engine, { path: '/nodes', about: 'the nodes' }, signal)).toEqual([])
+  const always = await hangingUp(9)
+  await expect(askJson(always.engine, { path: '/nodes', about: 'the nodes' }, signal)).rejects.toMatchObject({
+    code: 'link.lost',
+  })
+  expect([once.asked(), always.asked()]).toEqual([2, 2])
+})
+
+it('an engine that was started again is asked anew, however many connections were kept', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
+  const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
+  let isRestarted = false
+  const all: Socket[] = []
+  const server = createServer((socket) => {
+    const isOld = !isRestarted
+    all.push(socket)
+    socket.on('error', () => {})
+    socket.on('data', () => {
+      if (isOld && isRestarted) socket.destroy()
+      else socket.write('HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n[]')
+    })
+  })
+  await new Promise<void>((resolve) => {
+    server.listen(socketPath, resolve)
+  })
+  const agent = new LinkAgent(() => connect(socketPath))
+  closing.push(() => {
+    agent.destroy()
+    for (const socket of all) socket.destroy()
+    server.close()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  const engine = { docker: dockerOver(agent, '1.45'), apiVersion: '1.45', engineVersion: '26.1' }
+  const ask = () => askJson(engine, { path: '/nodes', about: 'the nodes' }, signal)
+  await Promise.all([ask(), ask(), ask(), ask()])
+  expect(all).toHaveLength(4)
+  isRestarted = true
+  expect(await ask()).toEqual([])
+  expect(all).toHaveLength(5)
+})
+
+it('a change is not made twice', async () => {
+  const { engine, asked } = await hangingUp(1)
+  const change = { method: 'POST', path: '/services/web/update', about: 'service web' } as const
+  await expect(engineRequest(engine, change, signal)).rejects.toMatchObject({ code: 'link.lost' })
+  expect(await engineRequest(engine, { ...change, method: 'GET' }, signal)).toEqual([])
+  expect(asked()).toBe(2)
+})

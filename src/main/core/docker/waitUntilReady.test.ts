@@ -1,0 +1,90 @@
+// Which links are waited for, with a clock of the test's own.
+import Dockerode from 'dockerode'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { LinkState } from '../../../shared/model/connection.ts'
+import type { Engine } from './engine.ts'
+import { waitUntilReady } from './waitUntilReady.ts'
+
+/** Never asked anything here. */
+const engine: Engine = { docker: new Dockerode(), apiVersion: '1.51', engineVersion: '28.5.1' }
+const never = new AbortController().signal
+const lost = new AppError('link.lost', 'The link to node1 is lost.')
+
+beforeEach(() => void vi.useFakeTimers())
+afterEach(() => void vi.useRealTimers())
+
+/** A link that is what the test says it is. */
+function link(state: LinkState) {
+  const listeners = new Set<(state: LinkState) => void>()
+  return {
+    state,
+    onState: (listener: (state: LinkState) => void) => {
+      listeners.add(listener)
+      return () => void listeners.delete(listener)
+    },
+    connect: vi.fn(),
+    engine() {
+      if (this.state.state === 'connected') return engine
+      throw lost
+    },
+    become(next: LinkState) {
+      this.state = next
+      for (const listener of listeners) listener(next)
+    },
+    listeners,
+  }
+}
+const ago = (ms: number): string => new Date(Date.now() - ms).toISOString()
+const connected = (): LinkState => ({
+  state: 'connected',
+  since: ago(0),
+  via: 'ssh-stream',
+  latencyMs: null,
+  engineVersion: '28.5.1',
+  apiVersion: '1.51',
+})
+const reconnecting = (since: string, attempt = 1): LinkState => ({
+  state: 'reconnecting',
+  since,
+  lastLiveAt: since,
+  attempt,
+  nextTryAt: null,
+  error: lost.toData(),
+})
+
+it('whoever asks just after an engine was restarted gets it, not an error', async () => {
+  const here = link(reconnecting(ago(200)))
+  const asked = waitUntilReady(here, never)
+  await vi.advanceTimersByTimeAsync(1500)
+  here.become(reconnecting(here.state.state === 'reconnecting' ? here.state.since : '', 2))
+  await vi.advanceTimersByTimeAsync(1500)
+  here.become(connected())
+  expect(await asked).toBe(engine)
+  expect(here.listeners.size).toBe(0)
+})
+
+it('a link that stays away is refused five seconds after its loss, whenever it was asked', async () => {
+  const here = link(reconnecting(ago(3000)))
+  const asked = expect(waitUntilReady(here, never)).rejects.toBe(lost)
+  await vi.advanceTimersByTimeAsync(1900)
+  expect(here.listeners.size).toBe(1)
+  await vi.advanceTimersByTimeAsync(200)
+  await asked
+  expect(here.listeners.size).toBe(0)
+})
+
+it('a link that has been away for longer is refused at once', async () => {
+  const here = link(reconnecting(ago(60_000)))
+  await expect(waitUntilReady(here, never)).rejects.toBe(lost)
+  expect(here.connect).not.toHaveBeenCalled()
+})
+
+it('whoever no longer wants it is not kept waiting', async () => {
+  const here = link(reconnecting(ago(0)))
+  const gone = new AbortController()
+  const asked = expect(waitUntilReady(here, gone.signal)).rejects.toMatchObject({ code: 'cancelled' })
+  gone.abort()
+  await asked
+  expect(vi.getTimerCount()).toBe(0)
+})

@@ -1,0 +1,75 @@
+// Waits for a connection's engine, for callers that ask once and want an answer or a reason.
+import { AppError } from '../../../shared/errors.ts'
+import type { LinkState } from '../../../shared/model/connection.ts'
+import type { Engine } from './engine.ts'
+import { toAppError } from './toAppError.ts'
+
+interface Waitable {
+  readonly state: LinkState
+  onState(listener: (state: LinkState) => void): () => void
+  connect(): void
+  engine(): Engine
+}
+
+/**
+ * How long after its loss a link is waited for; milliseconds. An engine that was only restarted is back by then, and whoever
+ * asked for something in that moment gets it instead of an error.
+ */
+const graceMs = 5000
+
+/** @throws AppError as EngineConnection.ready */
+export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitMs = 10_000): Promise<Engine> {
+  return new Promise((resolve, reject) => {
+    const end = (): void => {
+      clearTimeout(timer)
+      clearTimeout(grace)
+      stopListening()
+      signal.removeEventListener('abort', onAbort)
+    }
+    const settle = (state: LinkState): void => {
+      if (state.state !== 'connected' && state.state !== 'failed' && state.state !== 'reconnecting') return
+      if (state.state === 'reconnecting') {
+        const left = Date.parse(state.since) + graceMs - Date.now()
+        if (left > 0) {
+          clearTimeout(grace)
+          grace = setTimeout(() => settle(connection.state), left)
+          return
+        }
+      }
+      end()
+      if (state.state === 'failed') return reject(AppError.fromData(state.error))
+      try {
+        resolve(connection.engine()) // says link.lost while it reconnects
+      } catch (error) {
+        reject(toAppError(error, 'Connecting'))
+      }
+    }
+    const onAbort = (): void => {
+      end()
+      reject(toAppError(signal.reason, 'Connecting'))
+    }
+    const timer = setTimeout(() => {
+      end()
+      reject(
+        connection.state.state === 'asking'
+          ? new AppError(
+              'connection.notConnected',
+              'The server asks a question that has not been answered yet.',
+              {
+                hint: 'Answer the question of the server on the screen.',
+              },
+            )
+          : new AppError('timeout', `No link within ${limitMs / 1000} s.`),
+      )
+    }, limitMs)
+    let grace: NodeJS.Timeout | undefined
+    let stopListening = (): void => {}
+    signal.addEventListener('abort', onAbort, { once: true })
+    if (signal.aborted) return onAbort()
+    const { state } = connection.state
+    if (state === 'connected') return settle(connection.state)
+    stopListening = connection.onState(settle)
+    if (state === 'reconnecting') settle(connection.state)
+    if (state === 'idle' || state === 'failed') connection.connect()
+  })
+}

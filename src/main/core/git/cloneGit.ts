@@ -1,0 +1,481 @@
+// Git repositories, reached with this machine's git: cloned for the moment into a private folder that is always removed, or only
+// asked for their newest commit.
+import { existsSync } from 'node:fs'
+import { mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { basename, join, resolve } from 'node:path'
+import { AppError } from '../../../shared/errors.ts'
+import { mostCommits, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { isInsideFolder } from '../platform/paths.ts'
+import { isProgramMissing, runProcess } from '../platform/processes.ts'
+import { completeClone } from './completeClone.ts'
+import { checkedAddress, gitServerOf, isLocalRepository, shown } from './gitAddress.ts'
+import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
+
+export interface GitPlace {
+  readonly url: string
+  /** Branch, tag, commit (also a short one) or the ref of a pull request; empty for what the repository checks out by itself. */
+  readonly ref: string
+  /** A folder or file in it; empty for its root. */
+  readonly path: string
+  /** With its submodules, and the files that it keeps in Git LFS. */
+  readonly whole?: boolean
+}
+
+export interface GitDeps {
+  readonly env: Readonly<Record<string, string | undefined>>
+  /** The login that is kept for a Git server, as in `https://github.com`: `USER:TOKEN`; null where there is none. */
+  readonly gitLogin?: (origin: string) => string | null
+  /** For the API of a Git server; see `AppDeps.fetch`. */
+  readonly fetch?: typeof fetch
+}
+
+/** As in `refs/pull/12/head`: `git clone` does not take it. */
+const isOfPullRequest = (ref: string): boolean => /^refs\/(?:pull|merge-requests)\/\d+\/head$/.test(ref)
+
+/** A clone takes no longer; milliseconds. */
+const limitMs = 120_000
+const askMs = 30_000
+
+/**
+ * Clones `place` (one commit deep, save for a short commit; a folder without Git as it is now), gives `then` its path in the
+ * clone and a git that works there, and removes the clone whatever happens. Asks nobody for a password: the machine's own SSH
+ * agent, keys and credential helpers apply.
+ * Errors: `git.missing`, `git.failed` (also where the address is of a kind that may run programs), `input.invalid` for a
+ * path that is not in it.
+ */
+export async function withClone<T>(
+  place: GitPlace,
+  deps: GitDeps,
+  signal: AbortSignal,
+  then: (path: string, root: string, git: Git, index: GitIndex) => Promise<T>,
+): Promise<T> {
+  const given = checkedAddress(place.url)
+  checkedRef(place.ref)
+  const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
+  try {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(limitMs)])
+    const clone = join(folder, 'clone')
+    // What is in Git LFS is fetched later, or not at all.
+    const env: Run['env'] = place.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
+    const run = { folder, deps, limit, signal, url: given, what: 'cloned', limitMs, env } as const
+    const git = (...words: string[]) => runGit(words, run)
+    const isPlain = await isPlainFolder(given)
+    const url = isPlain ? await committed(given, folder, git) : given
+    if (/^[0-9a-f]{40}$/.test(place.ref) || isOfPullRequest(place.ref)) {
+      await git('init', '-q', '--', clone)
+      await git('-C', clone, 'fetch', '-q', '--depth', '1', '--', url, place.ref)
+      await git('-C', clone, 'checkout', '-q', 'FETCH_HEAD', '--')
+    } else {
+      const branch = place.ref === '' ? [] : ['--branch', place.ref]
+      try {
+        await git('clone', '-q', '--depth', '1', '--single-branch', '--no-tags', ...branch, '--', url, clone)
+      } catch (error) {
+        if (limit.aborted || !/^[0-9a-f]{4,39}$/i.test(place.ref)) throw error
+        // No server looks up the beginning of a commit's name: that takes the whole history, though without its files.
+        await git('clone', '-q', '--filter=blob:none', '--no-checkout', '--', url, clone)
+        await git('-C', clone, 'checkout', '-q', place.ref, '--')
+      }
+    }
+    const root = await realpath(clone)
+    const inClone: Git = (words, more) => runGit(['-C', clone, ...words], { ...run, ...more })
+    const submodules = place.whole === true ? await completeClone(root, given, inClone) : []
+    const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
+    const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
+    const wanted = await resolveLinks(resolve(root, place.path), index)
+    if (wanted === null || !isInsideFolder(root, wanted))
+      throw new AppError('input.invalid', `There is no ${place.path} in ${shown(given)}.`, {
+        hint: 'Check the branch and the path. The files may have been moved.',
+        field: 'path',
+      })
+    return await then(wanted, root, inClone, index)
+  } finally {
+    await removeClone(folder)
+  }
+}
+
+/** On Windows, a virus scanner may briefly lock new files. */
+const removeClone = (folder: string): Promise<void> =>
+  rm(folder, { recursive: true, force: true, maxRetries: 5 })
+
+/** A folder of this machine that is no repository. */
+const isPlainFolder = async (url: string): Promise<boolean> =>
+  isLocalRepository(url) &&
+  (await stat(url).then(
+    (found) => found.isDirectory(),
+    () => false,
+  )) &&
+  !existsSync(join(url, '.git')) &&
+  !existsSync(join(url, 'HEAD'))
+
+/**
+ * Makes a repository beside a plain folder, with the folder as it is now, save for what its .gitignore names. The same files
+ * give the same commit. @returns its path
+ */
+async function committed(
+  folder: string,
+  beside: string,
+  git: (...words: string[]) => Promise<string>,
+): Promise<string> {
+  const repository = join(beside, 'folder')
+  const ignored = join(beside, 'ignored')
+  await writeFile(ignored, 'node_modules/\n.venv/\n__pycache__/\n')
+  await git('init', '-q', '--bare', '--', repository)
+  const on = ['--git-dir', repository, '--work-tree', folder, '-c', `core.excludesFile=${ignored}`]
+  await git(...on, '-C', folder, 'add', '--all', '.')
+  const tree = (await git('--git-dir', repository, 'write-tree')).trim()
+  const who = ['-c', 'user.name=Swarmdeck', '-c', 'user.email=swarmdeck@localhost']
+  const message = ['-m', `${basename(folder)} as it is`]
+  const commit = (await git('--git-dir', repository, ...who, 'commit-tree', ...message, tree)).trim()
+  await git('--git-dir', repository, 'update-ref', 'HEAD', commit)
+  return repository
+}
+
+/**
+ * The newest commit of a branch, the one that a tag names, or that of the default branch; clones nothing.
+ * Errors: as `withClone`; `git.failed`, too, where the repository has no such branch or tag.
+ */
+export async function newestCommit(
+  { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<string> {
+  if (/^[0-9a-f]{40}$/.test(ref)) return ref
+  const url = checkedAddress(given)
+  checkedRef(ref)
+  await refusePlainFolder(url)
+  // As `git clone --branch` looks for it; an annotated tag has its commit behind `^{}`.
+  const names =
+    ref === '' || isOfPullRequest(ref)
+      ? [ref || 'HEAD']
+      : [`refs/heads/${ref}`, `refs/tags/${ref}^{}`, `refs/tags/${ref}`]
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
+  const answer = await runGit(['ls-remote', '--', url, ...names], {
+    folder: tmpdir(),
+    deps,
+    limit,
+    signal,
+    url,
+    what: 'read',
+    limitMs: askMs,
+  })
+  const found = new Map(
+    answer.split('\n').map((line): [string, string] => {
+      const [commit = '', name = ''] = line.split('\t')
+      return [name, commit]
+    }),
+  )
+  const commit = names.map((name) => found.get(name)).find((each) => each !== undefined)
+  if (commit === undefined)
+    throw new AppError('git.failed', `${shown(url)} has no branch or tag ${ref || 'HEAD'}.`, { field: 'ref' })
+  return commit
+}
+
+async function refusePlainFolder(url: string): Promise<void> {
+  if (!(await isPlainFolder(url))) return
+  throw new AppError('git.failed', `${url} is a folder without Git: it has no commits to look up.`, {
+    hint: 'Deploy it again when it has changed.',
+  })
+}
+
+/** `more.env` comes on top of what git gets anyway. @returns what it printed */
+export type Git = (
+  words: readonly string[],
+  more?: Partial<Pick<Run, 'env' | 'what' | 'url' | 'fullOutput'>>,
+) => Promise<string>
+
+interface Part {
+  /** Commits, the newest ones. */
+  readonly depth: number
+  /** What stays where it is, as far as the server can leave it out. */
+  readonly filter: 'blob:none' | 'tree:0'
+}
+
+/**
+ * Gives `then` a repository without a work tree that holds the newest commits of a branch or tag, and removes it whatever
+ * happens. Errors: as `withClone`.
+ */
+export async function withHistory<T>(
+  { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
+  { depth, filter }: Part,
+  deps: GitDeps,
+  signal: AbortSignal,
+  then: (git: Git, folder: string) => Promise<T>,
+): Promise<T> {
+  const url = checkedAddress(given)
+  checkedRef(ref)
+  await refusePlainFolder(url)
+  const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
+  const git: Git = (words, more) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
+    return runGit(words, { folder, deps, limit, signal, url, what: 'read', limitMs: askMs, ...more })
+  }
+  try {
+    const history = ['--bare', '--no-local', '--depth', String(depth), `--filter=${filter}`]
+    const branch = ref === '' ? [] : ['--branch', ref]
+    if (isOfPullRequest(ref)) {
+      await git(['init', '-q', '--bare', '--', 'log'])
+      await git(['-C', 'log', 'fetch', '-q', '--no-tags', '--depth', String(depth), '--', url, ref])
+      await git(['-C', 'log', 'update-ref', 'HEAD', 'FETCH_HEAD'])
+    } else await git(['clone', '-q', ...history, '--single-branch', '--no-tags', ...branch, '--', url, 'log'])
+    return await then((words, more) => git(['-C', 'log', ...words], more), folder)
+  } finally {
+    await removeClone(folder)
+  }
+}
+
+/** The newest commits of a branch or tag, newest first. Errors: as `withClone`. */
+export const newestCommits = (
+  place: Pick<GitPlace, 'url' | 'ref'>,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit[]> =>
+  withHistory(place, { depth: mostCommits, filter: 'tree:0' }, deps, signal, async (git) =>
+    loggedBy(await git(['log', logFormat])),
+  )
+
+const logFormat = '--format=%H%x00%an%x00%cI%x00%s'
+
+const loggedBy = (printed: string): RepositoryCommit[] =>
+  printed
+    .split('\n')
+    .filter((line) => line !== '')
+    .map((line) => {
+      const [commit = '', by = '', at = '', subject = ''] = line.split('\0')
+      return { commit, by, at, subject }
+    })
+
+/**
+ * The commits after `commit` that change any of `files` (paths from the root), newest first. Empty if `commit` is not in the
+ * branch's recent history, as after a forced push. Errors: as `newestCommit`.
+ */
+export const commitsSince = (
+  commit: string,
+  place: Pick<GitPlace, 'url' | 'ref'>,
+  files: readonly string[],
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryCommit[]> =>
+  withHistory(place, { depth: mostCommits, filter: 'blob:none' }, deps, signal, async (git) => {
+    const recent = (await git(['rev-list', 'HEAD'])).split('\n')
+    if (!recent.includes(commit)) return []
+    return loggedBy(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
+  })
+
+/** The branches and tags of a repository, by name; none of a folder without Git. Errors: as `newestCommit`. */
+export async function refsOf(given: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {
+  const url = checkedAddress(given)
+  if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
+  const run = { folder: tmpdir(), deps, limit, signal, url, what: 'read', limitMs: askMs } as const
+  const lines = (await runGit(['ls-remote', '--symref', '--', url], run)).split('\n')
+  const named = (kind: string): string[] =>
+    lines.flatMap((line) => {
+      const name = line.split(`\trefs/${kind}/`)[1]
+      return name === undefined || name.endsWith('^{}') ? [] : [name]
+    })
+  const head = lines.find((line) => line.startsWith('ref: refs/heads/') && line.endsWith('\tHEAD'))
+  return {
+    head: head?.slice('ref: refs/heads/'.length, -'\tHEAD'.length) ?? '',
+    branches: named('heads'),
+    tags: named('tags').toReversed(),
+  }
+}
+
+export interface Branches {
+  /** The default branch; empty where there is none. */
+  readonly head: string
+  /** The newest commit of each, by its name. */
+  readonly commits: ReadonlyMap<string, string>
+}
+
+/** @param only asks for this one: a list of thousands is cut short. Errors: as `newestCommit`. */
+export async function branchesOf(
+  given: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+  only?: string,
+): Promise<Branches> {
+  const url = checkedAddress(given)
+  checkedRef(only ?? '')
+  await refusePlainFolder(url)
+  const git = gitIn(tmpdir(), deps, signal)
+  const printed = await git(['ls-remote', '--symref', '--', url, 'HEAD', `refs/heads/${only ?? '*'}`], {
+    url,
+  })
+  const found = [...printed.matchAll(/^([0-9a-f]+)\trefs\/heads\/(.+)\n/gm)]
+  return {
+    head: /^ref: refs\/heads\/(.+)\tHEAD$/m.exec(printed)?.[1] ?? '',
+    commits: new Map(found.map(([, commit = '', name = '']) => [name, commit])),
+  }
+}
+
+/** A git that works in a folder of this machine. */
+export const gitIn =
+  (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
+  (words, more) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
+    return runGit(words, { folder, deps, limit, signal, url: folder, what: 'read', limitMs: askMs, ...more })
+  }
+
+/** The commit that a clone has checked out. */
+export async function commitIn(root: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryCommit> {
+  const printed = await gitIn(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
+  const [commit = '', subject = '', by = '', at = ''] = printed.split('\n')
+  return { commit, subject, by, at }
+}
+
+function checkedRef(ref: string): void {
+  if (ref === '' || /^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$/.test(ref)) return
+  throw new AppError('git.failed', `${ref} cannot be the name of a branch, a tag or a commit.`, {
+    field: 'ref',
+  })
+}
+
+interface Run {
+  readonly folder: string
+  readonly deps: GitDeps
+  readonly limit: AbortSignal
+  readonly signal: AbortSignal
+  readonly url: string
+  /** What is done with the repository, for errors. */
+  readonly what: 'cloned' | 'read' | 'written to'
+  readonly limitMs: number
+  readonly env?: Readonly<Record<string, string>>
+  /** Lifts the limit on the length of the output. */
+  readonly fullOutput?: true
+}
+
+/** By the environment, where no other user can read it; git sends it to this server only. */
+function loginIn(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
+  const server = gitServerOf(url)
+  const login = server === null ? null : (gitLogin?.(server) ?? null)
+  if (login === null) return {}
+  const at = Number(env['GIT_CONFIG_COUNT'] ?? 0)
+  return {
+    GIT_CONFIG_COUNT: String(at + 1),
+    [`GIT_CONFIG_KEY_${at}`]: `http.${server}/.extraHeader`,
+    [`GIT_CONFIG_VALUE_${at}`]: `Authorization: Basic ${Buffer.from(login).toString('base64')}`,
+  }
+}
+
+/** The ssh that git would choose by itself, told not to ask: nobody sits there. */
+async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
+  const own = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
+  const command =
+    env['GIT_SSH_COMMAND'] ??
+    (await runProcess(['git', 'config', '--get', 'core.sshCommand'], { cwd: folder, env }).then(
+      ({ stdout }) => stdout.trim() || own,
+      () => own,
+    ))
+  return `${command} ${/plink/i.test(command) ? '-batch' : '-o BatchMode=yes'}`
+}
+
+/** Longer output is cut at the end of a line. */
+const mostPrinted = 100_000
+
+const GIT_OPTIONS = [
+  // A repository must not be able to run programs.
+  'core.hooksPath=/dev/null',
+  'protocol.ext.allow=never',
+  'core.fsmonitor=false',
+  // The files go to Linux, but Git for Windows converts them to CRLF by default.
+  'core.autocrlf=false',
+  'core.eol=lf',
+  'core.longpaths=true',
+].flatMap((setting) => ['-c', setting])
+
+/** @returns what it printed */
+async function runGit(
+  words: readonly string[],
+  { folder, deps, limit, signal, url, what, limitMs: longest, env: more, fullOutput }: Run,
+): Promise<string> {
+  const env = {
+    ...deps.env,
+    LC_ALL: 'C',
+    GIT_TERMINAL_PROMPT: '0',
+    // Git Credential Manager would open a sign-in window. It still provides the credentials that it has stored.
+    GCM_INTERACTIVE: '0',
+    GIT_ASKPASS: '',
+    SSH_ASKPASS: '',
+    GIT_SSH_COMMAND: await sshCommand(deps.env, folder),
+    // An https address leads to no plain one.
+    GIT_ALLOW_PROTOCOL: `https:ssh:git:file${/^http:/i.test(url) ? ':http' : ''}`,
+    // What is committed here from a plain folder has these.
+    GIT_AUTHOR_DATE: '2000-01-01T00:00:00Z',
+    GIT_COMMITTER_DATE: '2000-01-01T00:00:00Z',
+    GIT_CONFIG_NOSYSTEM: deps.env['GIT_CONFIG_NOSYSTEM'] ?? '0',
+    ...loginIn(url, deps),
+    ...more,
+  }
+  const {
+    code,
+    stdout,
+    stderr: said,
+  } = await runProcess(['git', ...GIT_OPTIONS, ...words], { cwd: folder, env, signal: limit }).catch(
+    (cause: unknown) => {
+      throw isProgramMissing(cause)
+        ? new AppError('git.missing', 'This machine has no git that can be started.', { cause })
+        : new AppError('git.failed', 'git could not be started.', { cause })
+    },
+  )
+  if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
+  if (limit.aborted)
+    throw new AppError('git.failed', `${shown(url)} was not ${what} within ${longest / 1000} s.`, {
+      hint: 'Check the network between here and the repository.',
+    })
+  const server = gitServerOf(url)
+  if (code !== 0 && server !== null && /could not read Username|Authentication failed|error: 403/.test(said))
+    throw new AppError(
+      'git.loginNeeded',
+      deps.gitLogin?.(server)
+        ? `${server} refuses the login that is kept here for it.`
+        : `${shown(url)} is private, or is not there.`,
+      { field: 'url' },
+    )
+  if (code !== 0)
+    throw new AppError('git.failed', `${shown(url)} could not be ${what}: ${reason(said)}.`, {
+      ...hintFor(said, url),
+      details: { said: said.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
+    })
+  const isTooLong = stdout.length > mostPrinted && fullOutput !== true
+  return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', mostPrinted) + 1) : stdout
+}
+
+/** What helps where ssh, not git, has failed: the terminal can ask what nobody is asked here. */
+function hintFor(said: string, url: string): { hint?: string } {
+  const test = `git ls-remote ${shellQuote(shown(url))}`
+  const changed = /Host key for (\S+) has changed/.exec(said)?.[1]
+  if (changed !== undefined)
+    return {
+      hint: `Find out why the server’s key changed. If that is right, run this on the machine with Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
+    }
+  if (said.includes('Host key verification failed'))
+    return {
+      hint: `Run this once on the machine with Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
+    }
+  if (/Permission denied \(.*publickey/.test(said))
+    return {
+      hint: `Add this machine’s public key to the repository’s server. If the key has a passphrase, load it with ssh-add. Then test it here: ${test}`,
+    }
+  return {}
+}
+
+/** The line that says why, without git's own preface. Where the connection broke, ssh or the server says it in the line before. */
+function reason(said: string): string {
+  const all = said
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => /[a-z]/i.test(line.replace(/^remote:/, '')))
+  const broken = all.findIndex((line) => line.includes('Could not read from remote repository'))
+  const lines = broken > 0 ? all.slice(0, broken) : all
+  const line =
+    (broken > 0 ? undefined : lines.findLast((each) => /^(fatal|error|remote|ERROR)/.test(each))) ??
+    lines.at(-1) ??
+    'git says no reason'
+  return line
+    .replace(/^(remote:\s*)?(fatal|error):\s*/i, '')
+    .replaceAll(/\/\/[^/@\s]*@/g, '//…@')
+    .replace(/\.$/, '')
+}

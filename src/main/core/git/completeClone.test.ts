@@ -1,0 +1,83 @@
+// Submodules and files in Git LFS, with this machine's git.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { isWindows } from '../../../testing/platform/platformFixture.ts'
+import { withClone } from './cloneGit.ts'
+
+const home = mkdtempSync(join(tmpdir(), 'whole-'))
+afterAll(() => rmSync(home, { recursive: true, force: true }))
+const env = { PATH: process.env['PATH'], HOME: home, GIT_CONFIG_NOSYSTEM: '1' }
+const git = (folder: string, ...words: string[]): string =>
+  execFileSync(
+    'git',
+    ['-c', 'user.name=t', '-c', 'user.email=t@t', '-c', 'protocol.file.allow=always', ...words],
+    {
+      cwd: folder,
+      env,
+      encoding: 'utf8',
+    },
+  ).trim()
+
+function repository(name: string, files: Readonly<Record<string, string>>): string {
+  const folder = join(home, name)
+  mkdirSync(folder)
+  git(folder, 'init', '-q')
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text)
+  }
+  git(folder, 'add', '.')
+  git(folder, 'commit', '-qm', 'one')
+  return folder
+}
+const read = (url: string, path: string, own = env): Promise<string> =>
+  withClone({ url, ref: '', path: '', whole: true }, { env: own }, new AbortController().signal, async (at) =>
+    readFileSync(join(at, path), 'utf8'),
+  )
+
+it('submodules come in the commits that are named, and one that cannot be had is named', async () => {
+  repository('icons', { 'a.svg': 'first' })
+  const ui = repository('ui', { 'ui.js': 'first' })
+  git(ui, 'submodule', 'add', '-q', '../icons', 'icons')
+  git(ui, 'commit', '-qm', 'icons')
+  const shop = repository('shop', { 'index.js': '' })
+  git(shop, 'submodule', 'add', '-q', '../ui', 'libs/ui')
+  git(shop, 'commit', '-qm', 'ui')
+  writeFileSync(join(ui, 'ui.js'), 'second')
+  git(ui, 'commit', '-qam', 'two')
+  expect(await read(shop, 'libs/ui/ui.js')).toBe('first')
+  expect(await read(shop, 'libs/ui/icons/a.svg')).toBe('first')
+  rmSync(join(home, 'icons'), { recursive: true })
+  await expect(read(shop, 'index.js')).rejects.toThrow(
+    /^The submodule libs\/ui is missing: The submodule icons is missing: .*icons could not be cloned/,
+  )
+})
+
+const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.repeat(64)}\nsize 5\n`
+
+const attributes = { '.gitattributes': '*.jpg filter=lfs diff=lfs merge=lfs -text\n' }
+const hasLfs = spawnSync('git', ['lfs', 'version']).status === 0
+
+it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
+  const shop = repository('large', attributes)
+  git(shop, 'lfs', 'install', '--local')
+  writeFileSync(join(shop, 'photo.jpg'), 'a photo')
+  git(shop, 'add', '.')
+  git(shop, 'commit', '-qm', 'photo')
+  expect(git(shop, 'show', 'HEAD:photo.jpg')).toContain('oid sha256:')
+  expect(await read(shop, 'photo.jpg')).toBe('a photo')
+})
+
+it.skipIf(isWindows)('where Git LFS is missing, the file and what helps are named', async () => {
+  const shop = repository('photos', { ...attributes, 'web/photo.jpg': pointer })
+  const bare = join(home, 'bin')
+  mkdirSync(bare)
+  symlinkSync(execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(bare, 'git'))
+  await expect(read(shop, 'web/photo.jpg', { ...env, PATH: bare })).rejects.toMatchObject({
+    message: 'web/photo.jpg must be fetched from Git LFS, and this machine has no git-lfs.',
+    hint: expect.stringContaining('apt install git-lfs'),
+  })
+})

@@ -1,0 +1,130 @@
+// What `git clone` leaves out of a repository: submodules, in the commits that it names, and files that are kept in Git LFS.
+import { lstat, realpath, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { AppError } from '../../../shared/errors.ts'
+import { toPosixPath } from '../../../shared/text/localPath.ts'
+import type { Git } from './cloneGit.ts'
+import { checkedAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
+import { readGitIndex, type GitIndex } from './gitIndex.ts'
+
+/**
+ * @param root of the clone, without links in its path @param url where it was cloned from
+ * @returns the indexes of the submodules
+ * Errors: `git.*` with the submodule or the file that cannot be had.
+ */
+export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {
+  await fetchLargeFiles(url, git)
+  const indexes: GitIndex[] = []
+  for (const { path, address, commit } of await submodulesIn(root, url, git)) {
+    const folder = join(root, path)
+    const within: Git = (words, more) => git(['-C', path, ...words], { url: address, ...more })
+    try {
+      // A repository must not have this machine write or read elsewhere.
+      if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a link.`)
+      if (isLocalRepository(address) && !isLocalRepository(url))
+        throw new AppError('git.failed', `${address} is a folder of this machine.`)
+      const checked = checkedAddress(address)
+      await within(['init', '-q'])
+      await within(['fetch', '-q', '--depth', '1', '--', checked, commit])
+      await within(['checkout', '-q', 'FETCH_HEAD', '--'])
+      indexes.push(await readGitIndex(folder, within), ...(await completeClone(folder, checked, within)))
+      await rm(join(folder, '.git'), { recursive: true, force: true })
+    } catch (error) {
+      throw error instanceof AppError && error.code.startsWith('git.')
+        ? missing(path, url, address, error)
+        : error
+    }
+  }
+  return indexes
+}
+
+function missing(
+  path: string,
+  url: string,
+  address: string,
+  { code, message, hint, details }: AppError,
+): AppError {
+  const server = gitServerOf(address)
+  const isElsewhere = code === 'git.loginNeeded' && server !== gitServerOf(url)
+  return new AppError(isElsewhere ? 'git.failed' : code, `The submodule ${path} is missing: ${message}`, {
+    field: 'url',
+    hint: isElsewhere
+      ? `Read a repository of ${server} first, and save its login there. Then read this one again.`
+      : hint,
+    ...(details === undefined ? {} : { details }),
+  })
+}
+
+interface Submodule {
+  readonly path: string
+  readonly address: string
+  readonly commit: string
+}
+
+async function submodulesIn(root: string, url: string, git: Git): Promise<Submodule[]> {
+  const file = await lstat(join(root, '.gitmodules')).catch(() => null)
+  if (file?.isFile() !== true) return []
+  const settings = await git(['config', '-z', '-f', '.gitmodules', '--list'])
+  const modules = new Map<string, Record<string, string>>()
+  for (const [, name = '', key = '', value = ''] of settings.matchAll(
+    /submodule\.([^\0]*)\.(\w+)\n([^\0]*)\0/g,
+  ))
+    modules.set(name, { ...modules.get(name), [key]: value })
+  const found = await Promise.all(
+    [...modules.values()].map(async ({ path = '', url: address = '', update }) => {
+      const entry = await git(['--literal-pathspecs', 'ls-tree', 'HEAD', '--', path])
+      const commit = /^160000 commit ([0-9a-f]{40})\t/.exec(entry)?.[1]
+      return commit === undefined || update === 'none'
+        ? []
+        : [{ path, address: addressFrom(url, address), commit }]
+    }),
+  )
+  return found.flat()
+}
+
+/** `../lib.git` lies beside the repository that names it. */
+function addressFrom(url: string, address: string): string {
+  if (!/^\.\.?\//.test(address)) return address
+  let base = toPosixPath(url, process.platform).replace(/\/+$/, '')
+  let rest = address
+  for (let step = /^\.\.?\//.exec(rest); step !== null; step = /^\.\.?\//.exec(rest)) {
+    rest = rest.slice(step[0].length)
+    if (step[0] === '../') base = base.replace(/\/?[^/:]*$/, '')
+  }
+  return base.endsWith(':') ? `${base}${rest}` : `${base}/${rest}`
+}
+
+const pointer = '^version https://git-lfs.github.com/spec/v1$'
+
+/** Errors: `git.failed` with the file where this machine has no git-lfs, or the server does not give it. */
+async function fetchLargeFiles(url: string, git: Git): Promise<void> {
+  // Where nothing is found, git says nothing and fails.
+  const pointers = await git(['grep', '-lIe', pointer]).catch((error: unknown) => {
+    if (error instanceof AppError && error.details?.['said'] === '') return ''
+    throw error
+  })
+  const [first = '', ...others] = pointers.split('\n').filter((line) => line !== '')
+  if (first === '' || !(await git(['check-attr', 'filter', '--', first])).endsWith(': lfs\n')) return
+  try {
+    await git(['config', 'remote.origin.url', isLocalRepository(url) ? pathToFileURL(url).href : url])
+    await git(['lfs', 'install', '--local', '--skip-repo'])
+    await git(['lfs', 'pull'], { env: {} })
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'git.failed') throw error
+    const files = `${first}${others.length === 0 ? '' : ` and ${others.length} more files`}`
+    const isMissing = /'lfs' is not a git command/.test(String(error.details?.['said']))
+    throw new AppError(
+      'git.failed',
+      isMissing
+        ? `${files} must be fetched from Git LFS, and this machine has no git-lfs.`
+        : `${files} could not be fetched from Git LFS: ${error.message}`,
+      {
+        hint: isMissing
+          ? 'Install it on the machine with Swarmdeck, as with apt install git-lfs or brew install git-lfs. Then read the repository again.'
+          : 'Check that the login may read Git LFS, and that the server still has the files: git lfs pull',
+        ...(error.details === undefined ? {} : { details: error.details }),
+      },
+    )
+  }
+}

@@ -1,0 +1,97 @@
+// Clones with real Git, configured as the Git for Windows installer configures it.
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { contextOfFolder } from '../../features/images/buildContext.ts'
+import { gitIn, withClone } from './cloneGit.ts'
+import { checkedAddress, repositoryAt } from './gitAddress.ts'
+import { merged } from '../../features/stacks/files/newestFiles.ts'
+import { readStackFolder } from '../../features/stacks/files/readStackFolder.ts'
+
+const { signal } = new AbortController()
+const home = mkdtempSync(join(tmpdir(), 'swarmdeck-index-'))
+const url = join(home, 'shop')
+const env = {
+  ...process.env,
+  HOME: home,
+  GIT_CONFIG_NOSYSTEM: '0',
+  GIT_CONFIG_SYSTEM: join(home, 'gitconfig'),
+}
+
+/** Each entry is a Git mode, a path, and the content or, for a submodule, the commit. Returns the new commit. */
+function createRepository(folder: string, entries: ReadonlyArray<readonly [string, string, string]>): string {
+  mkdirSync(folder)
+  const git = (args: string[], input = '') =>
+    execFileSync('git', args, { cwd: folder, env, input, encoding: 'utf8' }).trim()
+  git(['init', '-q'])
+  const lines = entries.map(([mode, path, content]) => {
+    const id = mode === '160000' ? content : git(['hash-object', '-w', '--stdin'], content)
+    return `${mode} ${id}\t${path}\n`
+  })
+  git(['update-index', '--index-info'], lines.join(''))
+  git(['-c', 'user.name=Ada', '-c', 'user.email=ada@example.com', 'commit', '-qm', 'First'])
+  return git(['rev-parse', 'HEAD'])
+}
+
+const compose = 'configs:\n  app: { file: app.conf }\n  outside: { file: outside }\n  loop: { file: loop }\n'
+beforeAll(() => {
+  writeFileSync(env.GIT_CONFIG_SYSTEM, '[core]\nautocrlf = true\neol = crlf\nsymlinks = false\n')
+  const library = createRepository(join(home, 'lib'), [
+    ['100755', 'run.sh', '#!/bin/sh\n'],
+    ['120000', 'start.sh', 'run.sh'],
+  ])
+  createRepository(url, [
+    ['100644', '.gitattributes', '*.conf text\n'],
+    ['100644', '.gitmodules', '[submodule "lib"]\npath = lib\nurl = ../lib\n'],
+    ['100644', 'conf/prod.conf', 'port 80\n'],
+    ['120000', 'current', 'deploy'],
+    ['120000', 'deploy/app.conf', '../conf/prod.conf'],
+    ['100644', 'deploy/compose.yaml', compose],
+    ['120000', 'deploy/loop', 'loop'],
+    ['120000', 'deploy/outside', env.GIT_CONFIG_SYSTEM],
+    ['160000', 'lib', library],
+  ])
+})
+afterAll(() => rmSync(home, { recursive: true, force: true }))
+
+test('a stack gets LF line endings and the content behind symbolic links', async () => {
+  const { files } = await withClone(
+    { url, ref: '', path: 'current' },
+    { env },
+    signal,
+    (path, root, _git, index) => readStackFolder(path, signal, root, index),
+  )
+  expect(files.map(({ path, text }) => [path, text])).toEqual([
+    ['compose.yaml', compose],
+    ['app.conf', 'port 80\n'],
+  ])
+})
+
+test('a build gets symbolic links and executable bits from the index, also in submodules', async () => {
+  const { entries } = await withClone(
+    { url, ref: '', path: '', whole: true },
+    { env },
+    signal,
+    (path, _root, _git, index) => contextOfFolder(path, signal, { index }),
+  )
+  expect(Object.fromEntries(entries.map((entry) => [entry.path, entry]))).toMatchObject({
+    conf: { mode: 0o755 },
+    'conf/prod.conf': { mode: 0o644 },
+    'deploy/app.conf': { content: { kind: 'link', target: '../conf/prod.conf' } },
+    'lib/run.sh': { mode: 0o755, content: { size: '#!/bin/sh\n'.length } },
+    'lib/start.sh': { content: { kind: 'link', target: 'run.sh' } },
+  })
+})
+
+test('a file that was deployed with CRLF keeps its edits, but not its line endings', async () => {
+  const [ours, base, theirs] = [{ text: 'A\r\nb\r\nc\r\n' }, { text: 'a\nb\nc\n' }, { text: 'a\nb\nC\n' }]
+  expect(await merged(ours, base, theirs, home, gitIn(home, { env }, signal))).toBe('A\nb\nC\n')
+})
+
+test('a path with a drive letter is a local repository, and only on Windows', () => {
+  expect(checkedAddress('"C:\\src\\my site"', 'win32')).toBe('C:\\src\\my site')
+  expect(() => checkedAddress('C:\\src\\site', 'linux')).toThrow('not an address')
+  expect(repositoryAt('C:\\src\\site').origin).toBeNull()
+})

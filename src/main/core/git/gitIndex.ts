@@ -1,0 +1,55 @@
+// What Git knows about a checkout but the file system may not. Windows has no executable bit, and Git for Windows
+// usually checks out a symbolic link as a text file that contains the target.
+import { lstat, readFile, realpath } from 'node:fs/promises'
+import { dirname, join, relative } from 'node:path'
+import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
+import { isInsideFolder } from '../platform/paths.ts'
+
+/** All keys are absolute local paths. */
+export interface GitIndex {
+  /** Null if Git does not know them either, as for a Windows folder that is not a repository. */
+  readonly executables: ReadonlySet<string> | null
+  /** The targets of symbolic links that were checked out as text files. */
+  readonly textLinks: ReadonlyMap<string, string>
+}
+
+/** For a folder that is not a checkout. */
+export const NO_GIT_INDEX: GitIndex = { executables: null, textLinks: new Map() }
+
+/** @param git runs in `root` */
+export async function readGitIndex(
+  root: string,
+  git: (args: readonly string[], options: { readonly fullOutput: true }) => Promise<string>,
+): Promise<GitIndex> {
+  const executables = new Set<string>()
+  const textLinks = new Map<string, string>()
+  for (const entry of (await git(['ls-files', '--stage', '-z'], { fullOutput: true })).split('\0')) {
+    const [, mode, name] = /^(100755|120000) [^\t]*\t(.*)$/s.exec(entry) ?? []
+    if (name === undefined) continue
+    const path = join(root, name)
+    if (mode === '100755') executables.add(path)
+    else if ((await lstat(path).catch(() => null))?.isFile())
+      textLinks.set(path, await readFile(path, 'utf8'))
+  }
+  return { executables, textLinks }
+}
+
+export const mergeGitIndexes = (indexes: readonly GitIndex[]): GitIndex => ({
+  executables: new Set(indexes.flatMap(({ executables }) => [...(executables ?? [])])),
+  textLinks: new Map(indexes.flatMap(({ textLinks }) => [...textLinks])),
+})
+
+const MAX_LINK_DEPTH = 40
+
+/** Like `realpath`, but also follows links that are text files. Returns null if the path leads nowhere. */
+export async function resolveLinks(path: string, { textLinks }: GitIndex): Promise<string | null> {
+  let current = path
+  for (let depth = 0; depth < MAX_LINK_DEPTH; depth++) {
+    const found = [...textLinks].find(([link]) => isInsideFolder(link, current))
+    if (found === undefined) return realpath(current).catch(() => null)
+    const [link, target] = found
+    if (isAbsoluteLocalPath(target)) return null
+    current = join(dirname(link), target, relative(link, current))
+  }
+  return null
+}

@@ -1,0 +1,173 @@
+// This very machine: /bin/sh here, and the engine behind its socket. Also engines that come without a shell.
+import { once } from 'node:events'
+import net from 'node:net'
+import { hostname, release } from 'node:os'
+import type { Duplex } from 'node:stream'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { startProcess, stopProcessTree } from '../platform/processes.ts'
+import { askJson } from '../docker/ask.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { openLink } from '../docker/openLink.ts'
+import { hostAddress } from './address.ts'
+import type { Host, HostTerminal, Shell } from './host.ts'
+import type { ShellCommand } from './shellCommand.ts'
+import { shellOver, type Running } from './shellOver.ts'
+import { StandingEngine } from './standingEngine.ts'
+import { terminalHere } from './localTerminal.ts'
+import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
+
+const INFO_TIMEOUT_MS = 5000
+const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
+
+/** An engine by any endpoint, and a shell where there is one. */
+export class EngineHost implements Host {
+  readonly address: string
+  readonly #shell: Shell | AppError
+  readonly #engine: StandingEngine
+  readonly #env: LinkDeps['env']
+  /** Whether the engine runs directly on this computer; null until it has responded. */
+  #isNode: boolean | null
+  #closed = false
+
+  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, wrong: WrongPasswords) {
+    this.address = hostAddress(endpoint)
+    this.#env = deps.env
+    this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
+    this.#engine = new StandingEngine((signal) =>
+      openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
+    )
+    if (endpoint.kind === 'local' && deps.platform !== 'win32')
+      this.#shell = shellOver(
+        hostname(),
+        (command, signal) => startHere(command, signal, deps.env),
+        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), wrong),
+      )
+    else this.#shell = new AppError('host.noShell', `Commands cannot be run over ${this.address}.`)
+  }
+
+  async shell(signal: AbortSignal): Promise<Shell> {
+    const shell = await this.clientShell(signal)
+    if (await this.#runsEngine(signal)) return shell
+    throw new AppError(
+      'host.noShell',
+      `The engine at ${this.address} runs in a virtual machine or on another host.`,
+      {
+        hint: 'This needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
+      },
+    )
+  }
+
+  /** A local socket may lead into a VM, as with Docker Desktop, whose files, addresses and process IDs are not those here. */
+  async #runsEngine(signal: AbortSignal): Promise<boolean> {
+    if (this.#isNode !== null) return this.#isNode
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
+    try {
+      const response = await askJson(await this.engine(limit), { path: '/info', about: 'the engine' }, limit)
+      const { Name, KernelVersion } = engineInfo.parse(response)
+      this.#isNode = Name === hostname() && KernelVersion === release()
+      return this.#isNode
+    } catch {
+      signal.throwIfAborted()
+      // The shell is needed to install, start or restart an engine that does not respond.
+      return true
+    }
+  }
+
+  async clientShell(signal: AbortSignal): Promise<Shell> {
+    signal.throwIfAborted()
+    if (this.#closed) throw gone()
+    if (this.#shell instanceof AppError) throw this.#shell
+    return this.#shell
+  }
+
+  async engine(signal: AbortSignal): Promise<Engine> {
+    if (this.#closed) throw gone()
+    return this.#engine.get(signal)
+  }
+
+  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+    await this.shell(signal)
+    return terminalHere(words, size, this.#env)
+  }
+
+  async listen(
+    port: number,
+    onConnection: (socket: Duplex) => void,
+    signal: AbortSignal,
+  ): Promise<() => void> {
+    if (!(await this.#runsEngine(signal)))
+      throw new AppError(
+        'ssh.forwardRefused',
+        `${this.address} is not reached over SSH: it has no way back to here.`,
+      )
+    const server = net.createServer(onConnection).listen(port, '127.0.0.1')
+    try {
+      await once(server, 'listening')
+    } catch (cause) {
+      throw new AppError('ssh.forwardRefused', `Port ${port} of this machine is taken.`, { cause })
+    }
+    return () => void server.close()
+  }
+
+  async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
+    // Containers of this machine have addresses here only where Docker runs on it itself.
+    await this.shell(signal)
+    const socket = net.connect({ host: address, port })
+    try {
+      await once(socket, 'connect', { signal })
+      return socket
+    } catch (cause) {
+      socket.destroy()
+      if (signal.aborted) throw cause
+      throw new AppError('port.closed', `Nothing answers on port ${port}.`, { cause })
+    }
+  }
+
+  async leave(): Promise<void> {
+    this.#closed = true
+    await this.#engine.leave()
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#engine.close(gone())
+  }
+}
+
+const gone = (): AppError => new AppError('cancelled', 'The link to the machine was closed.')
+
+async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<Running> {
+  signal.throwIfAborted()
+  const child = startProcess(['/bin/sh', ...command.words], { env })
+  let over = false
+  const status = new Promise<number | null>((resolve) => child.once('exit', resolve))
+  const ended = new Promise<number | null>((resolve, reject) => {
+    child.once('error', (cause) => {
+      over = true
+      reject(new AppError('host.noShell', 'This machine has no /bin/sh that can be started.', { cause }))
+    })
+    child.once('close', (code) => {
+      over = true
+      resolve(code)
+    })
+  })
+  return {
+    stdin: child.stdin,
+    stdout: child.stdout,
+    stderr: child.stderr,
+    status,
+    ended,
+    kill: () => {
+      child.stdin.destroy()
+      child.stdout.resume()
+      child.stderr.resume()
+      // The end of its stdin tells it.
+      if (!over && !command.lifeline) stopProcessTree(child, { env })
+    },
+  }
+}

@@ -1,0 +1,108 @@
+// A machine behind sshd: one SSH connection for its shell and its engine, opened when it is used.
+import type { Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { hopName } from '../docker/endpoint.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { Ask, LinkDeps } from '../docker/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { openSshLink } from '../docker/openLink.ts'
+import { hostAddress } from './address.ts'
+import type { Host, HostTerminal, Shell } from './host.ts'
+import { Opening } from './opening.ts'
+import { shellOver } from './shellOver.ts'
+import { SshStanding } from './sshStanding.ts'
+import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
+
+/** A connection that nobody used for so long is let go; the next use opens it again. */
+const idleMs = 15 * 60_000
+
+export class SshHost implements Host {
+  readonly address: string
+  readonly overSsh = true
+  readonly #standing: Opening<SshStanding>
+  /** Also those that are given to nobody any more, while something runs over them. */
+  readonly #all = new Set<SshStanding>()
+  readonly #shell: Shell
+  #closed = false
+
+  constructor(
+    endpoint: SshEndpoint,
+    secrets: EndpointSecrets,
+    deps: LinkDeps,
+    options: { wrong: WrongPasswords; asker?: () => Ask | null; idleMs?: number },
+  ) {
+    this.address = hostAddress(endpoint)
+    this.#standing = new Opening(
+      async (signal) => {
+        const ssh = await openSshLink(endpoint, secrets, deps, {
+          signal,
+          onStep: () => {},
+          ask: options.asker?.() ?? null,
+        })
+        const standing: SshStanding = new SshStanding(
+          ssh,
+          endpoint,
+          deps,
+          () => this.#standing.lost(standing),
+          options.idleMs ?? idleMs,
+        )
+        this.#all.add(standing)
+        void standing.ended.then(() => this.#all.delete(standing))
+        return standing
+      },
+      (standing) => standing.close(),
+    )
+    const login = hopName(endpoint)
+    this.#shell = shellOver(
+      login,
+      async (command, signal, lasting) => (await this.#get(signal)).start(command, signal, lasting),
+      new SudoPassword(sudoPasswordOf(endpoint, secrets), login, options.wrong),
+    )
+  }
+
+  async shell(signal: AbortSignal): Promise<Shell> {
+    await this.#get(signal)
+    return this.#shell
+  }
+
+  async engine(signal: AbortSignal): Promise<Engine> {
+    return (await this.#get(signal)).engine(signal)
+  }
+
+  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+    return (await this.#get(signal)).terminal(words, size, signal)
+  }
+
+  async listen(
+    port: number,
+    onConnection: (socket: Duplex) => void,
+    signal: AbortSignal,
+  ): Promise<() => void> {
+    return (await this.#get(signal)).listen(port, onConnection)
+  }
+
+  async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
+    return (await this.#get(signal)).connect(address, port, signal)
+  }
+
+  async leave(): Promise<void> {
+    this.#closed = true
+    this.#standing.close(gone())?.leave()
+    await Promise.all([...this.#all].map(({ ended }) => ended))
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#standing.close(gone())
+    for (const standing of this.#all) standing.close()
+  }
+
+  async #get(signal: AbortSignal): Promise<SshStanding> {
+    if (this.#closed) throw gone()
+    return this.#standing.get(signal)
+  }
+}
+
+const gone = (): AppError => new AppError('cancelled', 'The link to the machine was closed.')

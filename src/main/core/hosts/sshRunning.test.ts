@@ -1,0 +1,86 @@
+// What a command over SSH may expect of a server that is quicker than we are.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { startSshServer, type SshServer } from '../../../testing/docker/sshServerFixture.ts'
+import type { Host } from './host.ts'
+import { hostAt } from '../../../testing/docker/hostFixture.ts'
+
+const never = new AbortController().signal
+const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-running-'))
+let server: SshServer | null = null
+afterEach(async () => {
+  await server?.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+/** A machine behind a server that answers each command with what `says` makes of the mark before a script's output. */
+async function machine(
+  says: (mark: string) => { stdout: string; stderr: string; status: number },
+  refused = 0,
+): Promise<Host> {
+  server = await startSshServer({
+    login: (context) => context.accept(),
+    command: (line) => says(/ ([0-9a-f]{24}) /.exec(line.replaceAll("'", ''))?.[1] ?? ''),
+    refused,
+  })
+  return hostAt(server, folder)
+}
+
+it('a command that fails before anybody could listen has failed by itself, not by a broken link', async () => {
+  const host = await machine((mark) => ({
+    stdout: `\n${mark}-\n`,
+    stderr: `\n${mark}-\nthere is no sudo\n`,
+    status: 1,
+  }))
+  const shell = await host.shell(never)
+  await expect(shell.must(':', { signal: never, asRoot: true })).rejects.toMatchObject({
+    code: 'host.rootNeeded',
+    message: expect.stringContaining('there is no sudo'),
+  })
+  await host.close()
+})
+
+it('a server that still counts sessions which have ended is asked again', async () => {
+  const host = await machine(
+    (mark) => ({ stdout: `\n${mark}-\n${mark}+\nhere\n`, stderr: `\n${mark}-\n${mark}+\n`, status: 0 }),
+    3,
+  )
+  const shell = await host.shell(never)
+  expect(await shell.must('echo here', { signal: never })).toBe('here\n')
+  await host.close()
+})
+
+it('a server that allows no session fails each script, and keeps none of the next from trying', async () => {
+  const host = await machine(() => ({ stdout: '', stderr: '', status: 0 }), Number.POSITIVE_INFINITY)
+  const shell = await host.shell(never)
+  for (const _ of [1, 2]) {
+    // More at once than may run at once.
+    const all = await Promise.allSettled(Array.from({ length: 5 }, () => shell.must(':', { signal: never })))
+    for (const each of all)
+      expect(each).toMatchObject({
+        status: 'rejected',
+        reason: { message: expect.stringContaining('takes no further session') },
+      })
+  }
+  await host.close()
+})
+
+it('a reader that stops in the middle leaves its place to the next', async () => {
+  const host = await machine((mark) => ({
+    stdout: `\n${mark}-\n${mark}+\n${'here '.repeat(100_000)}`,
+    stderr: `\n${mark}-\n${mark}+\n`,
+    status: 0,
+  }))
+  const shell = await host.shell(never)
+  for (const _ of [1, 2]) {
+    // One at a time may last.
+    const stop = AbortSignal.timeout(4000)
+    for await (const piece of shell.bytes('yes here', { signal: stop, lasting: true })) {
+      expect(Buffer.from(piece).toString()).toMatch(/^here/)
+      break
+    }
+  }
+  await host.close()
+})

@@ -1,0 +1,302 @@
+// What runs over one SSH connection to a machine while it stands: scripts, and its engine.
+import type { Duplex } from 'node:stream'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { withinAttempt } from '../docker/attempt.ts'
+import { hopName } from '../docker/endpoint.ts'
+import type { Engine } from '../docker/engine.ts'
+import { startHeartbeat } from '../docker/heartbeat.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+import { engineOver } from '../docker/sshAgent.ts'
+import type { SshLink } from '../docker/sshLink.ts'
+import type { ShellCommand } from './shellCommand.ts'
+import type { Running } from './shellOver.ts'
+import { Slots } from './slots.ts'
+import { startOver } from './sshRunning.ts'
+import { terminalOver } from './sshTerminal.ts'
+import { StandingEngine } from './standingEngine.ts'
+import type { HostTerminal } from './host.ts'
+
+/**
+ * sshd allows 10 sessions a connection (MaxSessions): 5 for scripts, 1 for a lasting one, 3 for the engine's dial-stdio, 1 for
+ * its ping.
+ */
+const scripts = 5
+const lastingScripts = 1
+const dialStdio = 3
+/** How long it stands after a lasting script, if nothing else needs it; milliseconds. */
+const afterLastingMs = 60_000
+/** Of the same, where the connection to the cluster runs over this SSH connection, too, and takes the others. */
+const crowded = { scripts: 3, dialStdio: 1 }
+/** Terminals take the places of scripts, and leave two of them. */
+const besideTerminals = 2
+/** A build, a pull or an upload outlives a silence of so many milliseconds. */
+const transfersMs = 60_000
+const lookEveryMs = 500
+
+/**
+ * When the machine falls silent, whoever comes next opens another connection. Terminals and forwarded ports cannot move there:
+ * they wait on this one until TCP gives up, as with the ssh command.
+ */
+export class SshStanding {
+  readonly #ssh: SshLink
+  readonly #endpoint: SshEndpoint
+  readonly #slots: Slots
+  readonly #mostTerminals: number
+  readonly #lastingSlots = new Slots(lastingScripts)
+  readonly #engine: StandingEngine
+  readonly #onLeft: () => void
+  readonly #idleMs: number
+  readonly #log: LinkDeps['log']
+  readonly #onResume: LinkDeps['onResume']
+  readonly #idleness: NodeJS.Timeout
+  #stopHeartbeat = (): void => {}
+  /** Aborts when the machine falls silent. */
+  readonly #silence = new AbortController()
+  /** Of terminals and forwarded ports. */
+  readonly #streams = new Set<Duplex>()
+  /** Resolves when it stands no longer. */
+  readonly ended: Promise<void>
+  #tellEnd = (): void => {}
+  #isLeft = false
+  #isOver = false
+  /** Scripts that run or wait, and engines asked for. */
+  #busy = 0
+  #usedAt = performance.now()
+  /** How long it stands without use. */
+  #patienceMs: number
+  #terminals = 0
+
+  /**
+   * @param onLeft called once when it is to be given to nobody any more
+   * @param idleMs so long after its last use it is let go
+   */
+  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onLeft: () => void, idleMs: number) {
+    this.#ssh = ssh
+    this.#endpoint = endpoint
+    this.#onLeft = onLeft
+    // Whoever had to fetch a code for it is not to be asked for another after a break.
+    this.#idleMs = ssh.costsAnswer ? Number.POSITIVE_INFINITY : idleMs
+    this.#log = deps.log
+    this.#onResume = deps.onResume
+    this.#patienceMs = this.#idleMs
+    const places = ssh.isCrowded ? crowded : { scripts, dialStdio }
+    this.#slots = new Slots(places.scripts)
+    this.#mostTerminals = places.scripts - besideTerminals
+    this.ended = new Promise((resolve) => {
+      this.#tellEnd = resolve
+    })
+    this.#engine = new StandingEngine((signal) =>
+      withinAttempt(
+        `Looking for the engine on ${endpoint.host}`,
+        { signal, onStep: () => {}, ask: null },
+        (attempt) => engineOver(ssh, endpoint, deps, attempt, places.dialStdio),
+      ),
+    )
+    this.#idleness = setInterval(() => this.#isIdle() && this.#end(false), Math.min(idleMs, 60_000)).unref()
+    ssh.onLost(() => {
+      this.#log('info', 'the link to a machine was lost', { to: hopName(endpoint) })
+      this.#end(true)
+    })
+    this.#listen()
+  }
+
+  /** @throws AppError link.lost, or the signal's reason */
+  async start(command: ShellCommand, signal: AbortSignal, lasting = false): Promise<Running> {
+    const done = this.#use()
+    try {
+      const release = await (lasting ? this.#lastingSlots : this.#slots).take(signal)
+      return await startOver(
+        this.#ssh,
+        hopName(this.#endpoint),
+        command,
+        signal,
+        this.#silence.signal,
+        () => {
+          release()
+          done()
+          // Whoever read its figures has gone: a hundred machines are not to be held for that alone.
+          if (lasting && Number.isFinite(this.#idleMs))
+            this.#patienceMs = Math.min(this.#idleMs, afterLastingMs)
+        },
+      )
+    } catch (error) {
+      done()
+      throw error
+    }
+  }
+
+  /** @throws AppError terminal.tooMany, link.lost, or the signal's reason */
+  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+    const name = hopName(this.#endpoint)
+    if (this.#terminals >= this.#mostTerminals)
+      throw new AppError(
+        'terminal.tooMany',
+        `${formatShells(this.#mostTerminals)} open on ${name}: its SSH server allows a limited number of sessions.`,
+      )
+    this.#terminals += 1
+    const done = this.#use()
+    let release = (): void => {}
+    const end = (): void => {
+      this.#terminals -= 1
+      release()
+      done()
+    }
+    try {
+      const until = this.#untilSilent(signal)
+      release = await this.#slots.take(until)
+      const terminal = await terminalOver(this.#ssh, name, words, size, until, end)
+      this.#hold(terminal.stream)
+      return terminal
+    } catch (error) {
+      end()
+      throw error
+    }
+  }
+
+  /** @throws AppError port.closed, or the signal's reason */
+  async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
+    const done = this.#use()
+    try {
+      const channel = await this.#ssh.forward(address, port, this.#untilSilent(signal))
+      channel.once('close', done)
+      this.#hold(channel)
+      return channel
+    } catch (cause) {
+      done()
+      if (signal.aborted) throw cause
+      throw new AppError(
+        'port.closed',
+        `Nothing answers on port ${port}, or the SSH server forwards no ports.`,
+        {
+          cause,
+        },
+      )
+    }
+  }
+
+  /** The engine there, as it answers now. @throws AppError docker.* */
+  async engine(signal: AbortSignal): Promise<Engine> {
+    const done = this.#use()
+    try {
+      return await this.#engine.get(this.#untilSilent(signal))
+    } finally {
+      done()
+    }
+  }
+
+  /** Counts as use until it is ended. */
+  async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
+    const done = this.#use()
+    try {
+      const stop = await this.#ssh.listen(port, onConnection)
+      return () => {
+        stop()
+        done()
+      }
+    } catch (error) {
+      done()
+      throw error
+    }
+  }
+
+  /** Gives it to nobody any more: it ends once nothing runs over it. */
+  leave(): void {
+    if (this.#isLeft) return
+    this.#isLeft = true
+    this.#onLeft()
+    void this.#engine.leave()
+    const timer = setInterval(() => {
+      if (!this.#isOver && this.#isInUse()) return
+      clearInterval(timer)
+      this.#end(false)
+    }, lookEveryMs).unref()
+  }
+
+  close(): void {
+    this.#end(false)
+  }
+
+  #listen(): void {
+    this.#stopHeartbeat = startHeartbeat(
+      { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.bytesRead },
+      () => {},
+      () => this.#fallSilent(),
+      { onResume: this.#onResume },
+    )
+  }
+
+  #fallSilent(): void {
+    if (this.#isOver) return
+    this.#log('info', 'a machine does not answer', { to: hopName(this.#endpoint) })
+    this.leave()
+    this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} does not answer.`))
+    this.#tellSilence(true)
+    // What was asked there fails now, and is no use any more in a moment.
+    setImmediate(() => this.#isInUse() || this.#end(true))
+    const since = performance.now()
+    const heard = this.#ssh.bytesRead
+    const timer = setInterval(() => {
+      const speaks = this.#ssh.bytesRead !== heard
+      if (!speaks && !this.#isOver) {
+        if (performance.now() - since > transfersMs)
+          this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} does not answer.`))
+        return
+      }
+      clearInterval(timer)
+      if (this.#isOver) return
+      this.#tellSilence(false)
+      this.#listen()
+    }, lookEveryMs).unref()
+  }
+
+  #tellSilence(isSilent: boolean): void {
+    this.#engine.setSilent(isSilent)
+    for (const stream of this.#streams) stream.emit('silent', isSilent)
+  }
+
+  #hold(stream: Duplex): void {
+    this.#streams.add(stream)
+    stream.once('close', () => this.#streams.delete(stream))
+  }
+
+  #untilSilent(signal: AbortSignal): AbortSignal {
+    return AbortSignal.any([signal, this.#silence.signal])
+  }
+
+  #use(): () => void {
+    this.#busy += 1
+    this.#patienceMs = this.#idleMs
+    let isDone = false
+    return () => {
+      if (isDone) return
+      isDone = true
+      this.#busy -= 1
+      this.#usedAt = performance.now()
+    }
+  }
+
+  #isInUse(): boolean {
+    return this.#busy > 0 || this.#engine.inUse
+  }
+
+  #isIdle(): boolean {
+    if (this.#isInUse()) this.#usedAt = performance.now()
+    return performance.now() - this.#usedAt >= this.#patienceMs
+  }
+
+  #end(abrupt: boolean): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#stopHeartbeat()
+    clearInterval(this.#idleness)
+    this.leave()
+    this.#tellEnd()
+    this.#engine.close(new AppError('link.lost', 'The link to the machine was closed.'))
+    if (abrupt) this.#ssh.destroy()
+    else this.#ssh.close()
+  }
+}
+
+const formatShells = (count: number): string => (count === 1 ? '1 shell is' : `${count} shells are`)

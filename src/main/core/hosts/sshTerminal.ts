@@ -1,0 +1,44 @@
+// A program with a terminal on a machine behind sshd.
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { SshLink } from '../docker/sshLink.ts'
+import type { HostTerminal } from './host.ts'
+
+/**
+ * @param name who and where, for messages
+ * @param release called once, when its session is free again @throws AppError link.lost, or the signal's reason
+ */
+export async function terminalOver(
+  ssh: SshLink,
+  name: string,
+  words: readonly string[],
+  size: TerminalSize,
+  signal: AbortSignal,
+  release: () => void,
+): Promise<HostTerminal> {
+  const line = `exec /bin/sh ${words.map(shellQuote).join(' ')}`
+  const channel = await ssh.terminal(line, size, signal).catch((cause: unknown) => {
+    if (signal.aborted) throw cause
+    throw new AppError('link.lost', `${name} opened no terminal.`, { cause })
+  })
+  channel.on('error', () => {}) // what it means is told by `ended`
+  const ended = new Promise<number | null>((resolve, reject) => {
+    channel.on('close', (code?: number | null) => {
+      release()
+      if (code !== undefined) resolve(code)
+      else reject(new AppError('link.lost', `The link to ${name} broke.`))
+    })
+  })
+  ended.catch(() => {})
+  return {
+    stream: channel,
+    setSize: channel.setSize === undefined ? null : (next) => channel.setSize?.(next),
+    ended,
+    // sshd hangs up on what runs in the terminal once its channel is closed.
+    close: () => {
+      channel.close()
+      channel.resume()
+    },
+  }
+}

@@ -1,0 +1,165 @@
+// How a script becomes root where sudo asks for a password; a script stands in for sudo, hosts.lab.ts has the real one.
+import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import type { Shell } from './host.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { sshTo } from '../../../testing/lab/labMachines.ts'
+import { openHost } from './openHost.ts'
+import { sudoAsks, SudoPassword, sudoPasswordOf, WrongPasswords } from './sudoPassword.ts'
+
+const never = new AbortController().signal
+const asRoot = { signal: never, asRoot: true }
+let folder = ''
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'swarmdeck-sudo-'))
+  program('id', 'echo 1000')
+  program(
+    'sudo',
+    `{ printf '%s\\n' "$*"; env; } >>${folder}/seen
+lecture='We trust you have received the usual lecture.'
+while :; do case $1 in -n) n=1; shift;; -k|-S) shift;; -p) shift 2;; *) break;; esac; done
+[ -e ${folder}/free ] && exec "$@"
+[ -z "$n" ] || { echo "sudo: a password is required" >&2; exit 1; }
+printf '\\n%s\\n\\n' "$lecture" >&2
+for try in 1 2 3; do
+  IFS= read -r given || { echo "sudo: no password was provided" >&2; break; }
+  printf '%s\\n' "$given" >>${folder}/tried
+  [ "$given" = "$(cat ${folder}/password)" ] && exec "$@"
+  echo "Sorry, try again." >&2
+done
+echo "sudo: 1 incorrect password attempt" >&2
+exit 1`,
+  )
+})
+afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+const program = (name: string, script: string): void => {
+  writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`)
+  chmodSync(join(folder, name), 0o755)
+}
+const tried = (): string[] =>
+  existsSync(join(folder, 'tried'))
+    ? readFileSync(join(folder, 'tried'), 'utf8').split('\n').slice(0, -1)
+    : []
+
+/** @param password what sudo takes @param sudo what Swarmdeck knows */
+function shellWith(password: string, sudo: string | null): Promise<Shell> {
+  writeFileSync(join(folder, 'password'), password)
+  const deps = {
+    ...localDeps(folder),
+    env: { PATH: `${folder}:${process.env['PATH'] ?? ''}`, p: 'exported' },
+  }
+  return openHost(deps)({ kind: 'local', socket: join(folder, 'no.sock') }, { hops: [], sudo }).shell(never)
+}
+
+describe('a script that needs root', () => {
+  it.each(['hunter2', ` it's "$HOME" \\n %s \`id\` !x * `, 'ā é 漢字 🔑', '-n'])(
+    'gets it with the password %j, and reads what is fed to it whole',
+    async (password) => {
+      const shell = await shellWith(password, password)
+      expect(await shell.must('cat; echo done', { ...asRoot, input: 'fed\n' })).toBe('fed\ndone\n')
+      async function* pieces(): AsyncGenerator<Uint8Array> {
+        for (let n = 0; n < 30; n += 1) yield new Uint8Array(100_000)
+      }
+      expect(await shell.must('wc -c', { ...asRoot, input: pieces() })).toMatch(/^\s*3000000\n/)
+      expect(new Set(tried())).toEqual(new Set([password]))
+    },
+  )
+  it('leaves the password unread where sudo does not ask', async () => {
+    writeFileSync(join(folder, 'free'), '')
+    const shell = await shellWith('hunter2', 'hunter2')
+    expect(await shell.run('cat; echo done', asRoot)).toEqual({ code: 0, stdout: 'done\n', stderr: '' })
+    expect(tried()).toEqual([])
+  })
+  it('says that the password is wrong after one try, however many scripts wait for it', async () => {
+    const shell = await shellWith('hunter2', 'hunter3')
+    const all = await Promise.allSettled(['a', 'b', 'c'].map((word) => shell.run(`echo ${word}`, asRoot)))
+    for (const each of all)
+      expect(each).toMatchObject({
+        status: 'rejected',
+        reason: {
+          code: 'host.rootNeeded',
+          message: expect.stringMatching(/sudo did not take the password\.$/),
+          details: { sudo: 'refused' },
+        },
+      })
+    expect(tried()).toEqual(['hunter3'])
+    await expect(shell.run(':', asRoot)).rejects.toMatchObject({ details: { sudo: 'refused' } })
+    // Allowed without one meanwhile.
+    writeFileSync(join(folder, 'free'), '')
+    expect(await shell.run('echo done', asRoot)).toMatchObject({ stdout: 'done\n' })
+    expect(tried()).toEqual(['hunter3'])
+  })
+  it('names what is missing where no password is known', async () => {
+    const shell = await shellWith('hunter2', null)
+    await expect(shell.run(':', asRoot)).rejects.toMatchObject({
+      message: expect.stringContaining('sudo: a password is required'),
+      details: { sudo: 'missing' },
+    })
+  })
+  it('shows the password in no command line, no environment and no output', async () => {
+    const shell = await shellWith('hunter2', 'hunter2')
+    const said = await shell.run('env; set', asRoot)
+    const seen = `${readFileSync(join(folder, 'seen'), 'utf8')}${JSON.stringify(said)}`
+    expect(seen).toContain('-k -S -p  /bin/sh -c')
+    expect(seen).not.toContain('hunter2')
+  })
+})
+
+describe('a password that sudo called wrong', () => {
+  const refusal = (sudo?: 'refused'): AppError =>
+    new AppError('host.rootNeeded', 'No.', { details: sudo === undefined ? {} : { sudo } })
+  it('is not offered by the next login either, but another is, and the same elsewhere', () => {
+    const wrong = new WrongPasswords()
+    new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal('refused'))
+    expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBeNull()
+    expect(new SudoPassword('hunter2', 'ops@a', wrong).password).toBe('hunter2')
+    expect(new SudoPassword('hunter3', 'ops@b', wrong).password).toBe('hunter3')
+  })
+  it('is told from one that sudo did not get to: somebody may allow the login since', () => {
+    const wrong = new WrongPasswords()
+    new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal())
+    expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBe('hunter3')
+  })
+})
+
+describe('the password for sudo', () => {
+  const byPassword = sshTo(1, { user: 'ops', auth: { kind: 'password' } })
+  const byKey = sshTo(1, { user: 'ops', auth: { kind: 'key', path: '~/.ssh/id' } })
+  const of = (endpoint: typeof byKey, secrets: EndpointSecrets) => sudoPasswordOf(endpoint, secrets)
+
+  it('is that of the login, unless another was given; never the passphrase of a key', () => {
+    expect(of(byPassword, { hops: ['swarm'] })).toBe('swarm')
+    expect(of(byPassword, { hops: ['swarm'], sudo: 'other' })).toBe('other')
+    expect(of(byKey, { hops: ['open sesame'] })).toBeNull()
+    expect(of(byKey, { hops: ['open sesame'], sudo: 'other' })).toBe('other')
+  })
+  it('is none where it has several lines, which sudo would not read', () => {
+    expect(of(byPassword, { hops: ['two\nlines'] })).toBeNull()
+  })
+  it('is asked for in words that differ', () => {
+    expect(sudoAsks('sudo: a password is required')).toBe('missing')
+    expect(sudoAsks('sudo: interactive authentication is required')).toBe('missing')
+    expect(sudoAsks('ops is not in the sudoers file.')).toBeNull()
+  })
+  it.each([
+    ['is offered at most twice in a quarter of an hour where it is wrong', { sudo: 'refused' }, 10],
+    ['is offered again after a minute where sudo refuses for another reason', {}, 1],
+  ])('%s', (_, details, minutes) => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0)
+    try {
+      const sudo = new SudoPassword('hunter3', 'ops@a', new WrongPasswords())
+      sudo.heed(new AppError('host.rootNeeded', 'No.', { details }))
+      clock.mockReturnValue(minutes * 60_000 - 1)
+      expect(sudo.password).toBeNull()
+      clock.mockReturnValue(minutes * 60_000)
+      expect(sudo.password).toBe('hunter3')
+    } finally {
+      clock.mockRestore()
+    }
+  })
+})

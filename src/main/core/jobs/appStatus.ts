@@ -1,0 +1,75 @@
+// What a host needs to know for its tray icon, its badge and the question before quitting.
+import { isDeepStrictEqual } from 'node:util'
+import type { Log } from '../deps.ts'
+import type { RunningWork, WorkTracker } from './runningWork.ts'
+
+export interface AppStatus {
+  /** Everything that quitting would interrupt. The demo does not count. */
+  readonly runningWork: readonly RunningWork[]
+  /** Automation rules, Git following and other unattended work that stops when this process exits. The demo does not count. */
+  readonly enabledRules: number
+  /** Saved clusters that an enabled alert rule covers, without the demo and clusters that the user disconnected. */
+  readonly monitoredClusters: number
+  /** Open alerts that are not muted. The demo does not count. */
+  readonly openAlerts: number
+}
+
+type Counts = Omit<AppStatus, 'runningWork'>
+
+/** The counts are polled because another process on the same data folder can change them. */
+const POLL_INTERVAL_MS = 3_000
+
+export function watchStatus(
+  work: WorkTracker,
+  readCounts: () => Counts,
+  log: Log,
+  isIgnored: (work: RunningWork) => boolean = () => false,
+) {
+  const listeners = new Set<() => void>()
+  let counts: Counts = { enabledRules: 0, monitoredClusters: 0, openAlerts: 0 }
+  let notified = counts
+  let isFrozen = false
+
+  const refresh = (): void => {
+    if (isFrozen) return
+    try {
+      counts = readCounts()
+    } catch (error) {
+      log('warn', 'The status could not be read', { error: String(error) })
+    }
+  }
+  const notify = (): void => {
+    for (const listener of listeners) {
+      try {
+        listener()
+      } catch (error) {
+        // A listener must not break the operation that triggered it.
+        log('error', 'A status listener failed', { error })
+      }
+    }
+  }
+  work.onChange(notify)
+  const timer = setInterval(() => {
+    if (listeners.size === 0) return
+    refresh()
+    if (isDeepStrictEqual(counts, notified)) return
+    notified = counts
+    notify()
+  }, POLL_INTERVAL_MS).unref()
+
+  return {
+    status: (): AppStatus => {
+      refresh()
+      return { runningWork: work.list().filter((each) => !isIgnored(each)), ...counts }
+    },
+    onStatusChange: (listener: () => void): (() => void) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    /** Stops reading the database. Running work is still reported. */
+    freezeCounts: (): void => {
+      isFrozen = true
+      clearInterval(timer)
+    },
+  }
+}

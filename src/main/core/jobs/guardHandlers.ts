@@ -1,0 +1,72 @@
+// Applies shutdown to every method in one place: commands are refused, and streams end before the database closes.
+import { setMaxListeners } from 'node:events'
+import type { Contract } from '../../../shared/contract/define.ts'
+import type { CoalescedSource, HandlerContext, Handlers } from '../../../shared/contract/index.ts'
+import { findMethod } from '../../../shared/rpc/dispatch.ts'
+import { abortable } from '../../../shared/rpc/flowControl.ts'
+import { shuttingDown } from './runningWork.ts'
+
+export interface ShutdownSignals {
+  /** Running work is being canceled. Queries and streams still work, so that a window can show the progress. */
+  readonly started: AbortSignal
+  /** The connections and the database are about to close. */
+  readonly finished: AbortSignal
+}
+
+/** The cleanup may need the user to restore a connection. */
+const ALLOWED_COMMANDS = new Set(['connections.connect', 'connections.answer', 'connections.provideSecret'])
+
+export function guardHandlers<C extends Contract>(
+  contract: C,
+  handlers: Handlers<C>,
+  { started, finished }: ShutdownSignals,
+): Handlers<C> {
+  // Every open stream listens.
+  setMaxListeners(0, finished)
+  const guard = (name: string) => {
+    const { method, handler } = findMethod(contract, handlers, name)
+    const refused = method.kind === 'command' && !ALLOWED_COMMANDS.has(name) ? started : finished
+    return (input: unknown, context: HandlerContext): unknown => {
+      if (method.kind !== 'stream')
+        return refused.aborted ? Promise.reject(shuttingDown()) : handler(input, context)
+      if (refused.aborted) throw shuttingDown()
+      const source = handler(input, { ...context, signal: AbortSignal.any([context.signal, finished]) })
+      return isStream(source) ? endOnAbort(source, finished) : source
+    }
+  }
+  const domains = Object.entries(contract).map(([domain, methods]) => [
+    domain,
+    Object.fromEntries(Object.keys(methods).map((verb) => [verb, guard(`${domain}.${verb}`)])),
+  ])
+  // The object was built from the contract's own keys, which TypeScript cannot follow.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return Object.fromEntries(domains) as Handlers<C>
+}
+
+type Stream = AsyncIterable<unknown> & Partial<CoalescedSource<unknown>>
+
+const isStream = (value: unknown): value is Stream =>
+  typeof value === 'object' && value !== null && Symbol.asyncIterator in value
+
+/** Ends without an error, whatever the source does after the abort. */
+const endOnAbort = (source: Stream, signal: AbortSignal): Stream => ({
+  ...(source.merge && { merge: source.merge.bind(source) }),
+  ...(source.split && { split: source.split.bind(source) }),
+  [Symbol.asyncIterator]: () => {
+    const iterator = source[Symbol.asyncIterator]()
+    const done = { done: true, value: undefined } as const
+    return {
+      next: async () => {
+        try {
+          signal.throwIfAborted()
+          return await abortable(iterator.next(), signal)
+        } catch (error) {
+          if (!signal.aborted) throw error
+          iterator.return?.().catch(() => {})
+          return done
+        }
+      },
+      return: async () => (await iterator.return?.()) ?? done,
+    }
+  },
+})

@@ -1,0 +1,48 @@
+// Notices that the computer woke up or came back online. The desktop shell also reports a wake; the browser host has only this.
+import type { Log } from '../deps.ts'
+
+const POLL_INTERVAL_MS = 2_000
+/** Timers do not run during sleep, so a longer gap between two polls means that the computer slept. */
+const SLEEP_GAP_MS = 20_000
+
+export class WakeWatch {
+  readonly #isOnline: () => boolean
+  readonly #log: Log
+  readonly #listeners = new Set<() => void>()
+  readonly #timer = setInterval(() => this.check(), POLL_INTERVAL_MS).unref()
+  #checkedAt = Date.now()
+  #wasOnline: boolean
+
+  constructor(isOnline: () => boolean, log: Log) {
+    this.#isOnline = isOnline
+    this.#log = log
+    this.#wasOnline = isOnline()
+  }
+
+  onResume(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Call before comparing wall-clock times: after a sleep, any timer can fire before this one. */
+  check(): void {
+    const now = Date.now()
+    const isOnline = this.#isOnline()
+    const isResumed = Math.abs(now - this.#checkedAt) > SLEEP_GAP_MS || (isOnline && !this.#wasOnline)
+    this.#checkedAt = now
+    this.#wasOnline = isOnline
+    if (isResumed) this.resume()
+  }
+
+  resume(): void {
+    this.#checkedAt = Date.now()
+    this.#log('info', 'The computer woke up or came back online')
+    // A copy, because a listener may open a connection that subscribes.
+    for (const listener of Array.from(this.#listeners)) listener()
+  }
+
+  close(): void {
+    clearInterval(this.#timer)
+    this.#listeners.clear()
+  }
+}

@@ -1,0 +1,140 @@
+// Who could have written a log: the services of its target, their tasks, and the nodes those are on.
+import type { LogQuery } from '../../../shared/contract/logs.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Engine } from '../docker/engine.ts'
+import { askJson } from '../docker/ask.ts'
+import { listNodes } from '../state/read/nodes.ts'
+import { listOf, stackLabel } from '../docker/fields.ts'
+import { normalizeService } from '../state/records/serviceRecord.ts'
+import { normalizeTask } from '../state/records/taskRecord.ts'
+import { inspectService } from '../state/read/services.ts'
+import { listTasksOf } from '../state/read/tasksOf.ts'
+import { driverOfService, driverOfTask, type LogDriver } from './unreadable.ts'
+
+export interface LogService extends Pick<Service, 'id' | 'name' | 'mode' | 'stack'> {
+  /** Where it asks for one itself. */
+  readonly driver: LogDriver | null
+}
+
+export type LogTarget =
+  | { readonly kind: 'services'; readonly ids: readonly string[] }
+  | { readonly kind: 'stack'; readonly name: string }
+  | { readonly kind: 'node'; readonly id: string }
+  | { readonly kind: 'task'; readonly id: string; readonly service: LogService }
+
+export interface Scene {
+  readonly services: readonly LogService[]
+  /** Only those that had a container: the others have no output. */
+  readonly tasks: readonly Task[]
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  /**
+   * Engines of nodes that are asked themselves, by the id of the node. A manager takes three times as long, and loses the logs of
+   * a node that was cut off.
+   */
+  readonly own?: ReadonlyMap<string, Engine>
+  /** Tries to reach the engine of the one node that is read again. */
+  readonly ownOf?: ((signal: AbortSignal) => Promise<Engine>) | null
+}
+
+/** The engine of the task's own node, where that is asked. */
+export const ownEngine = ({ own }: Scene, { nodeId }: Task): Engine | null =>
+  (nodeId === null ? null : own?.get(nodeId)) ?? null
+
+/** Resolves names and ids. @throws AppError `engine.notFound` */
+export async function findTarget(
+  engine: Engine,
+  target: LogQuery['target'],
+  signal: AbortSignal,
+): Promise<LogTarget> {
+  if (target.kind === 'stack') return { kind: 'stack', name: target.id }
+  if (target.kind === 'node') return { kind: 'node', id: target.id }
+  if (target.kind === 'task') {
+    const raw = await inspectTask(engine, target.id, signal)
+    const task = normalizeTask(raw, unnamed)
+    if (task === null) throw new AppError('engine.notFound', `Task ${target.id} belongs to no service.`)
+    const service = logService(await inspectService(engine, task.serviceId, signal))
+    return { kind: 'task', id: task.id, service: { ...service, driver: driverOfTask(raw) } }
+  }
+  const wanted = target.kind === 'services' ? target.ids : [target.id]
+  const services = await Promise.all(wanted.map((each) => inspectService(engine, each, signal)))
+  return { kind: 'services', ids: [...new Set(services.map((raw) => normalizeService(raw).id))] }
+}
+
+/** @throws AppError `engine.notFound` once all of the target is gone */
+export async function readScene(engine: Engine, target: LogTarget, signal: AbortSignal): Promise<Scene> {
+  const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
+  if (target.kind === 'task') {
+    const task = normalizeTask(await inspectTask(engine, target.id, signal), {
+      service: () => target.service,
+      nodeName: (id) => nodes.get(id)?.hostname,
+    })
+    return { services: [target.service], tasks: task === null ? [] : [task].filter(hasOutput), nodes }
+  }
+  const services = await servicesOf(engine, target, signal)
+  // A node without tasks may get some
+  if (target.kind === 'node' && nodes.has(target.id)) {
+    const tasks =
+      services.length === 0 ? new Map<string, Task[]>() : await listTasksOf(engine, services, nodes, signal)
+    const here = [...tasks.values()].flat().filter((task) => task.nodeId === target.id && hasOutput(task))
+    return { services, tasks: here, nodes }
+  }
+  if (services.length === 0) throw new AppError('engine.notFound', `${goneText(target)}.`)
+  const tasks = await listTasksOf(engine, services, nodes, signal)
+  return { services, tasks: [...tasks.values()].flat().filter(hasOutput), nodes }
+}
+
+async function servicesOf(
+  engine: Engine,
+  target: Exclude<LogTarget, { readonly kind: 'task' }>,
+  signal: AbortSignal,
+): Promise<LogService[]> {
+  const ids =
+    target.kind === 'stack'
+      ? []
+      : target.kind === 'node'
+        ? await servicesOn(engine, target.id, signal)
+        : target.ids
+  if (target.kind === 'node' && ids.length === 0) return []
+  const filters: Record<string, string[]> =
+    target.kind === 'stack' ? { label: [`${stackLabel}=${target.name}`] } : { id: [...ids] }
+  const question = { path: '/services', query: { filters }, about: 'the services' }
+  return listOf(await askJson(engine, question, signal), 'the services').map(logService)
+}
+
+/** Ids of the services that have tasks on a node. */
+async function servicesOn(engine: Engine, node: string, signal: AbortSignal): Promise<string[]> {
+  const question = { path: '/tasks', query: { filters: { node: [node] } }, about: 'the tasks' }
+  const tasks = listOf(await askJson(engine, question, signal), 'the tasks')
+  return [...new Set(tasks.flatMap((raw) => normalizeTask(raw, unnamed)?.serviceId ?? []))]
+}
+
+function logService(raw: unknown): LogService {
+  const { id, name, mode, stack } = normalizeService(raw)
+  return { id, name, mode, stack, driver: driverOfService(raw) }
+}
+
+const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
+  askJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: `task ${id}` }, signal)
+
+const unnamed = { service: () => undefined, nodeName: () => undefined }
+
+const hasOutput = (task: Task): boolean => task.containerId !== null
+
+/** For a note or an error once nothing of it is left. */
+export function goneText(target: LogTarget): string {
+  if (target.kind === 'stack') return `Stack ${target.name} has no services`
+  if (target.kind === 'task') return 'The task was removed'
+  if (target.kind === 'node') return 'The node was removed'
+  return target.ids.length === 1 ? 'The service was removed' : 'The services were removed'
+}
+
+/** What to call a node in a note. */
+export const nodeName = (scene: Scene, id: string | null): string =>
+  (id === null ? '' : scene.nodes.get(id)?.hostname) || 'A node'
+
+/** Whether the task's node can be asked for its output at this moment. */
+export const isReachable = (scene: Scene, task: Task): boolean =>
+  ownEngine(scene, task) !== null || (task.nodeId !== null && scene.nodes.get(task.nodeId)?.state === 'ready')

@@ -1,0 +1,190 @@
+// Looks for words in what was written before, node by node: each node's own shell reads its logs, and only lines with a hit
+// cross the link.
+import type { LogSearchQuery } from '../../../shared/contract/logs.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { LogItem } from '../../../shared/model/logLine.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { terminalLine } from '../../../shared/text/terminalLine.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { Host } from '../hosts/host.ts'
+import { longest, stamp, type Line } from './lines.ts'
+import { openLog } from './openLog.ts'
+import { noteOf } from './past.ts'
+import { findTarget, isReachable, nodeName, readScene } from './scene.ts'
+import { sinceTime } from './sinceTime.ts'
+
+/** Lines in all; whoever has so many hits needs other words. */
+const mostHits = 10_000
+const nodesAtOnce = 6
+const silence = 60_000
+/** The script's own status where docker answers nothing to this login. */
+const noDocker = 93
+
+export interface SearchedCluster {
+  readonly engine: (signal: AbortSignal) => Promise<Engine>
+  readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
+}
+
+type Wanted = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
+
+/** Ends once all nodes were searched. @throws AppError `engine.notFound`, `link.lost` */
+export async function* searchPast(
+  cluster: SearchedCluster,
+  query: Pick<LogSearchQuery, 'target' | 'holds' | 'matchCase' | 'since'>,
+  signal: AbortSignal,
+): AsyncGenerator<LogItem, void, undefined> {
+  const start = performance.now()
+  const note = (text: string): LogItem => ({ kind: 'note', at: new Date().toISOString(), text })
+  const engine = await cluster.engine(signal)
+  const scene = await readScene(engine, await findTarget(engine, query.target, signal), signal)
+  yield { kind: 'tasks', tasks: [...scene.tasks] }
+  const wanted = {
+    holds: query.holds,
+    matchCase: query.matchCase,
+    since: query.since === undefined ? null : sinceTime(query.since, Date.now()),
+  }
+  const byNode = Map.groupBy(scene.tasks, (task) => task.nodeId ?? '')
+  const waiting = [...byNode]
+  const found: Line[] = []
+  const notes: string[] = []
+  const slow: string[] = []
+  const worker = async (): Promise<void> => {
+    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+      const [nodeId, tasks] = next
+      const name = nodeName(scene, nodeId)
+      if (!tasks.every((task) => isReachable(scene, task))) {
+        notes.push(`${name} is out of reach: its lines are missing`)
+        continue
+      }
+      const hits = await searchNode(cluster, nodeId, tasks, wanted, signal)
+      if (hits !== null) for (const line of hits) found.push(line)
+      else {
+        slow.push(name)
+        for (const task of tasks) {
+          const why = await searchTask(engine, task, name, wanted, found, signal)
+          if (why !== null && !notes.includes(why)) notes.push(why)
+        }
+      }
+    }
+  }
+  await Promise.all(Array.from({ length: nodesAtOnce }, worker))
+  for (const text of notes) yield note(text)
+  const all = found.map((line) => ({ line, stamp: stamp(line.at) }))
+  all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
+  for (let from = 0; from < Math.min(all.length, mostHits); from += 500) {
+    const part = all.slice(from, Math.min(from + 500, mostHits))
+    yield { kind: 'lines', lines: part.map(({ line }, index) => ({ seq: from + index, ...line })) }
+  }
+  if (all.length >= mostHits)
+    yield note(`Only the first ${mostHits.toLocaleString('en')} lines: choose a shorter time`)
+  if (slow.length > 0)
+    yield note(`No shell for docker on ${slow.join(', ')}: all lines there had to cross the link`)
+  const seconds = ((performance.now() - start) / 1000).toFixed(1)
+  yield note(`${byNode.size} ${byNode.size === 1 ? 'node' : 'nodes'} searched in ${seconds} s`)
+}
+
+/** Null where the node's shell cannot do it. */
+async function searchNode(
+  { host }: SearchedCluster,
+  nodeId: string,
+  tasks: readonly Task[],
+  wanted: Wanted,
+  signal: AbortSignal,
+): Promise<Line[] | null> {
+  try {
+    const shell = await (await host(nodeId, signal)).shell(signal)
+    const lines: Line[] = []
+    const script = searchScript(
+      tasks.map(({ containerId }) => containerId ?? ''),
+      wanted,
+    )
+    for await (const line of linesOf(shell.bytes(script, { signal }))) {
+      const read = readHit(line, tasks)
+      if (read !== null) lines.push(read)
+    }
+    return lines
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof AppError) return null
+    throw error
+  }
+}
+
+/**
+ * Docker writes what a container wrote to stderr to its own stderr. Each hit begins with the number of its container and the
+ * stream: `0 o 2026-01-31T10:00:00.123456789Z text`.
+ */
+export function searchScript(containers: readonly string[], { holds, matchCase, since }: Wanted): string {
+  const words = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
+  // A colour may begin or end in the middle of what is looked for.
+  const grep =
+    holds.length === 0
+      ? 'cat'
+      : `sed "s/$(printf '\\033')\\[[0-9;]*m//g" | grep -F ${matchCase ? '' : '-i '}${words}`
+  const logs = `docker logs --timestamps ${since === null ? '' : `--since ${since} `}"$2"`
+  return [
+    `docker ps -q >/dev/null 2>&1 || exit ${noDocker}`,
+    `hits() { ${grep} | sed "s/^/$1 /"; }`,
+    `search() { { { ${logs} 2>&3 | hits "$1 o" >&4; } 3>&1 | hits "$1 e" >&4; } 4>&1; }`,
+    `{ ${containers.map((id, index) => `search ${index} ${shellQuote(id)}`).join('; ')}; } | head -n ${mostHits}`,
+  ].join('\n')
+}
+
+async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
+  let begun: Buffer[] = []
+  for await (const piece of pieces) {
+    const bytes = Buffer.from(piece)
+    let from = 0
+    for (let end = bytes.indexOf(0x0a); end >= 0; end = bytes.indexOf(0x0a, from)) {
+      yield Buffer.concat([...begun, bytes.subarray(from, end)]).toString('utf8')
+      begun = []
+      from = end + 1
+    }
+    if (from < bytes.length) begun.push(bytes.subarray(from))
+  }
+  if (begun.length > 0) yield Buffer.concat(begun).toString('utf8')
+}
+
+/** Null for what docker itself says, which has no time. */
+function readHit(line: string, tasks: readonly Task[]): Line | null {
+  const [, number = '', stream, at = '', text = ''] = /^(\d+) ([oe]) (\d{4}-\S+Z) ?([^]*)$/.exec(line) ?? []
+  const task = tasks[Number(number)]
+  if (stream === undefined || task === undefined) return null
+  return {
+    at,
+    stream: stream === 'e' ? 'stderr' : 'stdout',
+    taskId: task.id,
+    serviceId: task.serviceId,
+    nodeId: task.nodeId ?? '',
+    text: text.slice(0, longest),
+    cut: text.length > longest,
+  }
+}
+
+/** Reads all lines through the manager and keeps those with a hit. A note where some are missing, else null. */
+async function searchTask(
+  engine: Engine,
+  task: Task,
+  node: string,
+  { holds, matchCase, since }: Wanted,
+  found: Line[],
+  signal: AbortSignal,
+): Promise<string | null> {
+  const plain = (text: string): string => (matchCase ? text : text.toLowerCase())
+  const words = holds.map(plain)
+  try {
+    const request = { kind: 'task', id: task.id, follow: false, tail: 'all', since, silence } as const
+    for await (const batch of (await openLog(engine, request, signal)).batches) {
+      for (const line of batch) {
+        if (found.length >= mostHits) return null
+        const text = plain(terminalLine(line.text).text)
+        if (words.length === 0 || words.some((word) => text.includes(word))) found.push(line)
+      }
+    }
+    return null
+  } catch (error) {
+    signal.throwIfAborted()
+    return noteOf(error, node)
+  }
+}

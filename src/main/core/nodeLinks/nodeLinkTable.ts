@@ -1,0 +1,111 @@
+// What is kept of the links between runs: the table node_links. Secrets are kept apart, under `owners.node`.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
+import { nodeWay, type NodeWay } from '../../../shared/model/nodeLink.ts'
+import { inStore } from '../store/database.ts'
+import type { KnownNode } from './nodeLinks.ts'
+
+export interface LinkRow extends KnownNode {
+  /** The way that worked last. */
+  readonly way: NodeWay | null
+  /** What was given for this node; without secrets. */
+  readonly own: Endpoint | null
+  /** ISO time of the last change of what is known of it. */
+  readonly seenAt: string
+}
+
+/** Every function throws `store.failed` where SQLite does. */
+export interface NodeLinkTable {
+  of(connectionId: string): LinkRow[]
+  /** A node's host name, whichever connection it was seen over; null where it is not known. */
+  readonly nameOf: (nodeId: string) => string | null
+  put(connectionId: string, rows: readonly LinkRow[]): void
+  remove(connectionId: string, nodeIds: readonly string[]): void
+  /** After the connection leads elsewhere: no way is known to work. */
+  forgetWays(connectionId: string): void
+}
+
+const row = z.object({
+  node_id: z.string(),
+  hostname: z.string(),
+  address: z.string(),
+  manager: z.number(),
+  way: nodeWay.nullable().catch(null),
+  own: z.string().nullable(),
+  seen_at: z.string(),
+})
+
+export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
+  const together = (what: string, work: () => void): void =>
+    inStore(what, () => {
+      database.exec('BEGIN IMMEDIATE')
+      try {
+        work()
+        database.exec('COMMIT')
+      } catch (error) {
+        database.exec('ROLLBACK')
+        throw error
+      }
+    })
+  return {
+    of: (connectionId) =>
+      inStore('read the node links', () =>
+        database
+          .prepare('SELECT * FROM node_links WHERE connection_id = ? ORDER BY hostname, node_id')
+          .all(connectionId)
+          .map(readRow),
+      ),
+    nameOf: (nodeId) =>
+      inStore('read the node links', () => {
+        const found = database
+          .prepare(
+            `SELECT * FROM node_links WHERE node_id = ? AND hostname <> '' ORDER BY seen_at DESC LIMIT 1`,
+          )
+          .get(nodeId)
+        return found === undefined ? null : readRow(found).hostname
+      }),
+    put: (connectionId, rows) => {
+      if (rows.length === 0) return
+      together('save the node links', () => {
+        const insert = database.prepare(
+          `INSERT OR REPLACE INTO node_links (connection_id, node_id, hostname, address, manager, way, own, seen_at)
+           VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+        )
+        for (const each of rows) {
+          const own = each.own === null ? null : JSON.stringify(each.own)
+          const { nodeId, hostname, address, way, seenAt } = each
+          insert.run(connectionId, nodeId, hostname, address, each.manager ? 1 : 0, way, own, seenAt)
+        }
+      })
+    },
+    remove: (connectionId, nodeIds) => {
+      if (nodeIds.length === 0) return
+      together('remove node links', () => {
+        const one = database.prepare('DELETE FROM node_links WHERE connection_id = ? AND node_id = ?')
+        for (const nodeId of nodeIds) one.run(connectionId, nodeId)
+      })
+    },
+    forgetWays: (connectionId) =>
+      inStore('save the node links', () => {
+        database
+          .prepare(`UPDATE node_links SET way = NULL WHERE connection_id = ? AND way <> 'own'`)
+          .run(connectionId)
+      }),
+  }
+}
+
+function readRow(value: unknown): LinkRow {
+  const each = row.parse(value)
+  // A way that a later release writes is no reason to lose the node.
+  const own = each.own === null ? null : endpoint.safeParse(JSON.parse(each.own))
+  return {
+    nodeId: each.node_id,
+    hostname: each.hostname,
+    address: each.address,
+    manager: each.manager !== 0,
+    way: each.way,
+    own: own?.success ? own.data : null,
+    seenAt: each.seen_at,
+  }
+}

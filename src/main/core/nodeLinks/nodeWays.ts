@@ -1,0 +1,111 @@
+// Which ways lead to the nodes of one connection as it goes now, and how each link reads.
+import { AppError } from '../../../shared/errors.ts'
+import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { hostAddress } from '../hosts/address.ts'
+import { connectionWay } from './connectionWay.ts'
+import type { OtherManager } from './nodeLinks.ts'
+import type { LinkRow } from './nodeLinkTable.ts'
+import type { OneNode } from './oneNode.ts'
+import type { OwnWays } from './ownWays.ts'
+import { waysTo, waysWith, type Candidate, type ConnectionWay } from './ways.ts'
+
+/** How a connection goes. `parked`: the user disconnected it. */
+export interface PresentWay {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+  readonly parked: boolean
+  /** The node that this endpoint leads to, as far as it was seen in this run; null where it was not. */
+  readonly nodeId: string | null
+  /** The manager that stands in while that one does not answer. */
+  readonly other: OtherManager | null
+}
+
+export interface WaysParts {
+  readonly linkDeps: LinkDeps
+  /** How the connection goes now. Errors: `connection.notFound`. */
+  way(): PresentWay
+  /** The node that the connection leads to, as far as is known. */
+  readonly connected: () => string | null
+  readonly own: OwnWays
+}
+
+export class NodeWays {
+  readonly #parts: WaysParts
+  #found: { readonly key: string; readonly way: Promise<ConnectionWay> } | null = null
+  #seen: string | null = null
+
+  constructor(parts: WaysParts) {
+    this.#parts = parts
+  }
+
+  /** Whether the connection leads elsewhere, or with other secrets, than when this was last asked. */
+  moved(): boolean {
+    const before = this.#seen
+    this.#seen = keyOf(this.#parts.way())
+    return before !== null && before !== this.#seen
+  }
+
+  /** @throws AppError `nodeLink.none` where no way can even be guessed */
+  async to(row: LinkRow): Promise<readonly Candidate[]> {
+    const ways = this.#guess(row, await this.#connection())
+    if (ways.length === 0) throw noWay(row, this.#parts.way().endpoint)
+    return ways
+  }
+
+  /** With a login that was given for one node. */
+  async withLogin(login: SshHop, secret: string | null): Promise<readonly Candidate[]> {
+    return waysWith(login, secret, { ...(await this.#connection()), standIn: this.#parts.way().other })
+  }
+
+  /** @param nodeOf what is open, and how it stands */
+  async describe(
+    rows: readonly LinkRow[],
+    nodeOf: (nodeId: string) => OneNode | undefined,
+  ): Promise<NodeLink[]> {
+    const connection = await this.#connection()
+    return rows.map((row) => {
+      const node = nodeOf(row.nodeId)
+      const candidate = node?.candidate ?? this.#guess(row, connection)[0]
+      const state = node?.state ?? { state: 'untested' }
+      const { nodeId, hostname, own } = row
+      const base = { nodeId, hostname, own }
+      if (candidate) return { ...base, way: candidate.way, address: hostAddress(candidate.endpoint), state }
+      const none = {
+        state: 'failed',
+        testedAt: row.seenAt,
+        error: noWay(row, connection.endpoint).toData(),
+      } as const
+      return { ...base, way: null, address: '', state: state.state === 'failed' ? state : none }
+    })
+  }
+
+  #guess(row: LinkRow, connection: ConnectionWay): readonly Candidate[] {
+    const { address, way: remembered, nodeId } = row
+    const { own, connected } = this.#parts
+    return waysTo(
+      { address, own: own.of(row), remembered, connected: connected() === nodeId },
+      { ...connection, standIn: this.#parts.way().other },
+    )
+  }
+
+  #connection(): Promise<ConnectionWay> {
+    const present = this.#parts.way()
+    const key = keyOf(present)
+    if (this.#found?.key !== key)
+      this.#found = { key, way: connectionWay(present.endpoint, present.secrets, this.#parts.linkDeps) }
+    return this.#found.way
+  }
+}
+
+const keyOf = ({ endpoint, secrets }: PresentWay): string => JSON.stringify([endpoint, secrets])
+
+/** Why nothing can even be guessed. */
+function noWay({ hostname }: LinkRow, { kind }: Endpoint): AppError {
+  const name = hostname === '' ? 'this node' : hostname
+  if (kind === 'tls')
+    return new AppError('nodeLink.none', `A TLS connection leads to one node only; it is not ${name}.`)
+  return new AppError('nodeLink.none', `The swarm gives no address under which ${name} is reached.`)
+}

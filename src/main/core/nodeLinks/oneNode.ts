@@ -1,0 +1,225 @@
+// The link to one node: opened by whichever way leads there, tested, and opened again once it no longer does.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import type { Ask, Question } from '../docker/linkDeps.ts'
+import type { Host } from '../hosts/host.ts'
+import { Opening } from '../hosts/opening.ts'
+import { confirmNode, inspectNode, type Finding } from './inspectNode.ts'
+import { reachNode, type Reached } from './reachNode.ts'
+import type { Candidate } from './ways.ts'
+
+/** What the connection does for the link to one of its nodes. */
+export interface NodeSurroundings {
+  candidates(): Promise<readonly Candidate[]>
+  open(candidate: Candidate): Host
+  /** Closes a host that is not wanted any more, unless others share it. */
+  release(candidate: Candidate, host: Host): Promise<void>
+  /** The same, but lets what runs over it end first. */
+  leave(candidate: Candidate, host: Host): Promise<void>
+  isProven(candidate: Candidate): boolean
+  worked(candidate: Candidate): void
+  changed(): void
+}
+
+/** A node that answered so lately is not asked again who it is; milliseconds. */
+const freshMs = 5_000
+
+export class OneNode {
+  readonly #nodeId: string
+  readonly #around: NodeSurroundings
+  readonly #opening: Opening<Reached>
+  #state: NodeLinkState = { state: 'untested' }
+  #confirmedAt = 0
+  /** Former ways, over which something still runs. */
+  readonly #left = new Set<Reached>()
+  /** Tests whose user answers questions. */
+  #listeners = 0
+  #hasAsked = false
+  #question: { readonly askId: string; readonly answer: (answers: readonly string[] | null) => void } | null =
+    null
+
+  constructor(nodeId: string, around: NodeSurroundings) {
+    this.#nodeId = nodeId
+    this.#around = around
+    this.#opening = new Opening(
+      (signal) => this.#reach(signal),
+      ({ candidate, host }) => void around.release(candidate, host),
+    )
+  }
+
+  get state(): NodeLinkState {
+    return this.#state
+  }
+
+  /** What it is open by. */
+  get candidate(): Candidate | null {
+    return this.#opening.current?.candidate ?? null
+  }
+
+  /** @throws AppError what keeps every way from leading there */
+  async host(signal: AbortSignal): Promise<Host> {
+    const { current } = this.#opening
+    if (current && (await this.#stillLeadsThere(current, signal))) return current.host
+    return (await this.#opening.get(signal)).host
+  }
+
+  /** Who answers what the machine asks: the user, while one waits for this node. */
+  readonly asker = (): Ask | null => (this.#listeners > 0 ? (question) => this.#ask(question) : null)
+
+  /** Whether the user who waits was asked. */
+  readonly hasAsked = (): boolean => this.#listeners > 0 && this.#hasAsked
+
+  /** Does something for which the user waits, and may be asked. */
+  async withUser<T>(work: () => Promise<T>): Promise<T> {
+    const before = this.#state
+    this.#listeners += 1
+    this.#hasAsked = false
+    try {
+      return await work()
+    } finally {
+      this.#listeners -= 1
+      this.#question?.answer(null)
+      if (this.#hasAsked && this.#state.state === 'testing') this.#become(before)
+    }
+  }
+
+  answer(askId: string, answers: readonly string[] | null): void {
+    if (this.#question?.askId === askId) this.#question.answer(answers)
+  }
+
+  /** Tries anew, by what is open first. Throws only where the signal fires. */
+  async test(signal: AbortSignal): Promise<void> {
+    const { current } = this.#opening
+    try {
+      if (current) {
+        const finding = await this.#inspect(current, signal)
+        if (finding) return this.#found(finding)
+      }
+      await this.#opening.get(signal)
+    } catch (error) {
+      if (signal.aborted) throw error
+    }
+  }
+
+  /** Takes a way that has just led there in place of the present one. */
+  async take(reached: Reached): Promise<void> {
+    const before = this.#opening.put(reached)
+    this.#found(reached.finding)
+    if (before) this.#leave(before)
+  }
+
+  /** Closes what is open; nobody knows then how the link stands. */
+  async drop(): Promise<void> {
+    const before = this.#opening.close(new AppError('cancelled', 'The way to this node changed.'))
+    this.#become({ state: 'untested' })
+    const all = before ? [before, ...this.#left] : [...this.#left]
+    await Promise.all(all.map(({ candidate, host }) => this.#around.release(candidate, host)))
+  }
+
+  async #reach(signal: AbortSignal): Promise<Reached> {
+    const before = this.#state
+    const around = this.#around
+    try {
+      const reached = await reachNode(
+        this.#nodeId,
+        await around.candidates(),
+        {
+          open: (candidate) => around.open(candidate),
+          release: (candidate, host) => around.release(candidate, host),
+          isProven: (candidate) => around.isProven(candidate),
+          hasAsked: this.hasAsked,
+          onStep: (step) => signal.aborted || this.#become({ state: 'testing', step }),
+        },
+        signal,
+      )
+      around.worked(reached.candidate)
+      this.#found(reached.finding)
+      return reached
+    } catch (error) {
+      if (!signal.aborted) this.#failed(toAppError(error, 'Reaching the node'))
+      else if (this.#state.state === 'testing' || this.#state.state === 'asking') this.#become(before)
+      throw error
+    }
+  }
+
+  /** The open way looked at once more; null where it leads there no longer. */
+  async #inspect(current: Reached, signal: AbortSignal): Promise<Finding | null> {
+    const before = this.#state
+    try {
+      return await inspectNode(current.host, this.#nodeId, true, signal, (step) =>
+        this.#become({ state: 'testing', step }),
+      )
+    } catch (error) {
+      this.#become(before)
+      if (signal.aborted) throw error
+      this.#leave(current)
+      return null
+    }
+  }
+
+  async #stillLeadsThere(current: Reached, signal: AbortSignal): Promise<boolean> {
+    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < freshMs) return true
+    try {
+      await confirmNode(current.host, this.#nodeId, true, signal)
+      this.#confirmedAt = performance.now()
+      // Its engine is back: what else is there is looked at anew.
+      if (this.#state.state === 'failed') await this.test(signal)
+      return true
+    } catch (thrown) {
+      if (signal.aborted) throw thrown
+      const error = toAppError(thrown, `Reaching ${current.host.address}`)
+      if (error.code.startsWith('docker.')) {
+        const hasShell = await current.host.shell(signal).then(
+          (shell) => shell.run(':', { signal }).then(() => true),
+          () => false,
+        )
+        if (hasShell) {
+          this.#failed(error)
+          return true
+        }
+      }
+      signal.throwIfAborted()
+      this.#leave(current)
+      return false
+    }
+  }
+
+  /** One request that failed is no reason to end what others run over it. */
+  #leave(reached: Reached): void {
+    this.#opening.lost(reached)
+    this.#left.add(reached)
+    void this.#around.leave(reached.candidate, reached.host).then(() => this.#left.delete(reached))
+  }
+
+  #ask(question: Question): Promise<readonly string[] | null> {
+    this.#hasAsked = true
+    this.#question?.answer(null)
+    const askId = randomUUID()
+    return new Promise((resolve) => {
+      const answer = (answers: readonly string[] | null): void => {
+        this.#question = null
+        if (this.#state.state === 'asking') this.#become({ state: 'testing', step: 'Checking the answers' })
+        resolve(answers)
+      }
+      this.#question = { askId, answer }
+      this.#become({ state: 'asking', askId, ...question, prompts: [...question.prompts] })
+    })
+  }
+
+  #found(finding: Finding): void {
+    if (finding.kind === 'shellOnly') return this.#failed(finding.error)
+    this.#confirmedAt = performance.now()
+    this.#become({ state: 'ready', testedAt: new Date().toISOString(), ...finding.facts })
+  }
+
+  #failed(error: AppError): void {
+    this.#become({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
+  }
+
+  #become(state: NodeLinkState): void {
+    this.#state = state
+    this.#around.changed()
+  }
+}

@@ -1,0 +1,72 @@
+// What was given for a node itself: its endpoint with what is known of the node, its secrets in the secret store.
+import { sudoHop, type Endpoint } from '../../../shared/model/connection.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { hopsOf, keepsSecret, strangersOn } from '../store/endpointSecrets.ts'
+import { owners, type Secrets } from '../store/secrets.ts'
+import type { KnownNodes } from './knownNodes.ts'
+import type { LinkRow } from './nodeLinkTable.ts'
+
+export interface Place {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
+}
+
+export class OwnWays {
+  readonly #connectionId: string
+  readonly #known: KnownNodes
+  readonly #secrets: Secrets
+
+  constructor(connectionId: string, known: KnownNodes, secrets: Secrets) {
+    this.#connectionId = connectionId
+    this.#known = known
+    this.#secrets = secrets
+  }
+
+  of({ nodeId, own }: LinkRow): Place | null {
+    return own === null ? null : { endpoint: own, secrets: this.#secrets.of(this.#owner(nodeId), own) }
+  }
+
+  /** @param endpoint without secrets */
+  async keep(row: LinkRow, { endpoint, secrets }: Place): Promise<void> {
+    const owner = this.#owner(row.nodeId)
+    this.#known.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
+    this.#secrets.forgetAll(owner)
+    await this.#secrets.keepAll(owner, secrets)
+  }
+
+  forget(row: LinkRow): void {
+    this.#known.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
+    this.forgetSecrets(row.nodeId)
+  }
+
+  forgetSecrets(nodeId: string): void {
+    this.#secrets.forgetAll(this.#owner(nodeId))
+  }
+
+  #owner(nodeId: string): string {
+    return owners.node(this.#connectionId, nodeId)
+  }
+}
+
+/**
+ * The secrets of an endpoint: those given, and where one is left out, that of the same login in one of these places.
+ */
+export function completed(
+  endpoint: Endpoint,
+  given: EndpointSecrets,
+  places: readonly Place[],
+): EndpointSecrets {
+  const known = places.flatMap((place) =>
+    hopsOf(place.endpoint).map((hop, at) => ({ hop, secret: place.secrets.hops[at] ?? null })),
+  )
+  const sameLogin = places.filter((place) => !strangersOn(endpoint, place.endpoint).includes(sudoHop))
+  return {
+    hops: hopsOf(endpoint).map(
+      (wanted, at) =>
+        given.hops[at] ??
+        known.find(({ hop, secret }) => secret !== null && keepsSecret(hop, wanted))?.secret ??
+        null,
+    ),
+    sudo: given.sudo ?? sameLogin.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
+  }
+}

@@ -1,0 +1,106 @@
+// Testing the links of a connection: ways tried one after the other, nodes told apart, and what is said where none leads.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { endpoint } from '../../../shared/model/connection.ts'
+import { id, never, threeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
+
+let ground: ThreeNodes
+beforeEach(async () => {
+  ground = await threeNodes()
+})
+afterEach(() => ground.close())
+
+describe('testing', () => {
+  it('reaches each node by its first way that works, with the connection’s secret', async () => {
+    ground.machines.delete('ops@10.0.0.12')
+    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    const found = await ground.links.test(id, undefined, never)
+    expect(
+      found.map(({ hostname, way: by, address, state }) => [hostname, by, address, state.state]),
+    ).toEqual([
+      ['node1', 'connection', 'ops@10.0.0.11', 'ready'],
+      ['node2', 'throughManager', 'ops@10.0.0.12 through ops@10.0.0.11', 'ready'],
+      ['node3', 'direct', 'ops@10.0.0.13', 'ready'],
+    ])
+    expect(ground.opened.find(({ address }) => address.includes('through'))?.secrets.hops).toEqual([
+      'secret',
+      'secret',
+    ])
+  })
+  it('says what the login may do there', async () => {
+    expect((await ground.one('n2')).state).toMatchObject({
+      state: 'ready',
+      engineVersion: '20.10.24',
+      root: 'sudo',
+    })
+  })
+  it('goes on where another machine answers at the node’s address', async () => {
+    ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
+    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
+    expect(ground.opened.find(({ address }) => address === 'ops@10.0.0.12')?.host.closed).toBe(true)
+  })
+  it('says that it is another machine where no other way is left', async () => {
+    ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
+    expect((await ground.one('n2')).state).toMatchObject({
+      state: 'failed',
+      error: { code: 'nodeLink.otherMachine', message: 'ops@10.0.0.12 leads to n3, which is another node.' },
+    })
+  })
+  it('does not offer a refused password once more through the manager', async () => {
+    ground.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
+    expect((await ground.one('n2')).state).toMatchObject({
+      state: 'failed',
+      error: { code: 'ssh.authFailed' },
+    })
+    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+  })
+  it('stops at a host key that is to be trusted, and gives its fingerprint', async () => {
+    const details = { host: '10.0.0.12', port: 22, fingerprint: 'SHA256:x', key: 'ssh-ed25519 AAAA' }
+    ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.', { details }))
+    expect((await ground.one('n2')).state).toMatchObject({
+      state: 'failed',
+      error: { code: 'ssh.hostKeyUnknown', details },
+    })
+    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+  })
+  it('does not wait for a way that stays silent where another leads there', async () => {
+    ground.machines.set('ops@10.0.0.12', 'silent')
+    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
+  })
+  it('is done once more by itself after a host key was trusted', async () => {
+    ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
+    ground.machines.delete('ops@10.0.0.13')
+    await ground.links.test(id, undefined, never)
+    ground.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+    ground.opened.length = 0
+    ground.links.retryUntrusted()
+    for await (const [, second] of ground.links.watch(id, never)) if (second?.state.state === 'ready') break
+    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+  })
+  it('names every way it tried', async () => {
+    ground.machines.delete('ops@10.0.0.12')
+    const { state } = await ground.one('n2')
+    expect(state).toMatchObject({
+      error: { details: { tried: [{ way: 'direct' }, { way: 'throughManager' }] } },
+    })
+  })
+  it('knows no way from a TLS connection but to its own node', async () => {
+    ground.way = {
+      ...ground.way,
+      endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }),
+      secrets: { hops: [] },
+    }
+    ground.machines.set('tls h:2376', { nodeId: 'n1' })
+    expect((await ground.one('n1')).state.state).toBe('ready')
+    expect(await ground.one('n2')).toMatchObject({
+      way: null,
+      address: '',
+      state: { state: 'failed', error: { code: 'nodeLink.none' } },
+    })
+  })
+  it('of a node that nobody has seen is refused', async () => {
+    await expect(ground.links.test(id, 'n9', never)).rejects.toMatchObject({ code: 'engine.notFound' })
+  })
+})

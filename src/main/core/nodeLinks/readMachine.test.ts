@@ -1,0 +1,197 @@
+// The facts of a machine, with and without an engine, a shell and root; and the certificates of all nodes.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { NodeCertificate } from '../../../shared/model/swarm.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeEngine, Refusal, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { fakeNodeLinks } from '../../../testing/docker/fakeNodeLinks.ts'
+import { certificateDates } from './nodeCertificate.ts'
+import { readMachine } from './readMachine.ts'
+import { watchCertificates } from './watchCertificates.ts'
+
+const never = new AbortController().signal
+const pem = `-----BEGIN CERTIFICATE-----
+MIIBdDCCARmgAwIBAgIUX4UvLAalIcfPEACC43lx2ShVXh4wCgYIKoZIzj0EAwIw
+DzENMAsGA1UEAwwEbm9kZTAeFw0yNjExMjAxNzQzMzhaFw0yNzAyMTgxNzQzMzha
+MA8xDTALBgNVBAMMBG5vZGUwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAARJy4aL
+EQdDuys//kamVmEh7aOJsbY9nyJRbVi1mE0QarppVijw/qK36QZ6yHp7RkQ0obVK
+na8Q3M9HjyFLYtrRo1MwUTAdBgNVHQ4EFgQUOk7WkE8rGMQvN7eaXk2giP6iHPEw
+HwYDVR0jBBgwFoAUOk7WkE8rGMQvN7eaXk2giP6iHPEwDwYDVR0TAQH/BAUwAwEB
+/zAKBggqhkjOPQQDAgNJADBGAiEAzh870udRP9qadXXVCLxbVOUJgeigBiyWFunf
+Jhi9QEkCIQD7xJnrfmmDuwxksNbYxMTkXFYOU9mKvJ4Tu1EFTKBcVw==
+-----END CERTIFICATE-----
+`
+const dates = { from: '2026-11-20T17:43:38.000Z', until: '2027-02-18T17:43:38.000Z' }
+const facts = `now:1769853600
+kernel:6.1.0-18-amd64
+ipvs:no
+uptime:3600.25 7000.00
+df:Filesystem     1024-blocks      Used Available Capacity Mounted on
+df:/dev/mapper/a disk  1000000   600000    400000      60% /
+`
+const shellOf = (script: string, asRoot: boolean) => {
+  if (!script.startsWith('cat ')) return { stdout: facts }
+  return asRoot && script.includes('/data/docker/swarm/certificates/swarm-node.crt')
+    ? { stdout: pem }
+    : { code: 1 }
+}
+
+let engine: FakeEngine
+beforeEach(async () => {
+  engine = await fakeEngine({
+    '/version': {},
+    '/info': {
+      KernelVersion: '6.1.0',
+      Driver: 'overlay2',
+      DockerRootDir: '/data/docker',
+      SystemTime: '2026-01-31T10:00:00.123456789Z',
+      Containers: 5,
+      ContainersRunning: 3,
+    },
+  })
+})
+afterEach(() => engine.close())
+
+describe('a machine', () => {
+  it('tells all there is to know', async () => {
+    const machine = await readMachine(fakeHost({ engine: engine.engine, run: shellOf }), never)
+    expect(machine).toMatchObject({
+      certificate: dates,
+      kernel: '6.1.0',
+      ipvs: false,
+      storageDriver: 'overlay2',
+      dockerRootDir: '/data/docker',
+      disk: { totalBytes: 1_024_000_000, freeBytes: 409_600_000 },
+      uptimeSeconds: 3600.25,
+      containers: { running: 3, total: 5 },
+      notes: [],
+    })
+  })
+  it('tells by how much its clock is off', async () => {
+    const ahead = new Date(Date.now() + 90_000).toISOString()
+    engine.answers.set('/info', { SystemTime: ahead })
+    const { clockOffsetMs } = await readMachine(fakeHost({ engine: engine.engine }), never)
+    expect(clockOffsetMs).toBeGreaterThan(89_000)
+    expect(clockOffsetMs).toBeLessThan(91_000)
+  })
+  it('never reads a key', async () => {
+    const host = fakeHost({ engine: engine.engine, run: shellOf })
+    await readMachine(host, never)
+    expect(host.ran.map(({ script }) => script).join('\n')).not.toMatch(/\.key\b/)
+  })
+  it('notes that the certificate needs root', async () => {
+    const run = (script: string, asRoot: boolean) => {
+      if (asRoot) throw new AppError('host.rootNeeded', 'ops@n may not become root: there is no sudo.')
+      return shellOf(script, asRoot)
+    }
+    const machine = await readMachine(fakeHost({ engine: engine.engine, run }), never)
+    expect(machine).toMatchObject({ certificate: null, kernel: '6.1.0', uptimeSeconds: 3600.25 })
+    expect(machine.notes).toEqual(['The certificate: ops@n may not become root: there is no sudo.'])
+  })
+  it('tells what its shell knows while its engine is down', async () => {
+    const host = fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.'), run: shellOf })
+    const machine = await readMachine(host, never)
+    expect(machine).toMatchObject({
+      kernel: '6.1.0-18-amd64',
+      storageDriver: null,
+      containers: null,
+      uptimeSeconds: 3600.25,
+    })
+    expect(machine.notes[0]).toBe('The engine: It is not running.')
+  })
+  it('tells what its engine knows where commands cannot be run', async () => {
+    const machine = await readMachine(fakeHost({ engine: engine.engine }), never)
+    expect(machine).toMatchObject({
+      storageDriver: 'overlay2',
+      disk: null,
+      uptimeSeconds: null,
+      certificate: null,
+    })
+    expect(machine.notes).toEqual(['Commands on the machine: This machine has no shell.'])
+  })
+})
+
+it('takes no other file for a certificate', () => {
+  expect(certificateDates(pem, 'x')).toEqual(dates)
+  expect(() => certificateDates('-----BEGIN CERTIFICATE-----\nAAAA\n', '/x.crt')).toThrow(
+    expect.objectContaining({ code: 'engine.failed', message: 'What is at /x.crt is not a certificate.' }),
+  )
+})
+
+describe('the certificates', () => {
+  const tls = (root: string, issuer = root) => ({ TrustRoot: root, CertIssuerPublicKey: issuer })
+  const node = (id: string, of: object) => ({ ID: id, Description: { Hostname: id, TLSInfo: of } })
+  const read = (links: ReturnType<typeof fakeNodeLinks>, signal: AbortSignal, again = {}) =>
+    watchCertificates(
+      'c1',
+      { engine: async () => engine.engine, links, again: { signersMs: 50, ...again } },
+      signal,
+    )
+
+  it('come one after the other; a node without a link says why', async () => {
+    engine.answers.set('/nodes', [node('n2', tls('a')), node('n1', tls('a'))])
+    engine.answers.set('/swarm', { TLSInfo: tls('a') })
+    const stop = new AbortController()
+    const seen: NodeCertificate[][] = []
+    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run: shellOf }) })
+    for await (const all of read(links, stop.signal)) {
+      seen.push(all)
+      if (all.every(({ until, error }) => until !== null || error !== null)) stop.abort()
+    }
+    expect(seen[0]).toEqual(
+      ['n1', 'n2'].map((id) => ({
+        nodeId: id,
+        hostname: id,
+        currentRoot: true,
+        from: null,
+        until: null,
+        error: null,
+      })),
+    )
+    expect(seen.at(-1)).toMatchObject([
+      { nodeId: 'n1', ...dates, error: null },
+      { nodeId: 'n2', until: null, error: { code: 'nodeLink.none' } },
+    ])
+  })
+  it('are read again once their node is signed anew', async () => {
+    engine.answers.set('/nodes', [node('n1', tls('old'))])
+    engine.answers.set('/swarm', { TLSInfo: tls('old', 'new') })
+    let reads = 0
+    const run = () => ((reads += 1) === 1 ? { stdout: pem } : { code: 1 })
+    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
+    const stop = new AbortController()
+    const seen: NodeCertificate[] = []
+    for await (const [one] of read(links, stop.signal)) {
+      if (one) seen.push(one)
+      if (one?.until) engine.answers.set('/nodes', [node('n1', tls('old', 'new'))])
+      if (one?.error) stop.abort()
+    }
+    expect(seen.find(({ until }) => until !== null)?.currentRoot).toBe(false)
+    expect(seen.at(-1)).toMatchObject({ currentRoot: true, error: { code: 'engine.notFound' } })
+  })
+  it('are read again after a while, sooner where that failed, though nobody signed anew', async () => {
+    engine.answers.set('/nodes', [node('n1', tls('a'))])
+    engine.answers.set('/swarm', { TLSInfo: tls('a') })
+    let reads = 0
+    // Away at first, then there, then away again.
+    const run = () => ((reads += 1) === 2 ? { stdout: pem } : { code: 1 })
+    const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
+    const seen: string[] = []
+    for await (const [one] of read(links, never, { failedMs: 50, readMs: 100 })) {
+      seen.push(one?.error?.code ?? one?.until ?? 'not yet')
+      if (seen.length === 4) break
+    }
+    expect(seen).toEqual(['not yet', 'engine.notFound', dates.until, 'engine.notFound'])
+    reads = 0
+    const renamed = { ID: 'n1', Description: { Hostname: 'renamed', TLSInfo: tls('a') } }
+    for await (const [one] of read(links, never, { failedMs: 50 })) {
+      if (one?.hostname === 'renamed') break
+      if (one?.until) setTimeout(() => engine.answers.set('/nodes', [renamed]), 300)
+    }
+    expect(reads).toBe(2)
+  })
+  it('are not to be had from a manager that names no nodes', async () => {
+    engine.answers.set('/nodes', new Refusal(503, 'The swarm does not have a leader.'))
+    await expect(read(fakeNodeLinks(), never).next()).rejects.toMatchObject({ code: 'swarm.noQuorum' })
+  })
+})

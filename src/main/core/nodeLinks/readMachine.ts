@@ -1,0 +1,140 @@
+// What only the machine of a node knows: read from its engine and its shell. What cannot be read is left open, with a note.
+import { z } from 'zod'
+import type { AppError } from '../../../shared/errors.ts'
+import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../docker/engine.ts'
+import { toAppError } from '../docker/toAppError.ts'
+import type { Host, Shell } from '../hosts/host.ts'
+import { askJson } from '../docker/ask.ts'
+import { parseRecord, text } from '../docker/fields.ts'
+import { readNodeCertificate } from './nodeCertificate.ts'
+
+const count = z.number().int().nullish().catch(null)
+const infoRecord = z.object({
+  KernelVersion: text,
+  Driver: text,
+  DockerRootDir: text,
+  SystemTime: text,
+  Containers: count,
+  ContainersRunning: count,
+})
+type Info = z.infer<typeof infoRecord>
+
+const usualRootDir = '/var/lib/docker'
+
+/**
+ * GET /info, then /proc/uptime, df and the node's certificate over its shell.
+ * @throws AppError where neither the engine nor a shell can be had, or the signal's reason
+ */
+export async function readMachine(host: Host, signal: AbortSignal): Promise<NodeMachine> {
+  const notes: string[] = []
+  const note = (what: string, error: AppError): void => void notes.push(`${what}: ${error.message}`)
+  const attempt = async <T>(what: string, work: () => Promise<T>): Promise<T | null> => {
+    try {
+      return await work()
+    } catch (error) {
+      if (signal.aborted) throw error
+      note(what, toAppError(error, what))
+      return null
+    }
+  }
+  const engine = await attempt('The engine', () => host.engine(signal))
+  const shell = await attempt('Commands on the machine', () => host.shell(signal))
+  const asked = engine && (await attempt('The engine', () => timedInfo(engine, signal)))
+  const info = asked?.info ?? null
+  const rootDir = info?.DockerRootDir || usualRootDir
+  const facts = await attempt('Disk and uptime', async () =>
+    shell !== null
+      ? await shellFacts(shell, rootDir, signal)
+      : host.simulated !== undefined
+        ? simulatedFacts(await host.simulated('counters', signal))
+        : null,
+  )
+  const certificate =
+    shell && (await attempt('The certificate', () => readNodeCertificate(shell, rootDir, signal)))
+  return {
+    certificate,
+    kernel: info?.KernelVersion || facts?.kernel || null,
+    ipvs: facts?.ipvs ?? null,
+    storageDriver: info?.Driver || null,
+    dockerRootDir: info?.DockerRootDir || null,
+    disk: facts?.disk ?? null,
+    uptimeSeconds: facts?.uptimeSeconds ?? null,
+    clockOffsetMs: asked?.clockOffsetMs ?? facts?.clockOffsetMs ?? null,
+    containers:
+      typeof info?.Containers === 'number' && typeof info.ContainersRunning === 'number'
+        ? { running: info.ContainersRunning, total: info.Containers }
+        : null,
+    notes,
+  }
+}
+
+/** The engine says what time it is there; half the round trip is how far that may be off. */
+async function timedInfo(
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
+  await askJson(engine, { path: '/version', about: 'the engine itself' }, signal) // opens the socket
+  const asked = Date.now()
+  const answer = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
+  const between = (asked + Date.now()) / 2
+  const info = parseRecord(infoRecord, answer, 'itself')
+  const there = Date.parse(info.SystemTime)
+  return { info, clockOffsetMs: Number.isNaN(there) ? null : Math.round(there - between) }
+}
+
+const simulatedRecord = z.object({
+  machine: z.object({ uptimeSeconds: z.number(), diskUsed: z.number(), diskTotal: z.number() }),
+})
+
+/** The demo's machines have no shell, and tell it all the same. */
+function simulatedFacts(answer: unknown): ShellFacts {
+  const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(simulatedRecord, answer, 'its counters').machine
+  const disk = { totalBytes: diskTotal, freeBytes: diskTotal - diskUsed }
+  return { kernel: null, ipvs: null, uptimeSeconds: Math.floor(uptimeSeconds), disk, clockOffsetMs: null }
+}
+
+/** Loaded, loadable, built in; or told by the kernel's own configuration. Silent where nothing tells. */
+const lookForIpvs = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
+conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
+if [ -d /sys/module/ip_vs ]; then echo ipvs:yes
+elif [ -r "$deps" ]; then
+  if grep -qs '/ip_vs\\.ko' "$deps" "/lib/modules/$release/modules.builtin"; then echo ipvs:yes; else echo ipvs:no; fi
+else case $(conf) in *=y) echo ipvs:yes;; *'not set') echo ipvs:no;; esac; fi`
+
+interface ShellFacts {
+  readonly kernel: string | null
+  readonly ipvs: boolean | null
+  readonly uptimeSeconds: number | null
+  readonly disk: NodeMachine['disk']
+  readonly clockOffsetMs: number | null
+}
+
+async function shellFacts(shell: Shell, rootDir: string, signal: AbortSignal): Promise<ShellFacts> {
+  const asked = Date.now()
+  const said = await shell.must(
+    `date +now:%s; uname -r | sed s/^/kernel:/; sed s/^/uptime:/ /proc/uptime; df -Pk ${shellQuote(rootDir)} 2>/dev/null | sed s/^/df:/
+${lookForIpvs}`,
+    { signal },
+  )
+  const between = (asked + Date.now()) / 2
+  const one = (name: string): string | null =>
+    said
+      .split('\n')
+      .findLast((line) => line.startsWith(`${name}:`))
+      ?.slice(name.length + 1) ?? null
+  const number = (value: string | undefined | null): number | null =>
+    value && Number.isFinite(Number(value)) ? Number(value) : null
+  // POSIX: Filesystem 1024-blocks Used Available Capacity Mounted-on; a file system's name may hold spaces.
+  const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(one('df') ?? '') ?? []
+  const now = number(one('now'))
+  return {
+    kernel: one('kernel'),
+    ipvs: one('ipvs') === null ? null : one('ipvs') === 'yes',
+    uptimeSeconds: number(one('uptime')?.split(' ')[0]),
+    disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
+    // Whole seconds: on average half of one has passed.
+    clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - between),
+  }
+}

@@ -1,0 +1,59 @@
+// Opens an address in the user's browser, if there is one. The address holds a token, and a command line can be read by
+// every account of the machine: so the browser is given a file that only this account can read, and that leads there.
+import { spawn } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { planSpawn, type Command } from './processes.ts'
+
+/** Does its best and stays silent: the address stands on the terminal already. */
+export function openInBrowser(address: string): void {
+  const opener = openerFor(process.platform, process.env)
+  if (opener === null) return
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-'))
+  const page = join(folder, 'open.html')
+  writeFileSync(page, redirectPage(address), { mode: 0o600 })
+  process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
+  const { file, args, windowsVerbatimArguments } = planSpawn(opener(page), { env: process.env })
+  // Not `startProcess`: the browser outlives Swarmdeck, so it must not hold any of its pipes.
+  spawn(file, args, { stdio: 'ignore', detached: true, windowsHide: true, windowsVerbatimArguments })
+    .on('error', () => undefined)
+    .unref()
+}
+
+/** The machine that the program runs on. */
+interface Here {
+  /** Login on it. */
+  readonly user: string
+  readonly platform: NodeJS.Platform
+  readonly env: NodeJS.ProcessEnv
+  /** Where others reach it, as far as is known. */
+  readonly name: string
+}
+
+/**
+ * In an SSH session, or where no browser can be opened: the command that brings the port of `address` to the machine that the
+ * user sits at. Null elsewhere. `sudo` and `tmux` hide an SSH session.
+ */
+export function forwardCommand(address: URL, { user, platform, env, name }: Here): string | null {
+  const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
+  if (env.SSH_CONNECTION === undefined && openerFor(platform, env) !== null) return null
+  const at = sshPort === '22' ? [] : ['-p', sshPort]
+  return shellLine(['ssh', '-L', `${address.port}:${address.host}`, ...at, `${user}@${server}`])
+}
+
+type Opener = (file: string) => Command
+
+/** The command that opens a file in the default browser, or null where nothing could be seen. */
+export function openerFor(platform: NodeJS.Platform, env: NodeJS.ProcessEnv): Opener | null {
+  if (platform === 'darwin') return (file) => ['open', file]
+  if (platform === 'win32') return (file) => ({ shell: `start "" "${file}"` })
+  const display = (env.DISPLAY ?? '') + (env.WAYLAND_DISPLAY ?? '')
+  return display === '' ? null : (file) => ['xdg-open', file]
+}
+
+export function redirectPage(address: string): string {
+  const safe = address.replace(/[&"<>]/g, (each) => `&#${each.charCodeAt(0)};`)
+  return `<!doctype html><meta charset="utf-8"><title>Swarmdeck</title><meta http-equiv="refresh" content="0;url=${safe}"><a href="${safe}">Open Swarmdeck</a>\n`
+}

@@ -1,0 +1,24 @@
+// Operations on local paths that need `node:path`. Those that the page needs too are in `shared/localPath.ts`.
+import { homedir } from 'node:os'
+import { posix, win32 } from 'node:path'
+import { cleanTypedPath, toPosixPath } from '../../../shared/text/localPath.ts'
+
+const pathModule = (platform: NodeJS.Platform) => (platform === 'win32' ? win32 : posix)
+
+/** Interprets a path that a user typed or pasted: removes surrounding quotes, and expands `~` to the home folder. */
+export function expandPath(text: string, homeDir = homedir(), platform = process.platform): string {
+  const path = cleanTypedPath(text)
+  if (path === '~') return homeDir
+  return /^~[/\\]/.test(path) ? pathModule(platform).join(homeDir, path.slice(2)) : path
+}
+
+/** The relative path with forward slashes, as archives, Git and Compose files need it. */
+export const relativePosixPath = (from: string, to: string, platform = process.platform): string =>
+  toPosixPath(pathModule(platform).relative(from, to), platform)
+
+/** Whether `path` is `folder` or is below it. Does not resolve symbolic links. */
+export function isInsideFolder(folder: string, path: string, platform = process.platform): boolean {
+  const relative = relativePosixPath(folder, path, platform)
+  // The relative path to another drive is absolute.
+  return relative.split('/')[0] !== '..' && !pathModule(platform).isAbsolute(relative)
+}

@@ -1,0 +1,50 @@
+// The files of the token and of the key.
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { expectMode, isWindows } from '../../../testing/platform/platformFixture.ts'
+import { privateText } from './privateFile.ts'
+
+let folder: string
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'private-'))
+})
+afterEach(() => rmSync(folder, { recursive: true }))
+
+let made = 0
+const token = { option: '--token-file', credential: 'swarmdeck.token', fresh: () => `T${(made += 1)}` }
+
+it('makes a file that only this account can read, and reads it from then on', () => {
+  const path = join(folder, 'new', 'token')
+  const first = privateText(token, path, {})
+  expect(first).toMatchObject({ path, isNew: true })
+  expectMode(path, 0o600)
+  expect(privateText(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
+})
+
+it.skipIf(isWindows)('refuses a file that others can read, and says what to do', () => {
+  const path = join(folder, 'token')
+  writeFileSync(path, 'T')
+  for (const mode of [0o640, 0o604]) {
+    chmodSync(path, mode)
+    expect(() => privateText(token, path, {})).toThrow(`chmod 600 ${path}`)
+  }
+})
+
+it('says why a file cannot be used', () => {
+  expect(() => privateText(token, folder, {})).toThrow(/^--token-file .* cannot be used: EISDIR/)
+})
+
+it('without a file takes the credential that systemd hands over, which its folder protects', () => {
+  const credentials = join(folder, 'credentials')
+  const env = { CREDENTIALS_DIRECTORY: credentials }
+  expect(privateText(token, null, {})).toBeNull()
+  mkdirSync(credentials)
+  expect(privateText(token, null, env)).toBeNull()
+  const path = join(credentials, 'swarmdeck.token')
+  writeFileSync(path, 'given\n')
+  chmodSync(path, 0o440)
+  expect(privateText(token, null, env)?.text).toBe('given')
+  expect(privateText(token, path, env)?.text).toBe('given')
+})

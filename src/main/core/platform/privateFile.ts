@@ -1,0 +1,67 @@
+// Files that only this account may read: the browser host's token, and the key that seals its passwords.
+import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { isAccessibleToOthers } from './fileModes.ts'
+
+/** How a person names it, and what a new one holds. */
+export interface PrivateText {
+  readonly option: string
+  /** Its name among systemd's credentials. */
+  readonly credential: string
+  readonly fresh: () => string
+}
+
+/**
+ * The text of `path`, which is created with mode 600 where it is missing; without `path`, that of the credential that systemd
+ * hands to the service. Null where there is neither. Throws an Error whose message says what to do.
+ */
+export function privateText(
+  { option, credential, fresh }: PrivateText,
+  path: string | null,
+  env: Readonly<Record<string, string | undefined>>,
+): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
+  const credentials = env['CREDENTIALS_DIRECTORY']
+  if (path === null) {
+    // Systemd protects the folder, and may let the service read the files by an access list, which looks like a group's right.
+    const given = credentials === undefined ? null : join(credentials, credential)
+    const text = given === null ? null : readIfThere(given)
+    return given === null || text === null ? null : { path: given, text: text.trim(), isNew: false }
+  }
+  try {
+    const known = readIfThere(path, (mode, owner) => {
+      const isForeign = process.getuid !== undefined && owner !== process.getuid() && owner !== 0
+      const isSystemds = credentials !== undefined && path.startsWith(join(credentials, '/'))
+      if (isSystemds || (!isAccessibleToOthers(mode) && !isForeign)) return
+      throw new Error(
+        isForeign
+          ? `${path} belongs to another account.`
+          : `Other accounts can read ${path}. Run \`chmod 600 ${path}\`, or choose another file for ${option}.`,
+      )
+    })
+    if (known !== null) return { path, text: known.trim(), isNew: false }
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
+    const text = fresh()
+    writeFileSync(path, `${text}\n`, { mode: 0o600, flag: 'wx' })
+    return { path, text, isNew: true }
+  } catch (error) {
+    if (!(error instanceof Error) || !('code' in error)) throw error
+    throw new Error(`${option} ${path} cannot be used: ${error.message}.`, { cause: error })
+  }
+}
+
+function readIfThere(path: string, check: (mode: number, owner: number) => void = () => {}): string | null {
+  let file: number
+  try {
+    file = openSync(path, 'r')
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null
+    throw error
+  }
+  try {
+    const { mode, uid } = fstatSync(file)
+    check(mode, uid)
+    return readFileSync(file, 'utf8')
+  } finally {
+    closeSync(file)
+  }
+}

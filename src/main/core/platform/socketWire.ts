@@ -1,0 +1,38 @@
+// An open WebSocket as a wire, at either end. One that no longer answers is cut.
+import type { WebSocket } from 'ws'
+import { WireListeners, type Wire } from '../../../shared/rpc/wire.ts'
+
+export function wireOf(socket: WebSocket, pingEveryMs = 30_000): Wire {
+  const listeners = new WireListeners()
+  let alive = true
+  const ping = setInterval(() => {
+    if (!alive) return socket.terminate()
+    alive = false
+    socket.ping()
+  }, pingEveryMs)
+  ping.unref()
+
+  socket.on('pong', () => (alive = true))
+  socket.on('message', (data, isBinary) => {
+    if (isBinary) return socket.close(1003, 'text only')
+    // With the default binaryType a text message is one Buffer; the other shapes belong to other settings.
+    if (Buffer.isBuffer(data)) listeners.emitMessage(data.toString('utf8'))
+  })
+  // An oversized or broken message is reported here, and `close` follows.
+  socket.on('error', () => socket.terminate())
+  socket.on('close', (_code, reason) => {
+    clearInterval(ping)
+    listeners.emitClose(reason.length === 0 ? 'the page is gone' : reason.toString('utf8'))
+  })
+  return {
+    send: (frame) => {
+      if (socket.readyState === socket.OPEN) socket.send(frame)
+    },
+    onMessage: (listener) => listeners.onMessage(listener),
+    onClose: (listener) => listeners.onClose(listener),
+    close: (reason = 'closed') => {
+      socket.close(1000, reason)
+      listeners.emitClose(reason)
+    },
+  }
+}

@@ -1,0 +1,158 @@
+// Asks the user once for all ways that need the same login: whoever comes later uses the session that the answer opened.
+import { AppError } from '../../../shared/errors.ts'
+import { hopName } from '../docker/endpoint.ts'
+import type { WayHop } from './configuredWay.ts'
+import type { HostKey } from './hostKeys.ts'
+import type { Ask, Attempt } from '../docker/linkDeps.ts'
+import type { SshSession } from './sshSession.ts'
+
+type Outcome = 'over' | 'gaveUp'
+
+/** By place. */
+const open = new Map<string, SshSession>()
+/** The logins for which the user is being asked. */
+const asking = new Map<string, Promise<Outcome>>()
+
+interface Wanted {
+  /** The hops up to this login, itself the last. */
+  readonly way: readonly WayHop[]
+  /** Their passwords and passphrases, as far as they are known. */
+  readonly secrets: ReadonlyArray<string | null>
+}
+
+/** Whether the key that this hop showed may be trusted. */
+type Trusts = (hop: WayHop, key: HostKey) => Promise<boolean>
+
+/** One login, unless another asks the same question or has had it answered. */
+export class SharedLogin {
+  readonly ask: Ask | null
+  readonly #place: string
+  readonly #way: Wanted['way']
+  readonly #trustsKey: Trusts
+  readonly #attempt: Attempt
+  #tell: ((outcome: Outcome) => void) | null = null
+  /** What another opened while this login was at its question. */
+  #instead: SshSession | null = null
+
+  constructor(wanted: Wanted, trusts: Trusts, attempt: Attempt) {
+    this.#way = wanted.way
+    this.#trustsKey = trusts
+    this.#attempt = attempt
+    this.#place = placeOf(wanted)
+    const { ask } = attempt
+    this.ask =
+      ask &&
+      (async (question) => {
+        if (this.#tell === null) {
+          this.#instead = await this.#join(true)
+          if (this.#instead) throw new AppError('cancelled', 'Another connection has logged in there.')
+        }
+        const answers = await ask(question)
+        if (answers === null) this.#tell?.('gaveUp')
+        return answers
+      })
+  }
+
+  /** The session of others, one use of it; null where there is none that answers. */
+  async present(): Promise<SshSession | null> {
+    const known = open.get(this.#place)
+    if (known === undefined || !(await this.#trusts(known)) || !(await known.answers())) return null
+    return known.join() ? known : null
+  }
+
+  /** That of others, waiting for the answer they are asked for, else the one that `logIn` opens. */
+  async open(logIn: () => Promise<SshSession>): Promise<SshSession> {
+    const others = await this.#join(false)
+    if (others) return others
+    try {
+      const session = await logIn()
+      if (this.#tell) this.#share(session)
+      return session
+    } catch (error) {
+      if (this.#attempt.signal.aborted) this.#instead?.leave()
+      else if (this.#instead) return this.#instead
+      // Nobody could answer here, or the server lost its patience while others were asked.
+      else if (this.#tell === null && asking.has(this.#place)) {
+        const answered = await this.#join(false)
+        if (answered) return answered
+      }
+      throw error
+    } finally {
+      this.#tell?.('over')
+    }
+  }
+
+  #share(session: SshSession): void {
+    session.isShared = true
+    open.set(this.#place, session)
+    session.onEnd(() => {
+      if (open.get(this.#place) === session) open.delete(this.#place)
+    })
+  }
+
+  /** @param claim where nobody is at it, this login is from now on @throws AppError cancelled, or the signal's reason */
+  async #join(claim: boolean): Promise<SshSession | null> {
+    for (;;) {
+      const known = open.get(this.#place)
+      const session = await this.present()
+      if (session) return session
+      if (open.get(this.#place) !== known) continue
+      const others = asking.get(this.#place)
+      if (others === undefined) {
+        if (claim) this.#claim()
+        return null
+      }
+      const name = this.#name()
+      this.#attempt.onStep(`Waiting for your answer to ${name}`)
+      const wait = (): Promise<Outcome> => until(others, this.#attempt.signal)
+      const outcome = await (this.#attempt.ask ? this.#attempt.unhurried(wait) : wait())
+      if (outcome === 'gaveUp') throw new AppError('cancelled', `The questions of ${name} were not answered.`)
+    }
+  }
+
+  #claim(): void {
+    const place = this.#place
+    const outcome = new Promise<Outcome>((resolve) => {
+      this.#tell = (told) => {
+        asking.delete(place)
+        resolve(told)
+      }
+    })
+    asking.set(place, outcome)
+  }
+
+  async #trusts(session: SshSession): Promise<boolean> {
+    let at: SshSession | null = session
+    for (const hop of [...this.#way].reverse()) {
+      if (!at?.hostKey || !(await this.#trustsKey(hop, at.hostKey))) return false
+      at = at.before
+    }
+    return true
+  }
+
+  #name(): string {
+    const last = this.#way.at(-1)
+    return last ? hopName(last.hop) : 'the server'
+  }
+}
+
+/** The same machine by the same way, and the same login proven alike. */
+const placeOf = ({ way, secrets }: Wanted): string =>
+  JSON.stringify(
+    way.map(({ host, port, hop, proxyCommand }, at) => [
+      host,
+      port,
+      hop.user,
+      proxyCommand,
+      { ...hop.auth, secret: secrets[at] ?? null },
+    ]),
+  )
+
+function until<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const stop = (): void => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+    if (signal.aborted) return stop()
+    signal.addEventListener('abort', stop, { once: true })
+    promise.then(resolve, reject).finally(() => signal.removeEventListener('abort', stop))
+  })
+}

@@ -1,0 +1,110 @@
+// Which keys a login offers, with an agent that holds many.
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import net from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import ssh2 from 'ssh2'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { toSocketPath } from '../../../shared/text/localPath.ts'
+import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
+import { endpointAt, fakeEngine, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { testConnection } from '../docker/testConnection.ts'
+
+let home = ''
+const cleanUp: Array<() => unknown> = []
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'swarmdeck-auth-'))
+  mkdirSync(join(home, '.ssh'))
+})
+afterEach(async () => {
+  for (const undo of cleanUp.splice(0).reverse()) await undo()
+  rmSync(home, { recursive: true })
+})
+
+const write = (name: string, text: string): void => writeFileSync(join(home, '.ssh', name), text)
+const parsed = (pair: { readonly private: string }) => {
+  const key = ssh2.utils.parseKey(pair.private)
+  if (key instanceof Error) throw key
+  return key
+}
+const publicOf = (line: string): string => line.split(' ')[1] ?? ''
+
+/** An agent on a socket of its own that holds these keys. */
+async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Promise<string> {
+  const keys = pairs.map(parsed)
+  const server = net.createServer((socket) => {
+    const agent = new ssh2.AgentProtocol(false)
+    agent.on('identities', (request) => agent.getIdentitiesReply(request, keys))
+    agent.on('sign', (request, wanted, data) => {
+      const key = keys.find((each) => each.getPublicSSH().equals(wanted.getPublicSSH()))
+      if (key === undefined) agent.failureReply(request)
+      else agent.signReply(request, key.sign(data))
+    })
+    socket.on('error', () => {})
+    socket.pipe(agent).pipe(socket)
+  })
+  const path = toSocketPath(join(home, 'agent'), process.platform)
+  await new Promise<void>((resolve) => server.listen(path, resolve))
+  cleanUp.push(() => new Promise((resolve) => server.close(resolve)))
+  return path
+}
+
+/** Logs in where only `right` is taken; answers the keys that were offered, in order. */
+async function offered(right: { readonly public: string }, agent: string): Promise<readonly string[]> {
+  const seen: string[] = []
+  const server = await startSshServer({
+    engine: fakeEngine(),
+    login: (context) => {
+      if (context.method !== 'publickey') return context.reject(['publickey'])
+      const key = context.key.data.toString('base64')
+      if (!context.signature) seen.push(key)
+      return key === publicOf(right.public) ? context.accept() : context.reject(['publickey'])
+    },
+  })
+  cleanUp.push(() => server.close())
+  const target = endpointAt(server)
+  const deps = {
+    homeDir: home,
+    dataDir: home,
+    env: { SSH_AUTH_SOCK: agent },
+    platform: process.platform,
+    log: () => {},
+    startDemo: () => Promise.reject(new Error('no demo')),
+  }
+  await testConnection(target, { hops: [] }, deps, new AbortController().signal)
+  return seen
+}
+
+const others = Array.from({ length: 7 }, () => keyPair())
+const mine = keyPair()
+
+it('are all of the agent’s, as it has them', async () => {
+  expect(await offered(mine, await agentWith([...others, mine]))).toHaveLength(8)
+})
+
+it('are the configured ones first, held by the agent or not: a server hangs up after a few', async () => {
+  write('config', 'Host 127.*\n IdentityFile ~/.ssh/held\n IdentityFile ~/.ssh/mine\n')
+  const [held = mine, ...rest] = others
+  write('held.pub', held.public)
+  write('mine', mine.private)
+  expect(await offered(mine, await agentWith([...rest, held]))).toEqual(
+    [held, mine].map((each) => publicOf(each.public)),
+  )
+})
+
+it('are those of the IdentityAgent', async () => {
+  const agent = await agentWith([mine])
+  write('config', `Host 127.*\n IdentityAgent "${agent}"\n`)
+  expect(await offered(mine, join(home, 'none'))).toEqual([publicOf(mine.public)])
+})
+
+it('are the configured ones alone with IdentitiesOnly, each once, whether the agent holds them or not', async () => {
+  write('config', 'Host 127.*\n IdentityFile ~/.ssh/held\n IdentityFile ~/.ssh/mine\n IdentitiesOnly yes\n')
+  const [held = mine, ...rest] = others
+  write('held', 'its private half lies in the agent')
+  write('held.pub', held.public)
+  write('mine', mine.private)
+  const agent = await agentWith([...rest, held])
+  expect(await offered(mine, agent)).toEqual([publicOf(held.public), publicOf(mine.public)])
+  expect(await offered(held, agent)).toEqual([publicOf(held.public)])
+})

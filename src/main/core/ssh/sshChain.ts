@@ -1,0 +1,286 @@
+// The way to a machine: every hop in order, each with its host key checked, the next through the one before.
+import type { Duplex } from 'node:stream'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { Client } from 'ssh2'
+import { AppError } from '../../../shared/errors.ts'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import { Slots } from '../hosts/slots.ts'
+import { configuredWay, type WayHop } from './configuredWay.ts'
+import { hopName, hostAndPort } from '../docker/endpoint.ts'
+import { bySsh2, type HopClient } from './hopClient.ts'
+import { readHostKeyRecord, refuseHostKey, type HostKey, type HostKeyRecord } from './hostKeys.ts'
+import type { Attempt, LinkDeps } from '../docker/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { openProxy } from './proxyCommand.ts'
+import { SharedLogin } from './sharedLogins.ts'
+import { prepareLogin } from './sshAuth.ts'
+import { logIn, OtherKeyType, withoutKeyTypes, type HopLogin } from './sshHop.ts'
+import { SshSession, type Carrier } from './sshSession.ts'
+import { logInBySystem } from './systemSsh.ts'
+import { openTcp } from './tcp.ts'
+
+/**
+ * Connects, checks the host key of every hop, logs in; begins behind the last hop whose session can be shared. When it
+ * fails, only a session that cost the user an answer stays open for a while. The session is to be left by the caller.
+ * @throws AppError ssh.* (details.hop: 0 the target, 1… the jump hosts), or the reason of `attempt.signal`
+ */
+export async function openChain(
+  endpoint: SshEndpoint,
+  secrets: EndpointSecrets,
+  deps: LinkDeps,
+  attempt: Attempt,
+): Promise<SshSession> {
+  const way = await configuredWay(endpoint, deps)
+  const known = way.map(({ index }) => secrets.hops[index] ?? null)
+  const steps = way.map((hop, at) => {
+    const wanted = { way: way.slice(0, at + 1), secrets: known }
+    const shared = new SharedLogin(wanted, (each, key) => trusts(each, key, deps), attempt)
+    const prepare = (sshSaid: AppError | null): Promise<HopLogin> =>
+      prepareHop(hop, known[at] ?? null, deps, { ...attempt, ask: shared.ask }, sshSaid)
+    return { hop, shared, prepare }
+  })
+  let { session, next } = await lastPresent(steps)
+  try {
+    // A local problem is told before anything is connected.
+    const left = steps.slice(next)
+    const prepared = await Promise.all(left.map(({ prepare }) => prepare(null)))
+    for (const [at, { hop, shared, prepare }] of left.entries()) {
+      const before = session
+      const login = prepared[at]
+      if (login === undefined) break
+      let own: SshSession | null = null
+      const open = async (): Promise<SshSession> =>
+        (own = await logInBehind(before, hop, login, prepare, deps, attempt))
+      // Connections to many machines may start at this host.
+      const isGate = at < left.length - 1 || hop.proxyCommand !== null
+      session = await shared.open(() => (isGate ? inTurn(hop, open, attempt) : open()))
+      // The session of others has its own way there.
+      if (session !== own) before?.leave()
+    }
+  } catch (error) {
+    session?.leave(true)
+    throw withUnsupported(error, way)
+  }
+  if (!session) throw new AppError('internal', 'An SSH link needs at least one hop.')
+  return session
+}
+
+async function lastPresent(
+  steps: ReadonlyArray<{ readonly shared: SharedLogin }>,
+): Promise<{ session: SshSession | null; next: number }> {
+  for (let next = steps.length; next > 0; next -= 1) {
+    const session = (await steps[next - 1]?.shared.present()) ?? null
+    if (session) return { session, next }
+  }
+  return { session: null, next: 0 }
+}
+
+/** Connects to one hop, through the one before where there is one, and logs in. */
+async function logInBehind(
+  before: SshSession | null,
+  hop: WayHop,
+  login: HopLogin,
+  again: (reason: AppError) => Promise<HopLogin>,
+  deps: LinkDeps,
+  attempt: Attempt,
+): Promise<SshSession> {
+  let carrier = before?.carrier ?? null
+  let hostKey: HostKey | null = null
+  const connect = async (): Promise<Stream> => {
+    const name = hostAndPort(hop.host, hop.port, 22)
+    attempt.onStep(before ? `Opening a way to ${name}` : `Connecting to ${name}`)
+    const stream = before
+      ? { duplex: await forward(before.client, hop, attempt.signal) }
+      : await openCarrier(hop, deps, attempt)
+    if ('carrier' in stream) carrier = stream.carrier
+    attempt.onStep(`Logging in to ${hopName(hop.hop)}`)
+    return stream
+  }
+  try {
+    const client = await logInAnyWay(login, connect, again, (key) => (hostKey = key), deps, attempt)
+    if (!carrier) throw new AppError('internal', 'An SSH session needs a connection.')
+    return new SshSession({ client, before, carrier, hostKey })
+  } catch (error) {
+    if (!before) carrier?.destroy()
+    throw error
+  }
+}
+
+async function trusts(hop: WayHop, key: HostKey, deps: LinkDeps): Promise<boolean> {
+  const at = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
+  return refuseHostKey(key, await recordOf(hop, deps), at) === null
+}
+
+/** Names the options of the ssh configuration that ssh would have used there and Swarmdeck does not support. */
+function withUnsupported(error: unknown, way: readonly WayHop[]): unknown {
+  if (!(error instanceof AppError)) return error
+  const { code, message, hint, details, cause } = error
+  const accepts = Array.isArray(details?.['accepts']) ? details['accepts'] : []
+  const wouldHelp: Readonly<Record<string, boolean>> = {
+    KnownHostsCommand: code === 'ssh.hostKeyUnknown',
+    PKCS11Provider: code === 'ssh.authFailed',
+    GSSAPIAuthentication: accepts.includes('gssapi-with-mic'),
+  }
+  const settings = way.find(({ index }) => index === details?.['hop'])?.settings
+  const options = settings?.notFollowed.filter((option) => wouldHelp[option]) ?? []
+  if (options.length === 0) return error
+  const named = `Swarmdeck does not support ${options.join(' and ')}, which your ssh configuration sets.`
+  return new AppError(code, message, { hint: `${hint} ${named}`, details, cause })
+}
+
+const recordOf = ({ knownAs, settings }: WayHop, deps: LinkDeps): Promise<HostKeyRecord> => {
+  const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
+  return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
+}
+
+async function prepareHop(
+  way: WayHop,
+  secret: string | null,
+  deps: LinkDeps,
+  attempt: Attempt,
+  sshSaid: AppError | null,
+): Promise<HopLogin> {
+  const { hop, index, host, port, knownAs, settings } = way
+  return {
+    host,
+    port,
+    knownAs,
+    user: hop.user,
+    pinned: hop.hostKey ?? null,
+    index,
+    record: await recordOf(way, deps),
+    login: await prepareLogin(hop, { index, secret, ask: attempt.ask, settings, sshSaid, deps }),
+  }
+}
+
+/** By default sshd refuses connections at random once 10 are logging in (MaxStartups), other users' included. */
+const atOnce = 4
+const turns = new Map<string, Slots>()
+/** Before the next try after such a refusal; milliseconds. */
+const pauses = [300, 800, 2000]
+
+/** Logs in to a host that others are reached through: a few at a time, and again after a refusal. */
+async function inTurn<T>(
+  { host, port, proxyCommand }: WayHop,
+  logInOnce: () => Promise<T>,
+  attempt: Attempt,
+): Promise<T> {
+  // A ProxyCommand differs only in the name of the machine behind it.
+  const gate = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
+  const slots = turns.get(gate) ?? new Slots(atOnce)
+  turns.set(gate, slots)
+  const leave = await attempt.unhurried(() => slots.take(attempt.signal))
+  try {
+    for (const wait of pauses) {
+      try {
+        return await logInOnce()
+      } catch (error) {
+        if (!(error instanceof AppError) || error.details?.['hungUp'] !== true) throw error
+        await pause(wait * (0.5 + Math.random()), null, { signal: attempt.signal })
+      }
+    }
+    return await logInOnce()
+  } finally {
+    leave()
+  }
+}
+
+interface Stream {
+  readonly duplex: Duplex
+  /** Why the ProxyCommand ended. */
+  readonly failure?: () => Promise<AppError | null>
+}
+
+async function openCarrier(
+  hop: WayHop,
+  deps: LinkDeps,
+  attempt: Attempt,
+): Promise<Stream & { readonly carrier: Carrier }> {
+  if (hop.proxyCommand === null) {
+    const socket = await openTcp(hop.host, hop.port, attempt, deps.platform)
+    return { duplex: socket, carrier: socket }
+  }
+  const { channel, failure } = openProxy(
+    hop.proxyCommand,
+    { ...hop, user: hop.hop.user, name: hop.hop.host },
+    deps,
+  )
+  return { duplex: channel, carrier: channel, failure }
+}
+
+/** First by ssh2, then by the system's ssh with what ssh2 cannot offer, then with what the user is asked for. */
+async function logInAnyWay(
+  login: HopLogin,
+  connect: () => Promise<Stream>,
+  again: (reason: AppError) => Promise<HopLogin>,
+  onHostKey: (key: HostKey) => void,
+  deps: LinkDeps,
+  attempt: Attempt,
+): Promise<HopClient> {
+  const known: { hostKey: HostKey | null } = { hostKey: null }
+  const note = (key: HostKey): void => {
+    known.hostKey = key
+    onHostKey(key)
+  }
+  try {
+    return bySsh2(await withPinRetries(login, attempt.signal, connect, note))
+  } catch (error) {
+    const left = isLoginRefused(error) ? await login.login.leftToSsh() : null
+    const { hostKey } = known
+    if (left === null || hostKey === null || attempt.signal.aborted) throw error
+    const { duplex } = await connect()
+    try {
+      // A security key waits to be touched.
+      return await attempt.unhurried(() =>
+        logInBySystem({ ...login, ...left, hostKey }, duplex, deps, attempt.signal),
+      )
+    } catch (reason) {
+      if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
+      return bySsh2(await withPinRetries(await again(reason), attempt.signal, connect, note))
+    }
+  }
+}
+
+const isLoginRefused = (error: unknown): boolean =>
+  error instanceof AppError && (error.code === 'ssh.authFailed' || error.code === 'ssh.keyUnsupported')
+
+/** A pinned key may be of a type the server does not show first: then the others are tried. */
+async function withPinRetries(
+  hop: HopLogin,
+  signal: AbortSignal,
+  connect: () => Promise<Stream>,
+  onHostKey: (key: HostKey) => void,
+): Promise<Client> {
+  const unwanted = new Set<string>()
+  let first: AppError | null = null
+  for (;;) {
+    const algorithms = withoutKeyTypes(hop.record.algorithms, unwanted)
+    if (first && algorithms.length === 0) throw first
+    const stream = await connect()
+    try {
+      return await logIn(hop, stream.duplex, algorithms, signal, onHostKey)
+    } catch (error) {
+      if (error instanceof OtherKeyType) {
+        first ??= error.refusal
+        unwanted.add(error.keyType)
+      } else if (error instanceof AppError && error.code === 'ssh.protocol')
+        throw first ?? (await stream.failure?.()) ?? error
+      else throw error
+    }
+  }
+}
+
+async function forward(from: HopClient, to: WayHop, signal: AbortSignal): Promise<Duplex> {
+  try {
+    return await from.forward(to.host, to.port, signal)
+  } catch (cause) {
+    if (signal.aborted) throw cause
+    const reason =
+      cause instanceof Error ? cause.message.replace(/^\(SSH\) Channel open failure: /, '') : String(cause)
+    throw new AppError(
+      'ssh.jumpFailed',
+      `The jump host before it could not open a way to ${hostAndPort(to.host, to.port, 22)}: ${reason}.`,
+      { cause, details: { hop: to.index } },
+    )
+  }
+}

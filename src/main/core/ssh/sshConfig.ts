@@ -1,0 +1,164 @@
+// The text of ssh's configuration files: the Hosts to offer, which `ssh -G` cannot list, and what stands in for it where there is no ssh.
+import { glob } from 'node:fs/promises'
+import { homedir, userInfo } from 'node:os'
+import { dirname, isAbsolute, join } from 'node:path'
+import { glob as matchesPattern, parse, SSHConfig } from 'ssh-config'
+import { expandPath } from '../platform/paths.ts'
+import { readTextFile } from '../platform/textFiles.ts'
+import { bareHost } from '../docker/endpoint.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+
+type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
+
+/** What applies to one host: every value of each option, by its name in lower case. */
+export type SshOptions = ReadonlyMap<string, readonly string[]>
+
+export interface NamedHost {
+  readonly alias: string
+  readonly options: SshOptions
+}
+
+const maxIncludeDepth = 16
+
+/** Every alias that the configuration names, without patterns, in the files' order. No command of the configuration is run. */
+export async function namedHosts(deps: Facts): Promise<readonly NamedHost[]> {
+  const config = await readConfig(deps)
+  const names = [...new Set(hostPatterns(config).flat())].filter((name) => name !== '' && !/[*?!]/.test(name))
+  return names.map((alias) => ({ alias, options: optionsOf(config, alias) }))
+}
+
+/** Whether a Host line means this host in particular: by its name or a pattern, other than one for all hosts. */
+export async function isNamedHost(host: string, deps: Facts): Promise<boolean> {
+  return hostPatterns(await readConfig(deps)).some((patterns) => {
+    const particular = patterns.filter((each) => each.startsWith('!') || !/^[*?]*$/.test(each))
+    return matchesPattern(
+      particular.map((each) => each.toLowerCase()),
+      host.toLowerCase(),
+    )
+  })
+}
+
+/** As `ssh -G` would say it, but for what needs a command or a look-up. */
+export const configuredOptions = async (host: string, deps: Facts): Promise<SshOptions> =>
+  optionsOf(await readConfig(deps), host)
+
+/**
+ * The logins of hosts that a Host of the configuration names, by host; those without one there are left out. `Host *` alone
+ * names nobody: what the user chose for all machines counts more.
+ */
+export async function configuredUsers(
+  hosts: readonly string[],
+  deps: Facts,
+): Promise<Record<string, string>> {
+  const found: [string, string][] = []
+  for (const host of new Set(hosts)) {
+    const [user] = (await configuredOptions(bareHost(host), deps)).get('user') ?? []
+    if (user !== undefined && (await isNamedHost(bareHost(host), deps))) found.push([host, user])
+  }
+  return Object.fromEntries(found)
+}
+
+/** The login of this OS account, the default user of ssh. */
+export function osLogin(deps: Pick<LinkDeps, 'env'>): string {
+  const named = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
+  return named || (osAccount()?.username ?? 'root')
+}
+
+/** Whether ~ is where ssh looks for it, which goes by the account and not by HOME. */
+export const isHomeOfAccount = (homeDir: string): boolean => homeDir === accountHome()
+export const accountHome = (): string => osAccount()?.homedir ?? homedir()
+
+function osAccount(): { readonly username: string; readonly homedir: string } | null {
+  try {
+    return userInfo()
+  } catch {
+    return null // an account without an entry in the user database
+  }
+}
+
+/** The patterns of each Host line, in the file's order. */
+const hostPatterns = (config: SSHConfig): string[][] =>
+  config.flatMap((line) => {
+    if (line.type !== SSHConfig.DIRECTIVE || line.param.toLowerCase() !== 'host') return []
+    return [typeof line.value === 'string' ? line.value.split(/\s+/) : line.value.map(({ val }) => val)]
+  })
+
+function optionsOf(config: SSHConfig, host: string): SshOptions {
+  const options = new Map(
+    Object.entries(config.compute(host, { ignoreCase: true, matchExec: false })).map(([name, value]) => [
+      name.toLowerCase(),
+      [value].flat(),
+    ]),
+  )
+  // Whichever comes first keeps the other from taking effect: `ProxyCommand none` too, `ProxyJump none` not.
+  if (/^none$/i.test(options.get('proxyjump')?.[0] ?? '')) options.delete('proxyjump')
+  const [, second] = [...options.keys()].filter((name) => name === 'proxyjump' || name === 'proxycommand')
+  if (second !== undefined) options.delete(second)
+  const hostName = options.get('hostname')
+  if (hostName !== undefined)
+    options.set(
+      'hostname',
+      hostName.map((name) => name.replace(/%([%h])/g, (_, token) => (token === 'h' ? host : '%'))),
+    )
+  return options
+}
+
+const parsedBefore = new Map<string, SSHConfig>()
+
+/** The user's file and the machine's. The same text is parsed once. */
+async function readConfig(deps: Facts): Promise<SSHConfig> {
+  const files = [join(deps.homeDir, '.ssh', 'config')]
+  if (isHomeOfAccount(deps.homeDir)) files.push('/etc/ssh/ssh_config')
+  const text = (await Promise.all(files.map((file) => readExpanded(file, deps, 0)))).join('\nHost *\n')
+  const known = parsedBefore.get(text)
+  if (known) return known
+  const config = parseTolerantly(text)
+  if (parsedBefore.size >= 8) parsedBefore.clear()
+  parsedBefore.set(text, config)
+  return config
+}
+
+/** The text of a configuration file with every Include replaced; a missing file is empty. */
+async function readExpanded(path: string, deps: Facts, depth: number): Promise<string> {
+  const text = (await readTextFile(path)) ?? ''
+  const lines: string[] = []
+  let section = 'Host *'
+  for (const line of text.split('\n')) {
+    if (/^\s*(Host|Match)[\s=]/i.test(line)) section = line.trim()
+    // ssh-config would run nslookup for these.
+    if (/^\s*canonical/i.test(line)) continue
+    const include = /^\s*Include\s*[\s=]\s*(.+?)\s*$/i.exec(line)?.[1]
+    if (include === undefined) lines.push(line)
+    else if (depth < maxIncludeDepth) {
+      for (const pattern of include.match(/"[^"]+"|[^\s"]+/g) ?? [])
+        for (const file of await filesOf(pattern.replaceAll('"', ''), dirname(path), deps))
+          lines.push(await readExpanded(file, deps, depth + 1))
+      // What follows the Include belongs to the section it stood in, not to the last one of the included file.
+      lines.push(section)
+    }
+  }
+  return lines.join('\n')
+}
+
+async function filesOf(pattern: string, folder: string, deps: Facts): Promise<string[]> {
+  const expanded = expandPath(pattern, deps.homeDir)
+  const base = folder.startsWith('/etc/ssh') ? '/etc/ssh' : join(deps.homeDir, '.ssh')
+  const full = isAbsolute(expanded) ? expanded : join(base, expanded)
+  if (!/[*?[]/.test(full)) return [full]
+  const found: string[] = []
+  for await (const file of glob(full)) found.push(file)
+  return found.sort()
+}
+
+/** One broken line must not hide all the others: what cannot be parsed by itself is left out. */
+function parseTolerantly(text: string): SSHConfig {
+  const parses = (part: string): boolean => {
+    try {
+      parse(part)
+      return true
+    } catch {
+      return false
+    }
+  }
+  return parse(parses(text) ? text : text.split('\n').filter(parses).join('\n'))
+}

@@ -1,0 +1,371 @@
+// Logins at a real sshd on loopback: certificates, FIDO keys, a code after the key, and a jump host with a low MaxStartups.
+import { execFileSync, spawn } from 'node:child_process'
+import { createHash, generateKeyPairSync, sign } from 'node:crypto'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import net from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
+import { EngineConnection } from '../docker/connection.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { openHost } from '../hosts/openHost.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+import { osLogin } from './sshConfig.ts'
+import { endpointAt, fakeEngine } from '../../../testing/docker/sshServerFixture.ts'
+import { testConnection } from '../docker/testConnection.ts'
+
+const sshd = '/usr/sbin/sshd'
+const never = new AbortController().signal
+const user = osLogin({ env: {} })
+
+describe.skipIf(!existsSync(sshd))('sshd', () => {
+  let home = ''
+  const ports = new Map<string, number>()
+  const cleanUp: Array<() => unknown> = []
+  const keygen = (...words: string[]): void =>
+    void execFileSync('ssh-keygen', ['-q', ...words], { cwd: home })
+
+  /** Starts an sshd with these options and names it in the ssh configuration. */
+  async function start(
+    name: string,
+    options: readonly string[],
+    hostOptions: readonly string[],
+    program = sshd,
+  ) {
+    const port = await freePort()
+    ports.set(name, port)
+    const file = join(home, `sshd-${name}`)
+    const usual = [
+      `ListenAddress 127.0.0.1:${port}`,
+      `HostKey ${home}/host`,
+      'PasswordAuthentication no',
+      'KbdInteractiveAuthentication no',
+      'PermitRootLogin prohibit-password',
+      'StrictModes no',
+      'UsePAM no',
+      'PidFile none',
+    ]
+    writeFileSync(file, `${[...options, ...usual].join('\n')}\n`)
+    const server = spawn(program, ['-D', '-e', '-f', file], { stdio: ['ignore', 'ignore', 'pipe'] })
+    cleanUp.push(() => server.kill())
+    await once(server.stderr, 'data')
+    server.stderr.resume()
+    const lines = [`Host ${name}`, 'HostName 127.0.0.1', `Port ${port}`, ...hostOptions]
+    writeFileSync(join(home, '.ssh', 'config'), `${lines.join('\n')}\n`, { flag: 'a' })
+    const [type, key] = readFileSync(join(home, 'host.pub'), 'utf8').split(' ')
+    writeFileSync(join(home, '.ssh', 'known_hosts'), `[127.0.0.1]:${port} ${type} ${key}\n`, { flag: 'a' })
+  }
+
+  /** The system's own agent, with these keys. */
+  async function startAgent(name: string, keys: readonly string[]): Promise<LinkDeps> {
+    const socket = join(home, name)
+    const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: ['ignore', 'pipe', 'ignore'] })
+    cleanUp.push(() => agent.kill())
+    await once(agent.stdout, 'data')
+    for (const key of keys) if (!existsSync(join(home, key))) keygen('-t', 'ed25519', '-N', '', '-f', key)
+    const deps = localDeps(home)
+    const env = { ...deps.env, SSH_AUTH_SOCK: socket }
+    execFileSync('ssh-add', ['-q', ...keys], { cwd: home, env })
+    return { ...deps, env }
+  }
+
+  beforeAll(async () => {
+    home = mkdtempSync(join(tmpdir(), 'swarmdeck-sshd-'))
+    mkdirSync(join(home, '.ssh'))
+    // sshd started by root needs this folder.
+    if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 })
+    for (const name of ['ca', 'host', 'corp', 'plain']) keygen('-t', 'ed25519', '-N', '', '-f', name)
+    keygen('-s', 'ca', '-I', 'dev', '-n', user, 'corp.pub')
+    const plain = [`AuthorizedKeysFile ${home}/plain.pub`]
+    const plainKey = [`IdentityFile ${home}/plain`]
+    await start(
+      'corp',
+      [`TrustedUserCAKeys ${home}/ca.pub`, 'AuthorizedKeysFile none'],
+      [`IdentityFile ${home}/corp`],
+    )
+    await start('bastion', [...plain, 'MaxStartups 3:100:3'], plainKey)
+    await start('inner', [...plain, 'MaxStartups 100'], [...plainKey, 'ProxyJump bastion'])
+    const engine = fakeEngine()
+    await new Promise<void>((resolve) => engine.server.listen(join(home, 'docker.sock'), resolve))
+    cleanUp.push(() => engine.server.close())
+  })
+  afterAll(() => {
+    for (const undo of cleanUp) undo()
+    rmSync(home, { recursive: true })
+  })
+
+  const to = (host: string, more: Record<string, unknown> = {}) =>
+    endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...more })
+  const test = (...where: Parameters<typeof to>) =>
+    testConnection(to(...where), { hops: [] }, localDeps(home), never)
+
+  it('that accepts only certificates leads to the engine, also as a jump host', async () => {
+    for (const jump of [[], [{ host: 'corp', user }]])
+      expect(await test('corp', { jump })).toMatchObject({ via: 'ssh-stream', nodeName: 'fake' })
+  })
+
+  it('that accepts only certificates runs scripts with input, output and status', async () => {
+    const host = openHost(localDeps(home))(to('corp'), { hops: [] })
+    const shell = await host.shell(never)
+    const input = 'x'.repeat(400_000)
+    const result = await shell.run('wc -c; echo wrong >&2; exit 3', { signal: never, input })
+    expect(result).toEqual({ code: 3, stdout: '400000\n', stderr: 'wrong\n' })
+    await host.close()
+  })
+
+  it('that accepts only certificates opens a terminal that is hung up when it is closed', async () => {
+    const host = openHost(localDeps(home))(to('corp'), { hops: [] })
+    const terminal = await host.terminal?.(
+      ['-c', 'stty sane; tty; echo $$; cat'],
+      { cols: 80, rows: 24 },
+      never,
+    )
+    let text = ''
+    terminal?.stream.on('data', (chunk: Buffer) => (text += chunk.toString()))
+    await vi.waitFor(() => expect(text).toMatch(/^\/dev\/\S+\r\n\d+\r\n$/), 10_000)
+    const pid = Number(text.split('\n')[1])
+    terminal?.stream.write('typed\r')
+    await vi.waitFor(() => expect(text).toMatch(/typed\r\ntyped\r\n$/), 10_000)
+    terminal?.close()
+    await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+    await host.close()
+  })
+
+  it('that refuses the certificate, too, is reported with the reason of ssh', async () => {
+    await expect(test('corp', { user: 'nobody' })).rejects.toMatchObject({
+      code: 'ssh.authFailed',
+      hint: expect.stringContaining('the certificate corp-cert.pub: Permission denied'),
+    })
+  })
+
+  it('that accepts a FIDO key gets it from the agent', async () => {
+    const key = securityKey()
+    writeFileSync(join(home, 'finger.pub'), `${skType} ${key.blob.toString('base64')}\n`)
+    const agent = net.createServer(key.answer).listen(join(home, 'agent'))
+    cleanUp.push(() => agent.close())
+    await start('finger', [`AuthorizedKeysFile ${home}/finger.pub`], [`IdentityAgent ${home}/agent`])
+    expect(await test('finger')).toMatchObject({ nodeName: 'fake' })
+  })
+
+  describe.skipIf(process.getuid?.() !== 0)('that wants a code after the key', () => {
+    const codes = join('/etc/pam.d', 'swarmdeck-code')
+    const agentDeps = (): LinkDeps => ({
+      ...localDeps(home),
+      env: { ...localDeps(home).env, SSH_AUTH_SOCK: `${home}/keys` },
+    })
+    const opened: Array<{ close(): Promise<void> }> = []
+    beforeAll(async () => {
+      // sshd takes the name of its program for that of its PAM service.
+      const program = join(home, 'swarmdeck-code')
+      symlinkSync(sshd, program)
+      writeFileSync(
+        join(home, 'check'),
+        `#!/bin/sh\necho >> ${home}/asked\n[ "$(tr -d '\\0')" = 123456 ]\n`,
+        { mode: 0o755 },
+      )
+      writeFileSync(
+        codes,
+        `auth required pam_exec.so expose_authtok quiet ${home}/check\nauth required pam_permit.so\naccount required pam_permit.so\nsession required pam_permit.so\n`,
+      )
+      const strict = [
+        'UsePAM yes',
+        'KbdInteractiveAuthentication yes',
+        'PermitRootLogin yes',
+        'AuthenticationMethods publickey,keyboard-interactive',
+      ]
+      await start(
+        'coded',
+        [...strict, `AuthorizedKeysFile ${home}/plain.pub`],
+        ['IdentityFile none'],
+        program,
+      )
+      await start(
+        'codedCorp',
+        [...strict, `TrustedUserCAKeys ${home}/ca.pub`, 'AuthorizedKeysFile none'],
+        [`IdentityFile ${home}/corp`],
+        program,
+      )
+      await startAgent('keys', ['other', 'plain'])
+    })
+    afterEach(async () => {
+      for (const each of opened.splice(0)) await each.close()
+      rmSync(join(home, 'asked'), { force: true })
+    })
+    afterAll(() => rmSync(codes, { force: true }))
+
+    /** Connects and answers with these codes, one a question. */
+    async function connect(target: Endpoint, ...answers: string[]): Promise<EngineConnection> {
+      const link = new EngineConnection({ endpoint: target, secrets: { hops: [] }, deps: agentDeps() })
+      opened.push(link)
+      link.onState((state) => {
+        if (state.state === 'asking') link.answer(state.askId, [answers.shift() ?? ''])
+      })
+      await link.ready(never)
+      return link
+    }
+    const timesAsked = (): number => readFileSync(join(home, 'asked'), 'utf8').length
+
+    it.each([
+      ['the agent', { host: 'coded', auth: { kind: 'agent' } }],
+      ['a key file', { host: 'coded', auth: { kind: 'key', path: '~/plain' } }],
+      ['a certificate', { host: 'codedCorp' }],
+      ['the agent, as a jump host', { host: 'inner', jump: [{ host: 'coded', user }] }],
+    ])('asks once for all, with %s', async (_, { host: name, ...more }) => {
+      const target = to(name, more)
+      await connect(target, '123456')
+      const host = openHost(agentDeps())(target, { hops: [] })
+      opened.push(host)
+      const shell = await host.shell(never)
+      expect(await shell.must('echo in', { signal: never })).toBe('in\n')
+      expect((await host.engine(never)).engineVersion).toBe('28.5.1')
+      expect(timesAsked()).toBe(1)
+    })
+
+    it('ends what ran on a machine when its host is closed, and the session of the others stays', async () => {
+      const target = to('coded')
+      const link = await connect(target, '123456')
+      const host = openHost(agentDeps())(target, { hops: [] })
+      const running = (await host.shell(never)).run(`echo $$ > ${home}/pid; exec sleep 60`, { signal: never })
+      running.catch(() => {})
+      await vi.waitFor(() => expect(readFileSync(join(home, 'pid'), 'utf8')).toMatch(/\d\n$/), 10_000)
+      const pid = Number(readFileSync(join(home, 'pid'), 'utf8'))
+      await host.close()
+      await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+      expect(await link.engine().docker.info()).toMatchObject({ Name: 'fake' })
+      expect(timesAsked()).toBe(1)
+    })
+
+    it('asks nothing after a silence that the session has outlived', async () => {
+      const line = await startLine(ports.get('coded') ?? 0)
+      cleanUp.push(() => line.close())
+      const at = { port: line.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
+      const link = await connect(endpointAt(at, { user, socket: join(home, 'docker.sock') }), '123456')
+      line.cut()
+      await vi.waitFor(() => expect(link.state.state).toBe('reconnecting'), 15_000)
+      line.heal()
+      await vi.waitFor(() => expect(link.state.state).toBe('connected'), 15_000)
+      expect(timesAsked()).toBe(1)
+    }, 40_000)
+
+    it('asks again only after the session has ended, and one of two that want the same', async () => {
+      const target = to('coded')
+      const first = await connect(target, '123456')
+      await first.close()
+      await Promise.all([connect(target, '123456'), connect(target, '123456')])
+      expect(timesAsked()).toBe(2)
+    })
+  })
+
+  it('that hangs up after 6 of the agent’s keys is reported as such, and takes the one that is named', async () => {
+    const keys = Array.from({ length: 7 }, (_, at) => `spare${at}`)
+    const deps = await startAgent('many', [...keys, 'plain'])
+    const withAuth = (auth: unknown) => testConnection(to('bastion', { auth }), { hops: [] }, deps, never)
+    writeFileSync(join(home, '.ssh', 'only.pub'), readFileSync(join(home, 'plain.pub')))
+    expect(await withAuth({ kind: 'key', path: '~/.ssh/only.pub' })).toMatchObject({ nodeName: 'fake' })
+    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile names it
+    await expect(
+      testConnection(
+        to('127.0.0.1', { port: ports.get('bastion'), user: 'nobody', auth: { kind: 'agent' } }),
+        { hops: [] },
+        deps,
+        never,
+      ),
+    ).rejects.toMatchObject({
+      code: 'ssh.authFailed',
+      message: '127.0.0.1 closed the connection after 6 keys.',
+      hint: expect.stringContaining('IdentityFile'),
+      details: { hop: 0, keys: 6 },
+    })
+  })
+
+  it('that accepts three logins at once is a jump host for six', async () => {
+    const found = await Promise.all(Array.from({ length: 6 }, () => test('inner')))
+    expect(found).toHaveLength(6)
+  })
+})
+
+/** A line to a port of this machine that can fall silent, as where a cable is unplugged. */
+async function startLine(to: number) {
+  const pairs = new Set<readonly [net.Socket, net.Socket]>()
+  let isCut = false
+  const server = net.createServer((near) => {
+    const far = net.connect(to, '127.0.0.1')
+    const pair = [near, far] as const
+    pairs.add(pair)
+    for (const end of pair) end.on('error', () => {}).once('close', () => pairs.delete(pair))
+    if (!isCut) near.pipe(far).pipe(near)
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const at = server.address()
+  return {
+    port: typeof at === 'object' && at ? at.port : 0,
+    cut: () => {
+      isCut = true
+      for (const [near, far] of pairs) {
+        near.unpipe(far)
+        far.unpipe(near)
+      }
+    },
+    heal: () => {
+      isCut = false
+      for (const [near, far] of pairs) near.pipe(far).pipe(near)
+    },
+    close: () => {
+      for (const pair of pairs) for (const end of pair) end.destroy()
+      server.close()
+    },
+  }
+}
+
+async function freePort(): Promise<number> {
+  const server = net.createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const at = server.address()
+  server.close()
+  return typeof at === 'object' && at ? at.port : 0
+}
+
+const skType = 'sk-ssh-ed25519@openssh.com'
+const string = (value: string | Buffer): Buffer => {
+  const length = Buffer.alloc(4)
+  length.writeUInt32BE(Buffer.byteLength(value))
+  return Buffer.concat([length, Buffer.from(value)])
+}
+
+/** An agent with a FIDO key that is touched at once (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
+function securityKey() {
+  const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+  const raw = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')
+  const blob = Buffer.concat([string(skType), string(raw), string('ssh:')])
+  const sha256 = (data: string | Buffer): Buffer => createHash('sha256').update(data).digest()
+  const signed = (request: Buffer): Buffer => {
+    const dataAt = 5 + request.readUInt32BE(1)
+    const data = request.subarray(dataAt + 4, dataAt + 4 + request.readUInt32BE(dataAt))
+    const touched = Buffer.from([1, 0, 0, 0, 7]) // flags and counter
+    const proof = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
+    return string(Buffer.concat([string(skType), string(proof), touched]))
+  }
+  const reply = (request: Buffer): Buffer => {
+    if (request[0] === 11)
+      return Buffer.concat([Buffer.from([12, 0, 0, 0, 1]), string(blob), string('finger')])
+    return request[0] === 13 ? Buffer.concat([Buffer.from([14]), signed(request)]) : Buffer.from([5])
+  }
+  return {
+    blob,
+    answer: (socket: net.Socket): void => {
+      let waiting = Buffer.alloc(0)
+      socket.on('error', () => {})
+      socket.on('data', (chunk: Buffer) => {
+        waiting = Buffer.concat([waiting, chunk])
+        while (waiting.length >= 4 && waiting.length >= 4 + waiting.readUInt32BE(0)) {
+          const end = 4 + waiting.readUInt32BE(0)
+          socket.write(string(reply(waiting.subarray(4, end))))
+          waiting = waiting.subarray(end)
+        }
+      })
+    },
+  }
+}

@@ -1,0 +1,310 @@
+// Logs in with the system's ssh where ssh2 cannot: with certificates and FIDO security keys.
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { access, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import net from 'node:net'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { pipeline, type Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
+import type { HopClient } from './hopClient.ts'
+import type { HostKey } from './hostKeys.ts'
+import type { Ask, LinkDeps } from '../docker/linkDeps.ts'
+import { PipeChannel } from './pipeChannel.ts'
+import { usualAgent, type SshSettings } from './sshSettings.ts'
+
+type Facts = Pick<LinkDeps, 'env' | 'platform'>
+
+/** Credentials that only ssh can offer, in words. Like ssh, it looks for a certificate beside each key. */
+export async function onlyForSsh(
+  { identityFiles, certificateFiles, identityAgent }: SshSettings,
+  securityKeys: readonly string[],
+  { env }: Facts,
+): Promise<readonly string[]> {
+  const beside = identityFiles.map((file) => `${file}-cert.pub`)
+  const certificates: string[] = []
+  for (const file of new Set([...certificateFiles, ...beside]))
+    if (await isThere(file)) certificates.push(`the certificate ${basename(file)}`)
+  return [
+    ...certificates,
+    ...securityKeys.map((file) => `the security key ${basename(file)}`),
+    ...(await specialKeysOf(identityAgent, env)),
+  ]
+}
+
+const isThere = (file: string): Promise<boolean> =>
+  access(file).then(
+    () => true,
+    () => false,
+  )
+
+/** ssh2 does not list the agent's keys that it cannot use. */
+async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<readonly string[]> {
+  if (agent === null) return []
+  const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
+    () => null,
+  )
+  const types = (result?.stdout ?? '').split('\n').map((line) => line.split(' ')[0] ?? '')
+  return [
+    ...(types.some((type) => type.includes('-cert-v01@')) ? ['the certificate in the agent'] : []),
+    ...(types.some((type) => /^sk-(?!.*-cert-)/.test(type)) ? ['the security key in the agent'] : []),
+  ]
+}
+
+const withAgent = (agent: string, env: Facts['env']): NodeJS.ProcessEnv =>
+  agent === usualAgent ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
+
+/** Time to touch a security key; milliseconds. */
+const longestMs = 30_000
+
+export interface SystemLogin {
+  readonly name: string
+  readonly host: string
+  readonly user: string
+  readonly index: number
+  readonly settings: SshSettings
+  /** The server's key, which was checked a moment ago: ssh accepts no other. */
+  readonly hostKey: HostKey
+  /** What `onlyForSsh` found. */
+  readonly proofs: readonly string[]
+  /** Null where nobody is there to answer. */
+  readonly ask: Ask | null
+  /** Whether a question can only be the second step after a key: else nothing is asked here. */
+  readonly asksNext: boolean
+}
+
+/**
+ * Logs in over a stream to the server. ssh keeps running and carries all channels (ControlMaster). It gets the stream as a port
+ * of this machine, so jump hosts and ProxyCommand work as they do with ssh2. Its questions come through SSH_ASKPASS.
+ * @throws AppError ssh.authFailed, ssh.keyUnsupported, or the signal's reason
+ */
+export async function logInBySystem(
+  login: SystemLogin,
+  stream: Duplex,
+  deps: Facts,
+  signal: AbortSignal,
+): Promise<HopClient> {
+  const refused = (code: 'ssh.authFailed' | 'ssh.keyUnsupported', why: string): AppError =>
+    new AppError(code, `Cannot log in to ${login.name} with ${login.proofs.join(' and ')}: ${why}.`, {
+      hint: 'ssh -v in a terminal shows why. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
+      details: { hop: login.index },
+    })
+  if (deps.platform === 'win32')
+    throw refused('ssh.keyUnsupported', 'ssh on Windows cannot share its connection with other programs')
+  const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-'))
+  const control = ['-F', 'none', '-o', fileOption('ControlPath', join(folder, 'c'))]
+  const entrance = net.createServer({ noDelay: true }, (socket) => {
+    entrance.close()
+    pipeline(socket, stream, socket, () => {})
+  })
+  try {
+    const knownHosts = join(folder, 'known_hosts')
+    await writeFile(knownHosts, `${target} ${login.hostKey.type} ${login.hostKey.base64}\n`, { mode: 0o600 })
+    entrance.listen(0, '127.0.0.1')
+    await once(entrance, 'listening')
+    const at = entrance.address()
+    const port = typeof at === 'object' && at ? at.port : 0
+    const words = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
+    const env = withAgent(login.settings.identityAgent ?? usualAgent, deps.env)
+    const asking = login.ask && login.asksNext ? await prepareQuestions(folder, deps) : null
+    const master = startProcess(['ssh', ...words], { env: { ...env, ...asking?.env } })
+    master.stdin.end()
+    const givenUp = new AbortController()
+    const tooLong = new AbortController()
+    const startClock = (): NodeJS.Timeout => setTimeout(() => tooLong.abort(), longestMs)
+    let clock = startClock()
+    const answer = async (text: string): Promise<void> => {
+      clearTimeout(clock)
+      try {
+        const prompts = [{ text: text.trim(), echo: false }]
+        const answers = await login.ask?.({ host: login.host, title: '', prompts })
+        if (!answers) throw new AppError('cancelled', `The question of ${login.name} was not answered.`)
+        clock = startClock()
+        await asking?.answer(answers[0] ?? '')
+      } catch (error) {
+        givenUp.abort(error)
+      }
+    }
+    let said = ''
+    master.stderr.on('data', (chunk: Buffer) => {
+      said = (said + chunk.toString('utf8')).slice(-2000)
+      const [whole, text] = asking?.pattern.exec(said) ?? []
+      if (whole === undefined || text === undefined) return
+      said = said.replace(whole, '')
+      void answer(text)
+    })
+    const ended = new Promise<string>((resolve) => {
+      master.once('error', () => resolve('ssh is not installed here'))
+      master.once('close', () => resolve(reasonIn(said)))
+    })
+    // With the program that waits for an answer.
+    const stop = (): void => stopProcessTree(master, deps)
+    const limited = AbortSignal.any([signal, givenUp.signal, tooLong.signal])
+    limited.addEventListener('abort', stop, { once: true })
+    // LocalCommand prints a line after the login.
+    const failure = await Promise.race([once(master.stdout, 'data').then(() => null), ended])
+    limited.removeEventListener('abort', stop)
+    clearTimeout(clock)
+    signal.throwIfAborted()
+    givenUp.signal.throwIfAborted()
+    if (failure !== null) throw refused('ssh.authFailed', limited.aborted ? 'it took too long' : failure)
+    void ended.then(() => rm(folder, { recursive: true, force: true }))
+    return clientOf({ folder, control, env, ended, stop, stream })
+  } catch (error) {
+    entrance.close()
+    stream.destroy()
+    await rm(folder, { recursive: true, force: true })
+    throw error
+  }
+}
+
+/** The server's name in ssh's options and known_hosts. */
+const target = 'target'
+
+/** An option with a path: quoted, and with no token in it. */
+const fileOption = (name: string, path: string): string => `${name}="${path.replaceAll('%', '%%')}"`
+
+interface Questions {
+  readonly env: NodeJS.ProcessEnv
+  /** Finds a question in what ssh prints. */
+  readonly pattern: RegExp
+  readonly answer: (text: string) => Promise<void>
+}
+
+/** A program that ssh asks: it prints the question among ssh's own messages, and gets the answer through a pipe. */
+async function prepareQuestions(folder: string, deps: Facts): Promise<Questions> {
+  const program = join(folder, 'ask')
+  const pipe = join(folder, 'answer')
+  const mark = randomUUID()
+  const lines = [
+    '#!/bin/sh',
+    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // it only says that a security key is to be touched
+    `printf '%s' "${mark}<$1>${mark}" >&2`,
+    `exec cat ${shellQuote(pipe)}`,
+  ]
+  await writeFile(program, `${lines.join('\n')}\n`, { mode: 0o700 })
+  const { code, stderr } = await runProcess(['mkfifo', '-m', '600', pipe], deps)
+  if (code !== 0) throw new Error(`mkfifo failed: ${stderr.trim()}`)
+  return {
+    // DISPLAY is for OpenSSH before 8.4.
+    env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
+    // ssh puts the login before it, as in `(me@target) Code: `.
+    pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
+    answer: (text) => writeFile(pipe, `${text}\n`),
+  }
+}
+
+const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHosts: string): string[] => [
+  '-MNT',
+  '-l',
+  user,
+  ...[
+    `BatchMode=${ask && asksNext ? 'no' : 'yes'}`,
+    `PreferredAuthentications=publickey${asksNext ? ',keyboard-interactive' : ''}`,
+    'NumberOfPasswordPrompts=1',
+    'StrictHostKeyChecking=yes',
+    `HostKeyAlias=${target}`,
+    fileOption('UserKnownHostsFile', knownHosts),
+    'GlobalKnownHostsFile=none',
+    'PermitLocalCommand=yes',
+    'LocalCommand=echo ready',
+    // Each answer is a sign of life for the heartbeat of the link; ssh itself is as patient as TCP.
+    'ServerAliveInterval=2',
+    'ServerAliveCountMax=450',
+    `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,
+    ...(settings.identityAgent === null ? ['IdentityAgent=none'] : []),
+    ...settings.identityFiles.map((file) => fileOption('IdentityFile', file)),
+    ...settings.certificateFiles.map((file) => fileOption('CertificateFile', file)),
+  ].flatMap((option) => ['-o', option]),
+]
+
+const reasonIn = (said: string): string => {
+  const lines = said.trim().split(/\r?\n/)
+  return (lines.at(-1) || 'ssh ended').replace(/^.*?127\.0\.0\.1: /, '').replace(/\.$/, '')
+}
+
+interface Master {
+  readonly folder: string
+  readonly control: readonly string[]
+  readonly env: NodeJS.ProcessEnv
+  readonly ended: Promise<unknown>
+  readonly stop: () => void
+  /** To the server. */
+  readonly stream: Duplex
+}
+
+function clientOf({ folder, control: options, env, ended, stop, stream }: Master): HopClient {
+  // Without the master, ssh would try to connect to a host of that name.
+  const through = (words: readonly string[]) => {
+    const all = [...options, '-q', '-o', 'ProxyCommand=false', ...words]
+    return startProcess(['ssh', ...all], { env })
+  }
+  const sockets = new Map<string, Promise<string>>()
+  /** A local socket that is forwarded to a socket or port of the server. */
+  const socketTo = (place: string): Promise<string> => {
+    const known = sockets.get(place)
+    if (known) return known
+    const path = join(folder, `s${sockets.size}`)
+    const made = control('-O', 'forward', '-L', `${path}:${place}`).then(() => path)
+    sockets.set(place, made)
+    return made
+  }
+  const control = (...words: string[]): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const child = through([...words, target])
+      child.once('error', reject)
+      child.once('close', (code) => (code === 0 ? resolve() : reject(new Error('ssh forwards nothing'))))
+    })
+  const forward = async (place: string, signal: AbortSignal): Promise<PipeChannel> => {
+    const socket = net.connect(await socketTo(place))
+    await once(socket, 'connect', { signal })
+    const closed = new Promise<undefined>((resolve) => socket.once('close', () => resolve(undefined)))
+    return new PipeChannel({ readable: socket, writable: socket, ended: closed, end: () => socket.destroy() })
+  }
+  const run = (words: readonly string[], signal: AbortSignal): PipeChannel => {
+    signal.throwIfAborted()
+    const child = through(words)
+    const status = new Promise<number | null>((resolve) => {
+      child.once('error', () => resolve(null))
+      child.once('close', resolve)
+    })
+    return new PipeChannel({
+      readable: child.stdout,
+      writable: child.stdin,
+      stderr: child.stderr,
+      type: 'session',
+      ended: status,
+      end: () => void child.kill(),
+    })
+  }
+  return {
+    forward: (host, port, signal) => forward(`${host.includes(':') ? `[${host}]` : host}:${port}`, signal),
+    streamLocal: forward,
+    exec: async (command, signal) => run(['-T', '--', target, command], signal),
+    // Without a terminal here, ssh asks for one without size and modes; `stty` over there sets them.
+    terminal: async (command, _size, signal) => run(['-tt', '-e', 'none', '--', target, command], signal),
+    listen: async (port, onConnection) => {
+      const path = join(folder, `r${port}`)
+      const server = net.createServer(onConnection).listen(path)
+      await once(server, 'listening')
+      const place = `127.0.0.1:${port}:${path}`
+      try {
+        await control('-O', 'forward', '-R', place)
+      } catch (error) {
+        server.close()
+        throw error
+      }
+      return () => {
+        server.close()
+        control('-O', 'cancel', '-R', place).catch(() => {})
+      }
+    },
+    // ssh asks the server itself (ServerAliveInterval): whatever comes next is the answer.
+    ping: (onAnswer) => void stream.once('data', onAnswer),
+    onEnd: (listener) => void ended.then(() => listener()),
+    end: stop,
+    destroy: stop,
+  }
+}

@@ -1,0 +1,65 @@
+// How far the exchange of the swarm's root CA has come: which nodes have a certificate of the new one.
+import { z } from 'zod'
+import type { Engine } from '../docker/engine.ts'
+import { askJson } from '../docker/ask.ts'
+import { flag, listOf, parseRecord, text, whole } from '../docker/fields.ts'
+
+export interface CaRotation {
+  /** A rotation is under way. */
+  readonly rotating: boolean
+  /** How many were asked for in this swarm's life (CAConfig.ForceRotate). */
+  readonly round: number
+  /** PEM of the root that nodes trust; the new one only when all have a certificate of it. */
+  readonly trustRoot: string
+  /** Public key of what signs now: the new root from the beginning of a rotation. */
+  readonly issuer: string
+  readonly nodes: readonly CaNode[]
+}
+export interface CaNode {
+  readonly id: string
+  readonly hostname: string
+  readonly ready: boolean
+  readonly trustRoot: string
+  readonly issuer: string
+}
+
+const tlsInfo = z.object({ TrustRoot: text, CertIssuerPublicKey: text }).nullish()
+const swarmRecord = z.object({
+  Spec: z.object({ CAConfig: z.object({ ForceRotate: whole }).nullish() }).nullish(),
+  TLSInfo: tlsInfo,
+  RootRotationInProgress: flag,
+})
+const nodeRecord = z.object({
+  ID: z.string().min(1),
+  Description: z.object({ Hostname: text, TLSInfo: tlsInfo }).nullish(),
+  Status: z.object({ State: text }).nullish(),
+})
+
+/** GET /swarm and GET /nodes. @throws AppError `swarm.*` */
+export async function readCaRotation(engine: Engine, signal: AbortSignal): Promise<CaRotation> {
+  const [rawSwarm, rawNodes] = await Promise.all([
+    askJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    askJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
+  ])
+  const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm')
+  return {
+    rotating: swarm.RootRotationInProgress,
+    round: swarm.Spec?.CAConfig?.ForceRotate ?? 0,
+    trustRoot: swarm.TLSInfo?.TrustRoot ?? '',
+    issuer: swarm.TLSInfo?.CertIssuerPublicKey ?? '',
+    nodes: listOf(rawNodes, 'the nodes').map((raw) => {
+      const node = parseRecord(nodeRecord, raw, 'a node')
+      return {
+        id: node.ID,
+        hostname: node.Description?.Hostname || node.ID,
+        ready: node.Status?.State === 'ready',
+        trustRoot: node.Description?.TLSInfo?.TrustRoot ?? '',
+        issuer: node.Description?.TLSInfo?.CertIssuerPublicKey ?? '',
+      }
+    }),
+  }
+}
+
+/** Whether the node has a certificate of what signs now, and trusts nothing older. */
+export const isRenewed = (node: CaNode, { rotating, issuer, trustRoot }: CaRotation): boolean =>
+  node.issuer === issuer && (rotating || node.trustRoot === trustRoot)

@@ -1,0 +1,342 @@
+// The live picture against an engine of its own over a real socket: first reading, events, turns, lost links, problems.
+import { setTimeout as pause } from 'node:timers/promises'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { ClusterChange } from '../../../shared/model/cluster.ts'
+import { ClusterFeed } from './clusterFeed.ts'
+import { fakeEngine, FakeLink, Refusal, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { glance } from './health/glance.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import info from '../../../testing/data/engine/info.json' with { type: 'json' }
+import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
+import services from '../../../testing/data/engine/services.json' with { type: 'json' }
+import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
+import tasks from '../../../testing/data/engine/tasks.json' with { type: 'json' }
+
+const well = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
+const web = services.filter((each) => each.Spec.Name === 'read_web')
+const [webId = ''] = web.map((each) => each.ID)
+const event = (action: string, id: string): object => ({
+  Type: 'service',
+  Action: action,
+  scope: 'swarm',
+  timeNano: Date.now() * 1e6,
+  Actor: { ID: id, Attributes: { name: 'read_web' } },
+})
+
+let fake: FakeEngine
+let link: FakeLink
+let feed: ClusterFeed
+let ending: AbortController
+
+beforeEach(async () => {
+  fake = await fakeEngine({ ...well, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) })
+  link = new FakeLink(fake.engine)
+  feed = new ClusterFeed(link, () => {})
+  ending = new AbortController()
+})
+afterEach(async () => {
+  ending.abort()
+  feed.close()
+  await fake.close()
+})
+
+const streams = (): string[] => fake.requests.filter((each) => each.startsWith('/events'))
+
+function collect(): ClusterChange[] {
+  const changes: ClusterChange[] = []
+  const watching = async (): Promise<void> => {
+    for await (const change of feed.watch(ending.signal)) changes.push(change)
+  }
+  void watching()
+  return changes
+}
+
+describe('the live picture', () => {
+  it('is read whole once the link connects, and told whole to whoever watches', async () => {
+    const changes = collect()
+    await eventually(() => expect(changes[0]).toMatchObject({ reset: true, synced: false }))
+    link.connect()
+    const state = await feed.synced(ending.signal)
+    expect(state.nodes.size).toBe(3)
+    expect([...state.services.values()][0]?.name).toBe('read_web')
+    await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
+    expect(changes.at(-1)?.tasks?.length).toBeGreaterThan(0)
+    expect(changes.at(-1)?.health?.overall).toBe('healthy')
+  })
+
+  it('asks for the whole task list once and never on a timer', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    await eventually(
+      () => expect(fake.requests.filter((each) => each.startsWith('/services')).length).toBeGreaterThan(2),
+      8000,
+    )
+    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.requests.some((each) => each.startsWith('/tasks?filters={"service":['))).toBe(true)
+  })
+
+  it('gives the services of a swarm whose tasks take long before these are read', async () => {
+    const changes = collect()
+    const late = Promise.withResolvers<unknown>()
+    fake.answers.set('/tasks', late.promise)
+    link.connect()
+    const early = await feed.current(ending.signal)
+    expect([...early.services.values()]).toMatchObject([{ name: 'read_web', health: 'running' }])
+    expect(early).toMatchObject({ synced: false, tasks: new Map() })
+    await eventually(() => expect(changes.at(-1)).toMatchObject({ synced: false, services: [{ id: webId }] }))
+    late.resolve(tasks.filter((t) => t.ServiceID === webId))
+    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
+    await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
+  })
+
+  it('asks a large swarm for its tasks only once its services are given', async () => {
+    const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
+    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
+    fake.answers.set(
+      '/services',
+      web.map((each) => ({ ...each, ServiceStatus: counts })),
+    )
+    let askedBefore: readonly string[] | undefined
+    feed.onDifference((change) => {
+      if (change.services?.length === 1) askedBefore ??= [...fake.requests]
+    })
+    link.connect()
+    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
+    expect(askedBefore).toContain('/services?status=true')
+    expect(askedBefore).not.toContain('/tasks')
+    expect(fake.requests).toContain('/tasks')
+  })
+
+  describe('of a large swarm that nobody asks for', () => {
+    const [lost = '', ...others] = nodes.map(({ ID }) => ID)
+    const serve = (down: string | null): void => {
+      const all = [lost, ...others, 'fourth'].map((ID, at) => {
+        const node = nodes[at % nodes.length]
+        return { ...node, ID, Status: { ...node?.Status, State: ID === down ? 'down' : 'ready' } }
+      })
+      fake.answers.set('/nodes', all)
+    }
+    const asked = (): string[] => fake.requests.filter((each) => each.startsWith('/tasks'))
+    beforeEach(() => {
+      const ServiceStatus = { RunningTasks: 300, DesiredTasks: 300 }
+      const settled = Array.from({ length: 80 }, (_, at) => ({
+        ...web[0],
+        ID: `settled${at}`,
+        ServiceStatus,
+      }))
+      fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
+      fake.answers.set('/services', [...settled, ...web])
+      serve(null)
+    })
+
+    it('is judged without the tasks of settled services, which are read when somebody asks', async () => {
+      link.connect()
+      const state = await feed.glanced(ending.signal)
+      expect(glance('large', state)).toMatchObject({
+        overall: 'healthy',
+        figures: { phases: { running: 24_003 } },
+      })
+      expect(asked()).not.toContain('/tasks')
+      const changes = collect()
+      expect((await feed.synced(ending.signal)).partial).toBeUndefined()
+      expect(asked()).toContain('/tasks')
+      await eventually(() => expect(changes.at(-1)?.synced).toBe(true))
+      expect(changes[0]).toMatchObject({ reset: true, synced: false })
+    })
+
+    it.each(['before', 'after'])(
+      'does not count what ran on a node that was lost %s the first reading',
+      async (when) => {
+        if (when === 'before') serve(lost)
+        link.connect()
+        await feed.glanced(ending.signal)
+        serve(lost)
+        feed.refresh()
+        await eventually(() => expect(feed.state.services.get(webId)?.running).toBe(2))
+        expect(asked()).not.toContain('/tasks')
+      },
+    )
+  })
+
+  it('shows what an event announces at once, and only that', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    const changes = collect()
+    await eventually(() => expect(changes).toHaveLength(1))
+    const changed = structuredClone(web)
+    for (const each of changed) Object.assign(each.Spec.Labels, { changed: 'yes' })
+    for (const each of changed) each.Version.Index += 1
+    fake.answers.set('/services', changed)
+    fake.emit(event('update', webId))
+    const took = await eventually(
+      () => expect(feed.state.services.get(webId)?.labels).toHaveProperty('changed'),
+      1000,
+    )
+    expect(took).toBeLessThan(1000)
+    await eventually(() => expect(changes.at(-1)?.services).toHaveLength(1))
+    expect(changes.at(-1)).not.toHaveProperty('nodes')
+  })
+
+  it('notices without any event what the counts tell', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    const changed = structuredClone(web)
+    for (const each of changed) each.ServiceStatus.RunningTasks = 1
+    const ended = structuredClone(tasks.filter((t) => t.ServiceID === webId))
+    for (const each of ended.slice(1))
+      Object.assign(each, { DesiredState: 'shutdown', Status: { State: 'failed' } })
+    fake.answers.set('/tasks', ended)
+    fake.answers.set('/services', changed)
+    await eventually(() => expect(feed.state.services.get(webId)?.health).toBe('degraded'))
+  })
+
+  it('keeps what it knows while the link is away, and reads whole again afterwards', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    const changes = collect()
+    const error = { code: 'link.lost', message: 'The link broke.', hint: '', retryable: true } as const
+    const since = new Date().toISOString()
+    const away = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
+    link.become({ state: 'reconnecting', ...away })
+    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'link.lost' })
+    expect(feed.state.services.size).toBe(1)
+    await eventually(() => expect(changes.at(-1)?.link).toMatchObject({ state: 'reconnecting' }))
+    fake.answers.set('/services', [])
+    link.connect()
+    expect((await feed.synced(ending.signal)).services.size).toBe(0)
+    await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, services: [] }))
+  })
+
+  it('listens again from the last event on when the engine ends its events, and reads lightly', async () => {
+    const past = event('update', webId)
+    link.connect()
+    await feed.synced(ending.signal)
+    fake.emit(past)
+    const heard = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
+    await eventually(() => expect(streams()).toHaveLength(1))
+    await pause(200)
+    fake.answers.set('/nodes', nodes.slice(0, 2))
+    fake.dropStreams()
+    await eventually(() => expect(feed.state.nodes.size).toBe(2))
+    expect(streams()[1]).toContain(heard)
+    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(feed.state.problem).toBeNull()
+  })
+
+  it('opens events that end at once again and again ever more slowly, and goes on reading', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    const cutting = setInterval(() => fake.dropStreams(), 10)
+    const before = fake.requests.filter((each) => each.startsWith('/services')).length
+    await pause(4000)
+    clearInterval(cutting)
+    // 0.3, 0.6, 1.2 and 2.4 s: four waits at most fit in, where a fixed one of 0.3 s fits a dozen times.
+    expect(streams().length).toBeGreaterThan(2)
+    expect(streams().length).toBeLessThan(7)
+    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.requests.filter((each) => each.startsWith('/services')).length).toBeGreaterThan(before)
+    expect(feed.state).toMatchObject({ synced: true, problem: null })
+  })
+
+  it('says why there is nothing to show, and recovers by itself', async () => {
+    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } })
+    link.connect()
+    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
+    expect(feed.state.problem?.code).toBe('swarm.locked')
+    fake.answers.set('/info', info)
+    await eventually(() => expect(feed.state).toMatchObject({ problem: null, synced: true }))
+  })
+
+  describe('asked to read again from the beginning', () => {
+    const none = { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'inactive', ControlAvailable: false } }
+
+    it('goes from no swarm to the live picture at once, and answers nobody with what was before', async () => {
+      fake.answers.set('/info', none)
+      link.connect()
+      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      const changes = collect()
+      fake.answers.set('/info', info)
+      feed.reread()
+      expect((await feed.synced(ending.signal)).nodes.size).toBe(3)
+      await eventually(() => expect(changes.at(-1)).toMatchObject({ problem: null, synced: true }))
+    })
+
+    it('goes from the live picture to no swarm at once', async () => {
+      link.connect()
+      await feed.synced(ending.signal)
+      const changes = collect()
+      fake.answers.set('/info', none)
+      feed.reread()
+      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      expect(feed.state).toMatchObject({ synced: false, info: null })
+      expect(feed.state.nodes.size).toBe(0)
+      await eventually(() => expect(changes.at(-1)?.problem).toMatchObject({ code: 'swarm.none' }))
+    })
+
+    it('answers those who wait where the problem stays the same', async () => {
+      fake.answers.set('/info', none)
+      link.connect()
+      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      feed.reread()
+      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+    })
+
+    it('says a problem that stays once, not with every look', async () => {
+      fake.answers.set('/info', none)
+      link.connect()
+      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      const changes = collect()
+      await eventually(() => expect(changes).toHaveLength(1))
+      for (let look = 0; look < 3; look += 1) {
+        const asked = fake.requests.filter((each) => each === '/info').length
+        feed.refresh()
+        await eventually(
+          () => expect(fake.requests.filter((each) => each === '/info').length).toBeGreaterThan(asked),
+          1000,
+        )
+      }
+      expect(changes).toHaveLength(1)
+    })
+
+    it('does nothing while the link is away: connecting reads whole anyway', async () => {
+      feed.reread()
+      await pause(50)
+      expect(fake.requests).toEqual([])
+    })
+  })
+
+  it('keeps the old picture under a lost quorum and while the engine may only restart; then drops it', async () => {
+    feed.close()
+    feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })
+    link.connect()
+    await feed.synced(ending.signal)
+    const lost = new Refusal(503, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
+    fake.answers.set('/services', lost)
+    fake.answers.set('/swarm', lost)
+    await eventually(() => expect(feed.state.problem?.code).toBe('swarm.noQuorum'))
+    expect(feed.state.nodes.size).toBe(3)
+    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, ControlAvailable: false } })
+    feed.refresh()
+    await eventually(() => expect(feed.state.problem?.message).toMatch(/^The engine on .* is restarting/))
+    expect(feed.state.nodes.size).toBe(3)
+    await eventually(() => expect(feed.state.problem?.code).toBe('swarm.notManager'))
+    expect(feed.state.nodes.size).toBe(0)
+  })
+
+  it('gives the tasks of a service on screen, ended ones too, until it is gone', async () => {
+    link.connect()
+    await feed.synced(ending.signal)
+    const seen: number[] = []
+    const watching = (async () => {
+      for await (const list of feed.watchTasks(webId, ending.signal)) seen.push(list.length)
+    })()
+    const ofWeb = tasks.filter((each) => each.ServiceID === webId)
+    await eventually(() => expect(seen).toEqual([ofWeb.length]))
+    fake.answers.set('/tasks', ofWeb.slice(1))
+    await eventually(() => expect(seen).toEqual([ofWeb.length, ofWeb.length - 1]))
+    fake.answers.set('/services', [])
+    fake.emit(event('remove', webId))
+    await expect(watching).rejects.toMatchObject({ code: 'engine.notFound' })
+  })
+})

@@ -1,0 +1,118 @@
+// Saved clusters are open while nobody looks, and only those that the user has not disconnected.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer, type Server, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { toSocketPath } from '../../../shared/text/localPath.ts'
+import { connectionDraft, type Connection } from '../../../shared/model/connection.ts'
+import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import { hostKeyOf } from '../ssh/hostKeys.ts'
+import { startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+
+let home: string
+let program: TestApp
+let silent: Server
+const sockets = new Set<Socket>()
+let openedAt: number[] = []
+/** An engine that accepts every connection and never answers. */
+const path = (): string => toSocketPath(join(home, 'silent.sock'), process.platform)
+
+const start = async (): Promise<void> => {
+  program = await testApp({ homeDir: home, worksInBackground: true })
+}
+const addSilent = (name: string): Promise<Connection> =>
+  program.handlers.connections.add(
+    connectionDraft.parse({ name, endpoint: { kind: 'local', socket: path() } }),
+    program.context,
+  )
+const isConnected = (): boolean => program.logged.some((line) => line.includes('"connected"'))
+
+beforeEach(async () => {
+  home = mkdtempSync(join(tmpdir(), 'clusters-'))
+  silent = createServer((socket) => {
+    sockets.add(socket)
+    openedAt.push(performance.now())
+    socket.on('error', () => {}).on('close', () => sockets.delete(socket))
+  })
+  await new Promise<void>((resolve) => silent.listen(path(), resolve))
+  await start()
+})
+afterEach(async () => {
+  await program.close()
+  for (const socket of sockets) socket.destroy()
+  silent.close()
+  rmSync(home, { recursive: true })
+})
+
+it('connects saved clusters after a start without anybody asking, but for those the user disconnected', async () => {
+  const { id } = await program.handlers.connections.openDemo({ nodes: 1, services: 1 }, program.context)
+  await program.close()
+  await start()
+  await vi.waitFor(() => expect(program.logged.join()).toContain('"connected"'), 15_000)
+
+  await program.handlers.connections.disconnect({ id }, program.context)
+  await program.close()
+  await start()
+  await expect(program.handlers.cluster.info({ connectionId: id }, program.context)).rejects.toMatchObject({
+    code: 'connection.notConnected',
+  })
+  expect(isConnected()).toBe(false)
+
+  await program.handlers.connections.connect({ id }, program.context)
+  await program.close()
+  await start()
+  await vi.waitFor(() => expect(program.logged.join()).toContain('"connected"'), 15_000)
+
+  await program.handlers.connections.disconnect({ id }, program.context)
+  await program.handlers.connections.connectAll(undefined, program.context)
+  expect(isConnected()).toBe(true)
+})
+
+it('begins with a few at a time', async () => {
+  for (let n = 1; n <= 9; n += 1) await addSilent(`cluster ${n}`)
+  await program.close()
+  openedAt = []
+  await start()
+  // The fifth does not wait for ever for the four that never answer.
+  await vi.waitFor(() => expect(openedAt.length).toBeGreaterThan(4), 15_000)
+  const [first = 0, , , , fifth = 0] = openedAt
+  expect(fifth - first).toBeGreaterThan(2_000)
+})
+
+it('does not offer a refused password again with each use', async () => {
+  let offered = 0
+  const server = await startSshServer({
+    login: (login) => {
+      if (login.method === 'password') offered += 1
+      login.reject(['password'])
+    },
+  })
+  const key = Buffer.from(server.hostKeys[0]?.split(' ')[1] ?? '', 'base64')
+  const endpoint = {
+    kind: 'ssh',
+    host: '127.0.0.1',
+    port: server.port,
+    user: 'ops',
+    hostKey: hostKeyOf(key).fingerprint,
+    auth: { kind: 'password', password: 'wrong' },
+  } as const
+  const draft = connectionDraft.parse({ name: 'locked out', endpoint })
+  const { id } = await program.handlers.connections.add(draft, program.context)
+  const use = (): Promise<unknown> => program.handlers.cluster.info({ connectionId: id }, program.context)
+  const refused = { code: 'ssh.authFailed' }
+  await expect(use()).rejects.toMatchObject(refused)
+  const start = Date.now() - performance.now()
+  let later = 10 * 60_000
+  const clock = vi.spyOn(Date, 'now').mockImplementation(() => start + performance.now() + later)
+  try {
+    await expect(use()).rejects.toMatchObject(refused)
+    expect(offered).toBe(1)
+    later *= 2
+    await expect(use()).rejects.toMatchObject(refused)
+    expect(offered).toBe(2)
+  } finally {
+    clock.mockRestore()
+    await server.close()
+  }
+})

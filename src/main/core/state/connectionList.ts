@@ -1,0 +1,125 @@
+// The saved connections and their secrets, with the rules of the list: names are taken once, and a secret is never
+// offered to another machine or login than the one it was given for.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { placeOf } from './samePlace.ts'
+import { hopsOf, splitEndpoint, strangersOn } from '../store/endpointSecrets.ts'
+import { owners } from '../store/secrets.ts'
+import type { SavedConnection } from '../store/savedConnections.ts'
+import type { Store } from '../store/store.ts'
+
+export interface ConnectionPatch {
+  readonly name?: string | undefined
+  readonly readOnly?: boolean | undefined
+  readonly endpoint?: Endpoint | undefined
+}
+
+/** Errors: `connection.notFound` of all that take an id, `input.invalid` for a taken name, `store.failed`. */
+export class ConnectionList {
+  readonly #store: Pick<Store, 'connections' | 'secrets'>
+  readonly #saved = new Map<string, SavedConnection>()
+
+  constructor(store: Pick<Store, 'connections' | 'secrets'>) {
+    this.#store = store
+    for (const each of store.connections.list()) this.#saved.set(each.id, each)
+  }
+
+  /** In the order they were added. */
+  all(): SavedConnection[] {
+    return [...this.#saved.values()]
+  }
+
+  get(id: string): SavedConnection {
+    const saved = this.#saved.get(id)
+    if (saved === undefined) throw new AppError('connection.notFound', `There is no connection ${id}.`)
+    return saved
+  }
+
+  async add(draft: ConnectionDraft): Promise<SavedConnection> {
+    this.#refuseTakenName(draft.name)
+    const { endpoint, ...secrets } = splitEndpoint(draft.endpoint)
+    const saved: SavedConnection = {
+      id: randomUUID(),
+      name: draft.name,
+      readOnly: draft.readOnly,
+      endpoint,
+      createdAt: new Date().toISOString(),
+    }
+    this.#store.connections.insert(saved)
+    this.#saved.set(saved.id, saved)
+    await this.#store.secrets.keepAll(saved.id, secrets)
+    return saved
+  }
+
+  /** `moved` tells that it is reached another way now, or with another secret. */
+  async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
+    const before = this.get(id)
+    if (patch.name !== undefined) this.#refuseTakenName(patch.name, id)
+    const split = patch.endpoint === undefined ? null : splitEndpoint(patch.endpoint)
+    const saved: SavedConnection = {
+      ...before,
+      name: patch.name ?? before.name,
+      readOnly: patch.readOnly ?? before.readOnly,
+      endpoint: split?.endpoint ?? before.endpoint,
+    }
+    this.#store.connections.update(saved)
+    this.#saved.set(id, saved)
+    if (split === null) return { saved, moved: false }
+    for (const hop of strangersOn(split.endpoint, before.endpoint)) this.#store.secrets.forget(id, hop)
+    await this.#store.secrets.keepAll(id, split)
+    const same = JSON.stringify(before.endpoint) === JSON.stringify(split.endpoint)
+    return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }
+  }
+
+  /** Forgets it with its secrets. */
+  remove(id: string): void {
+    this.get(id)
+    this.#store.secrets.forgetAll(id)
+    this.#store.secrets.forgetFamily(owners.app(id, ''))
+    this.#store.secrets.forgetAll(owners.webhook(id))
+    this.#store.connections.remove(id)
+    this.#saved.delete(id)
+  }
+
+  /** @param hop 0 is the target itself, 1… the jump hosts; `sudoHop` the password for sudo on the target */
+  async keepSecret(id: string, secret: string, hop: number): Promise<void> {
+    const { name, endpoint } = this.get(id)
+    if (hop >= hopsOf(endpoint).length) {
+      throw new AppError('input.invalid', `${name} has no such jump host.`, { field: 'hop' })
+    }
+    await this.#store.secrets.keep(id, hop, secret)
+  }
+
+  secretsOf({ id, endpoint }: SavedConnection): EndpointSecrets {
+    return this.#store.secrets.of(id, endpoint)
+  }
+
+  secretState({ id, endpoint }: SavedConnection): SecretState {
+    return this.#store.secrets.state(id, endpoint)
+  }
+
+  /** The id of a saved connection that reaches the same engine as the same login; null where none does. */
+  savedAs(endpoint: Endpoint): string | null {
+    const wanted = placeOf(endpoint)
+    return this.all().find((saved) => placeOf(saved.endpoint) === wanted)?.id ?? null
+  }
+
+  /** `wanted`, with a number behind it where that name is taken. */
+  freeName(wanted: string): string {
+    let name = wanted
+    for (let n = 2; this.#nameTaken(name); n += 1) name = `${wanted} ${n}`
+    return name
+  }
+
+  #refuseTakenName(name: string, except?: string): void {
+    if (this.#nameTaken(name, except)) {
+      throw new AppError('input.invalid', `Another connection is named ${name}.`, { field: 'name' })
+    }
+  }
+
+  #nameTaken(name: string, except?: string): boolean {
+    return this.all().some((saved) => saved.id !== except && saved.name.toLowerCase() === name.toLowerCase())
+  }
+}

@@ -1,0 +1,266 @@
+// Health is judged from the picture alone, so each case is a small picture.
+import { describe, expect, it } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import { clusterHealth } from './health.ts'
+import { normalizeService } from '../records/serviceRecord.ts'
+import {
+  sampleManager,
+  sampleNode,
+  sampleService,
+  sampleState,
+  sampleTask,
+} from '../../../../testing/state/samples.ts'
+
+const kinds = (list: readonly { kind: string }[]): string[] => list.map((each) => each.kind)
+const updating = {
+  state: 'updating',
+  message: 'update in progress',
+  startedAt: null,
+  completedAt: null,
+} as const
+
+describe('the health of a cluster', () => {
+  it('is healthy where all runs as asked, services scaled to 0 and complete jobs included', () => {
+    const health = clusterHealth(
+      sampleState({
+        nodes: [sampleManager('m1', true, true), sampleNode({ id: 'w1' })],
+        services: [
+          sampleService(),
+          sampleService({ name: 'off', running: 0, desired: 0, mode: { kind: 'replicated', replicas: 0 } }),
+          sampleService({
+            name: 'job',
+            running: 0,
+            desired: 0,
+            completed: 3,
+            mode: { kind: 'replicated-job', total: 3, concurrent: 1 },
+          }),
+        ],
+      }),
+    )
+    expect(health).toMatchObject({
+      overall: 'healthy',
+      reasons: [],
+      ongoing: [],
+      quorum: { managers: 1, reachable: 1, needed: 1 },
+    })
+  })
+
+  it('is critical once fewer managers answer than a majority', () => {
+    const managers = [sampleManager('m1', true, true), sampleManager('m2', false), sampleManager('m3', false)]
+    const health = clusterHealth(sampleState({ nodes: managers }))
+    expect(health.overall).toBe('critical')
+    expect(health.reasons[0]).toMatchObject({
+      kind: 'quorumLost',
+      text: '1 of 3 managers answers and 2 are needed',
+    })
+  })
+
+  it('is critical where the manager itself says that there is no quorum, whatever was read before', () => {
+    const problem = new AppError('swarm.noQuorum', 'no leader').toData()
+    const state = { ...sampleState({ nodes: [sampleManager('m1')] }), problem }
+    expect(kinds(clusterHealth(state).reasons)).toEqual(['quorumLost'])
+  })
+
+  it('says where no further manager may fail, and first which one is out of reach', () => {
+    const managers = [sampleManager('m1', true, true), sampleManager('m2'), sampleManager('m3', false)]
+    const health = clusterHealth(sampleState({ nodes: managers }))
+    expect(kinds(health.reasons)).toEqual(['managerUnreachable', 'quorumTight'])
+    expect(health.reasons[0]).toMatchObject({ link: { kind: 'node', id: 'm3' } })
+  })
+
+  it('does not call two healthy managers tight', () => {
+    expect(clusterHealth(sampleState({ nodes: [sampleManager('m1'), sampleManager('m2')] })).overall).toBe(
+      'healthy',
+    )
+  })
+
+  it('is critical where a node is down, and says why', () => {
+    const down = sampleNode({ id: 'w1', state: 'down', message: 'heartbeat failure' })
+    expect(clusterHealth(sampleState({ nodes: [sampleManager('m1'), down] }))).toMatchObject({
+      overall: 'critical',
+      reasons: [{ kind: 'nodeDown', text: 'w1 is down', because: 'heartbeat failure' }],
+    })
+  })
+
+  it('names the old entry of a machine that joined again, with its removal, and calls that no outage', () => {
+    const machine = { hostname: 'node3', address: '10.0.0.3' }
+    const old = sampleNode({ ...machine, id: 'old', state: 'down', createdAt: '2026-01-01T00:00:00Z' })
+    const again = sampleNode({ ...machine, id: 'new', createdAt: '2026-01-02T00:00:00Z' })
+    const health = (nodes: readonly SwarmNode[]) =>
+      clusterHealth(sampleState({ nodes: [sampleManager('m1'), ...nodes] }))
+    expect(health([old, again])).toMatchObject({
+      overall: 'healthy',
+      reasons: [],
+      ongoing: [
+        {
+          kind: 'nodeLeft',
+          text: 'node3 joined again; remove its old entry',
+          action: { action: { kind: 'node.remove', node: 'old' } },
+        },
+      ],
+    })
+    const namesake = { ...again, address: '10.0.0.4' }
+    expect(kinds(health([old, namesake]).reasons)).toEqual(['nodeDown'])
+  })
+
+  it('says where a service began without its data, and where that is', () => {
+    const nodes = [sampleManager('m1'), sampleNode({ id: 'w1', hostname: 'node3', state: 'down' })]
+    const service = sampleService({
+      name: 'db',
+      data: { written: ['pg'], localVolumes: ['pg'], hostPaths: [] },
+      withoutData: [{ task: 't', node: 'w1', empty: true }],
+    })
+    expect(clusterHealth(sampleState({ nodes, services: [service] })).reasons).toMatchObject([
+      { kind: 'nodeDown' },
+      {
+        kind: 'dataLeft',
+        text: 'db began elsewhere with an empty volume',
+        because: 'its data is on node3',
+      },
+    ])
+  })
+
+  it('takes drained and paused nodes as done on purpose', () => {
+    const nodes = [
+      sampleManager('m1'),
+      sampleNode({ id: 'w1', availability: 'drain' }),
+      sampleNode({ id: 'w2', availability: 'pause' }),
+    ]
+    const health = clusterHealth(sampleState({ nodes }))
+    expect(health.overall).toBe('healthy')
+    expect(kinds(health.ongoing)).toEqual(['nodeDraining', 'nodePaused'])
+  })
+
+  it('is degraded where a service runs fewer than asked', () => {
+    const reason = { plain: 'No node has port 80 free', engine: 'no suitable node' }
+    const service = sampleService({ running: 2, desired: 3, reason })
+    expect(clusterHealth(sampleState({ services: [service] }))).toMatchObject({
+      overall: 'degraded',
+      reasons: [
+        { kind: 'serviceDegraded', text: 'web runs 2 of 3 replicas', because: 'No node has port 80 free' },
+      ],
+    })
+  })
+
+  it('is critical where a service that should run has nothing running, and puts that first', () => {
+    const services = [
+      sampleService({ running: 1, desired: 2 }),
+      sampleService({ name: 'db', running: 0, desired: 1 }),
+    ]
+    const health = clusterHealth(sampleState({ services }))
+    expect(health.overall).toBe('critical')
+    expect(health.reasons.map((each) => each.text)).toEqual([
+      'db runs 0 of 1 replica',
+      'web runs 1 of 2 replicas',
+    ])
+  })
+
+  it('takes a service that is within its time to start as going on', () => {
+    const service = sampleService({ running: 0, desired: 1, overdue: 0 })
+    const health = clusterHealth(sampleState({ services: [service] }))
+    expect(health.overall).toBe('healthy')
+    expect(health.ongoing[0]?.text).toBe('web is starting 1 of 1 replica')
+  })
+
+  it('takes a crash loop of one replica as seriously as the list of services does', () => {
+    const crashLoop = { restarts: 12, atLeast: false, since: '2026-01-31T09:38:00Z', replicas: 1 }
+    const loop = sampleService({ id: 'loop', running: 2, desired: 3, crashLoop, health: 'crashLooping' })
+    const gap = sampleService({ id: 'gap', running: 2, desired: 3, overdue: 1, health: 'degraded' })
+    const { reasons } = clusterHealth(sampleState({ services: [gap, loop] }))
+    expect(reasons).toMatchObject([
+      { severity: 'critical', link: { id: 'loop' } },
+      { severity: 'degraded', link: { id: 'gap' } },
+    ])
+  })
+
+  it('says the same of a crash loop whether a task runs just now or not', () => {
+    const crashLoop = { restarts: 12, atLeast: false, since: '2026-01-31T09:38:00Z', replicas: 1 }
+    for (const running of [0, 1]) {
+      const service = sampleService({ running, desired: 1, crashLoop })
+      expect(clusterHealth(sampleState({ services: [service] }))).toMatchObject({
+        overall: 'critical',
+        reasons: [{ kind: 'crashLooping', text: 'web is crash looping' }],
+      })
+    }
+  })
+
+  it('takes an update as going on, but one that left nothing running as critical', () => {
+    const going = sampleService({ running: 2, desired: 3, overdue: 0, update: updating })
+    const health = clusterHealth(sampleState({ services: [going] }))
+    expect(health).toMatchObject({ overall: 'healthy', ongoing: [{ kind: 'serviceUpdating' }] })
+    const failing = sampleService({ running: 0, desired: 1, update: updating })
+    expect(clusterHealth(sampleState({ services: [failing] })).overall).toBe('critical')
+  })
+
+  it('is degraded by a paused update even where all replicas run', () => {
+    const service = sampleService({ update: { ...updating, state: 'paused', message: 'update paused' } })
+    expect(clusterHealth(sampleState({ services: [service] }))).toMatchObject({
+      overall: 'degraded',
+      reasons: [{ kind: 'updatePaused', text: 'the update of web is paused' }],
+    })
+  })
+
+  it('takes a rollback under way as going on', () => {
+    const service = sampleService({ update: { ...updating, state: 'rollback_started' } })
+    expect(kinds(clusterHealth(sampleState({ services: [service] })).ongoing)).toEqual(['rolledBack'])
+  })
+
+  it('never calls a job critical', () => {
+    const job = sampleService({
+      name: 'job',
+      running: 0,
+      desired: 1,
+      mode: { kind: 'replicated-job', total: 1, concurrent: 1 },
+    })
+    const tasks = [sampleTask({ serviceId: 'job', state: 'failed', desiredState: 'shutdown' })]
+    expect(clusterHealth(sampleState({ services: [job], tasks })).overall).toBe('degraded')
+  })
+
+  it('names what stands for services of several stacks in one network, and stays healthy', () => {
+    const named = (stack: string, alias: string) =>
+      sampleService({ id: stack, name: `${stack}_${alias}`, stack, aliases: { common: [alias] } })
+    const health = clusterHealth(sampleState({ services: [named('blue', 'db'), named('green', 'db')] }))
+    expect(health).toMatchObject({
+      overall: 'healthy',
+      ongoing: [{ kind: 'namesShared', because: 'db is blue_db and green_db: requests reach either' }],
+    })
+    const apart = sampleState({ services: [named('blue', 'db'), named('green', 'cache')] })
+    expect(clusterHealth(apart).ongoing).toEqual([])
+  })
+})
+
+it.each([
+  ['/var/lib/postgresql', ['dataNotInVolume']],
+  ['/var/lib/postgresql/data', []],
+])('checks that a database volume at %s holds the data', (Target, kinds) => {
+  const ContainerSpec = { Image: 'postgres:15', Mounts: [{ Type: 'volume', Source: 'db', Target }] }
+  const { database } = normalizeService({
+    ID: 'db',
+    Version: { Index: 1 },
+    Spec: { Name: 'db', TaskTemplate: { ContainerSpec } },
+  })
+  const state = sampleState({ nodes: [sampleManager('m1')], services: [sampleService({ database })] })
+  expect(clusterHealth(state).reasons.map(({ kind }) => kind)).toEqual(kinds)
+})
+
+describe('the text of a finding', () => {
+  const findingOf = (part: Parameters<typeof sampleService>[0]) =>
+    clusterHealth(sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(part)] }))
+      .reasons[0]
+
+  it('says only once that an update is paused', () => {
+    const reason = { plain: 'The update is paused: its health check fails', engine: null }
+    expect(findingOf({ health: 'paused', reason })).toMatchObject({
+      kind: 'updatePaused',
+      because: 'its health check fails',
+    })
+  })
+
+  it('tells a failed job from a stalled job', () => {
+    const job = { mode: { kind: 'global-job' }, running: 0, health: 'degraded' } as const
+    const reason = { plain: 'Exits with code 1', engine: null }
+    expect(findingOf({ ...job, reason: { ...reason, final: true } })?.text).toMatch(/failed$/)
+    expect(findingOf({ ...job, reason })?.text).toMatch(/stalled$/)
+  })
+})

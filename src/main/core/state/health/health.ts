@@ -1,0 +1,479 @@
+// What there is to say about a cluster: findings computed from the live picture alone. Overview, Services, Why?, REST, Prometheus
+// and notifications all show these. Each judge looks at one kind of thing.
+import { majority } from '../../../../shared/swarm/majority.ts'
+import type { ClusterHealth, HealthReason } from '../../../../shared/model/cluster.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import { isJob, type Service } from '../../../../shared/model/service.ts'
+import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
+import { sharedNames } from '../../../../shared/network/sharedNames.ts'
+import { brokenWaysInWords } from './brokenWays.ts'
+import type { ClusterState } from '../clusterState.ts'
+import { remembered } from '../../../../shared/util/remembered.ts'
+import { meshCause, meshRemedy, withoutMesh } from './routingMesh.ts'
+import { shareFindings } from './shareFindings.ts'
+import { daysLeft, strainInWords, type Strain } from './strain.ts'
+
+/** `ongoing`: on purpose, or within its time; it lowers no cluster's health. */
+interface Finding extends Omit<HealthReason, 'severity'> {
+  readonly severity: HealthReason['severity'] | 'ongoing'
+}
+
+/** What a finding says beyond the necessary. */
+type Said = Pick<Finding, 'severity' | 'kind' | 'text'> & Partial<Finding>
+const finding = (said: Said): Finding => ({
+  because: null,
+  evidence: null,
+  remedy: null,
+  action: null,
+  link: null,
+  ...said,
+})
+
+/** A picture never changes, and many ask: changes, glances, alerts. */
+const judged = new WeakMap<ClusterState, ClusterHealth>()
+
+/** Computed from the live picture alone, once; critical reasons first. */
+export function clusterHealth(state: ClusterState): ClusterHealth {
+  const known = judged.get(state)
+  if (known !== undefined) return known
+  const health = judge(state)
+  judged.set(state, health)
+  return health
+}
+
+function judge(state: ClusterState): ClusterHealth {
+  const quorum = quorumOf(state)
+  const reach = new Map(
+    (state.strains ?? []).flatMap((each) => (each.kind === 'lost' ? [[each.id, each]] : [])),
+  )
+  const nodes = [...state.nodes.values()]
+  const newer = newerEntries(nodes)
+  const findings = [
+    ...judgeQuorum(quorum, state.problem?.code === 'swarm.noQuorum'),
+    ...judgeAddress(state),
+    ...judgeStrains(state),
+    ...brokenWaysInWords(state).map((told) => finding({ ...told, severity: 'critical' })),
+    ...shareFindings(state).map(finding),
+    ...judgeCertificate(state),
+    ...judgeOwnClock(state),
+    ...nodes.flatMap((node) => judgeNode(node, newer.has(node.id), reach.get(node.id))),
+    ...judgeVersions(nodes),
+    ...judgeNames(state.services, state.networks),
+    ...judgeMesh(state),
+    ...judgeBackups(state),
+    ...judgeServices(state.services, state.nodes),
+  ]
+  const of = (wanted: Finding['severity']): HealthReason[] =>
+    findings.flatMap(({ severity, ...rest }) =>
+      severity === wanted ? [{ ...rest, severity: severity === 'ongoing' ? 'degraded' : severity }] : [],
+    )
+  const reasons = [...of('critical'), ...of('degraded')]
+  return {
+    overall: reasons[0]?.severity ?? 'healthy',
+    reasons,
+    ongoing: of('ongoing'),
+    quorum,
+    asOf: state.asOf ?? new Date(0).toISOString(),
+  }
+}
+
+const judgeServices = remembered((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
+  [...services.values()].flatMap((service) => [
+    ...judgeOne(service),
+    ...judgeData(service, nodes),
+    ...checkDatabaseMount(service),
+  ]),
+)
+
+function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
+  const managers = [...state.nodes.values()].filter((node) => node.manager !== null)
+  const reachable = managers.filter((node) => node.manager?.reachability === 'reachable').length
+  return { managers: managers.length, reachable, needed: majority(managers.length) }
+}
+
+function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], lost: boolean): Finding[] {
+  const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'answers' : 'answer'} and ${needed} are needed`
+  if (lost || reachable < needed) {
+    return [
+      finding({
+        severity: 'critical',
+        kind: 'quorumLost',
+        text: managers === 0 || reachable >= needed ? 'the managers cannot agree on a leader' : count,
+        remedy:
+          'Start the managers that are down. Running tasks go on, but nothing can be changed or restarted until a majority answers.',
+      }),
+    ]
+  }
+  if (reachable === managers || reachable > needed) return []
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'quorumTight',
+      text: 'no further manager may fail',
+      because: count,
+      remedy: 'Bring the missing managers back, or promote a worker and demote the missing one.',
+    }),
+  ]
+}
+
+function judgeAddress({ goneAddress, info }: ClusterState): Finding[] {
+  if (!goneAddress) return []
+  const { name, old, now, commands } = goneAddress
+  const renew = commands.filter((line) => !line.startsWith('#')).join('; ')
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'addressGone',
+      text: `${name} still advertises the old address ${old}, which it no longer has`,
+      remedy: `The other nodes look for it there. Give ${name} that address again, or renew it to ${now}: ${renew}. After a renewal the other nodes leave the swarm and join again.`,
+      link: info === null ? null : { kind: 'node', id: info.nodeId, name },
+    }),
+  ]
+}
+
+function judgeStrains(state: ClusterState): Finding[] {
+  return (state.strains ?? []).flatMap((strain) => {
+    const told = strainInWords(strain, state)
+    return told === null ? [] : [finding({ ...told, severity: 'degraded' })]
+  })
+}
+
+/** A note: nothing is broken yet. */
+function judgeBackups({ backups, services }: ClusterState): Finding[] {
+  const names = [...(backups ?? [])].flatMap(([id, at]) =>
+    at === null ? (services.get(id)?.name ?? []) : [],
+  )
+  if (names.length === 0) return []
+  const [first = '', second = ''] = names.sort()
+  const who =
+    names.length === 1
+      ? first
+      : names.length === 2
+        ? `${first} and ${second}`
+        : `${first} and ${names.length - 1} other services`
+  return [
+    finding({
+      severity: 'ongoing',
+      kind: 'notBackedUp',
+      text: `data of ${who} has no backup`,
+      remedy:
+        'Back it up under Storage ▸ Backups. To leave it out, give the service the label swarmdeck.backup=false.',
+    }),
+  ]
+}
+
+const dayMs = 86_400_000
+const certificateDays = 14
+
+/** Of a TLS connection: nobody renews it by itself. */
+function judgeCertificate({ link, asOf }: ClusterState): Finding[] {
+  if (link.state !== 'connected' || link.certificateUntil === undefined || asOf === null) return []
+  const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / dayMs)
+  if (days >= certificateDays) return []
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'certificateEnds',
+      text: `the TLS certificate of this connection ${daysLeft(days)}`,
+      remedy:
+        'Issue new certificates for the engine and for this connection. Without them, Swarmdeck cannot connect.',
+    }),
+  ]
+}
+
+/** Seconds; what is judged here goes by the cluster's time all the same. */
+const clockMatters = 60
+
+function judgeOwnClock({ info }: ClusterState): Finding[] {
+  const ahead = info?.clockAhead ?? 0
+  if (Math.abs(ahead) < clockMatters) return []
+  return [
+    finding({
+      severity: 'ongoing',
+      kind: 'clockApart',
+      text: `the clock of this computer is ${Math.round(Math.abs(ahead) / 60)} min ${ahead > 0 ? 'behind' : 'ahead of'} the cluster’s`,
+      remedy: 'Set it, or start a time service here. Ages and times on these pages depend on it.',
+    }),
+  ]
+}
+
+/** Patches may differ. */
+function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
+  const byVersion = Map.groupBy(
+    nodes.filter(({ engineVersion }) => engineVersion !== ''),
+    ({ engineVersion }) => engineVersion.split('.').slice(0, 2).join('.'),
+  )
+  if (byVersion.size < 2) return []
+  const named = [...byVersion]
+    .toSorted(([, one], [, other]) => other.length - one.length)
+    .map(([version, own]) =>
+      own.length > 3
+        ? `${version} on ${own.length} nodes`
+        : `${version} on ${own.map(({ hostname }) => hostname).join(', ')}`,
+    )
+  return [
+    finding({
+      severity: 'ongoing',
+      kind: 'versionsApart',
+      text: 'nodes run different Docker versions',
+      because: named.join('; '),
+      remedy: 'That works while you upgrade. Upgrade one node at a time.',
+    }),
+  ]
+}
+
+/** Only where a service counts on it. */
+function judgeMesh(state: ClusterState): Finding[] {
+  const nodes = withoutMesh(state)
+  const uses = [...state.services.values()].filter(({ ports }) =>
+    ports.some(({ mode }) => mode === 'ingress'),
+  )
+  if (nodes.length === 0 || uses.length === 0) return []
+  const named = uses.length > 3 ? `${uses.length} services` : uses.map(({ name }) => name).join(', ')
+  return [
+    finding({
+      severity: 'ongoing',
+      kind: 'meshMissing',
+      text: `published ports of ${named} do not answer on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
+      because: meshCause,
+      remedy: `${meshRemedy}.`,
+    }),
+  ]
+}
+
+/** One finding a network. Whoever uses other names there is not concerned: the cluster stays healthy. */
+const judgeNames = remembered((services: ClusterState['services'], networks: ClusterState['networks']) => {
+  const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
+  const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
+  return [...Map.groupBy(shared, ({ network }) => network)].map(([id, names]) => {
+    const network = networks.get(id)?.name ?? id
+    const [first] = names
+    const more =
+      names.length === 1 ? '' : ` and ${names.length - 1} more ${names.length === 2 ? 'name' : 'names'}`
+    return finding({
+      severity: 'ongoing',
+      kind: 'namesShared',
+      text: `in the network ${network}, ${first?.name ?? ''}${more} ${names.length === 1 ? 'stands' : 'stand'} for services of several stacks`,
+      because: `${first?.name ?? ''} is ${(first?.services ?? []).join(' and ')}: requests reach either`,
+      remedy: `Use their full names as addresses, or take one of them off ${network}.`,
+    })
+  })
+})
+
+/** Ids of nodes that are down while their machine, by its name and address, has joined again as another node. */
+function newerEntries(nodes: readonly SwarmNode[]): ReadonlySet<string> {
+  const down = nodes.filter(
+    ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',
+  )
+  if (down.length === 0) return new Set()
+  const machineOf = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
+  const ready = new Map(nodes.filter(({ state }) => state === 'ready').map((node) => [machineOf(node), node]))
+  const isOld = (node: SwarmNode): boolean => (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
+  return new Set(down.filter(isOld).map(({ id }) => id))
+}
+
+/**
+ * @param isOld whether its machine has joined again since
+ * @param reach what answers on a node that the swarm has lost, as in `SSH answers, but Docker does not run there`
+ */
+function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): Finding[] {
+  const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
+  const link = { kind: 'node' as const, id: node.id, name }
+  const because = node.message === '' ? null : node.message
+  const found: Finding[] = []
+  if (node.state === 'unknown') {
+    // After a change of leader every node is, until it has reported to the new one.
+    const text = `${name} has not reported yet`
+    const isNewLeader = /leadership change/i.test(node.message)
+    found.push(
+      finding({
+        severity: 'ongoing',
+        kind: 'nodeDown',
+        text,
+        because: isNewLeader ? 'the managers have a new leader' : because,
+        link,
+      }),
+    )
+  } else if (isOld || (node.state === 'down' && reach?.hasLeft === true)) {
+    const counts = node.manager === null ? '' : ' Until then it counts as a manager that is down.'
+    found.push(
+      finding({
+        severity: isOld ? 'ongoing' : 'degraded',
+        kind: 'nodeLeft',
+        text: isOld
+          ? `${name} joined again; remove its old entry`
+          : `${name} left the swarm; its old entry can be removed`,
+        remedy: isOld
+          ? `The old entry is only listed: nothing runs there.${counts}`
+          : `To take it back, join the machine again with Add machines.${counts}`,
+        action: {
+          label: isOld ? 'Remove old entry' : `Remove ${name}`,
+          action: { kind: 'node.remove', node: node.id, force: false },
+        },
+        link,
+      }),
+    )
+  } else if (node.state !== 'ready') {
+    const what = node.state === 'down' ? 'is down' : 'is out of reach'
+    found.push(
+      finding({
+        severity: 'critical',
+        kind: 'nodeDown',
+        text: node.manager === null ? `${name} ${what}` : `${name}, a manager, ${what}`,
+        because: reach?.answers ?? because,
+        evidence: reach === undefined ? null : because,
+        remedy: `Start the machine or its Docker engine, and check that it reaches the managers. If it is gone for good, remove ${name} from the swarm.`,
+        link,
+      }),
+    )
+  } else if (node.manager !== null && node.manager.reachability !== 'reachable') {
+    found.push(
+      finding({
+        severity: 'critical',
+        kind: 'managerUnreachable',
+        text: `${name} is out of reach as a manager`,
+        because,
+        remedy: `Check that the other managers reach ${name} on TCP port 2377.`,
+        link,
+      }),
+    )
+  }
+  if (node.availability !== 'active') {
+    const isDrain = node.availability === 'drain'
+    found.push(
+      finding({
+        severity: 'ongoing',
+        kind: isDrain ? 'nodeDraining' : 'nodePaused',
+        text: isDrain ? `${name} is drained` : `${name} is paused`,
+        remedy: 'It takes no new tasks until it is active again.',
+        action: {
+          label: `Activate ${name}`,
+          action: {
+            kind: 'node.availability',
+            node: node.id,
+            availability: 'active',
+            from: node.availability,
+          },
+        },
+        link,
+      }),
+    )
+  }
+  return found
+}
+
+/** As in `shop_db began with an empty volume`. */
+function judgeData({ id, name, data, withoutData }: Service, nodes: ClusterState['nodes']): Finding[] {
+  if (withoutData.length === 0) return []
+  const on = [...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12)))]
+  const volumes = data.localVolumes.join(', ')
+  const what = withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'dataLeft',
+      text: `${name} began elsewhere with ${what}`,
+      because: `its data is on ${on.join(', ')}`,
+      remedy: `Let it run on ${on.join(', ')} again, or restore ${volumes} from a backup. What is written meanwhile stays on the new node.`,
+      link: { kind: 'service', id, name },
+    }),
+  ]
+}
+
+/** A volume that is mounted above the image's own data volume stays empty. */
+function checkDatabaseMount({ id, name, database }: Service): Finding[] {
+  if (!database?.hiddenMount) return []
+  return [
+    finding({
+      severity: 'degraded',
+      kind: 'dataNotInVolume',
+      text: `${name} loses its data when its task is replaced`,
+      because: `its data is not in ${database.hiddenMount.source}`,
+      evidence: database.whyNoMount,
+      remedy: `Back up the database, mount the volume at ${database.mountAt}, then restore the backup.`,
+      link: { kind: 'service', id, name },
+    }),
+  ]
+}
+
+/** Nothing but the service decides. */
+const judgeOne = remembered((service: Service) =>
+  isJob(service) || service.reason?.final === true ? judgeJob(service) : judgeService(service),
+)
+
+/** What every finding about a service has in common. */
+const about = ({ id, name, reason }: Service) => ({
+  because: reason?.plain ?? null,
+  evidence: reason?.engine ?? null,
+  remedy: reason?.remedy ?? null,
+  link: { kind: 'service' as const, id, name },
+})
+
+function judgeService(service: Service): Finding[] {
+  const { name, running, desired, health, update } = service
+  const common = { ...about(service), action: wayBack(service) }
+  const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
+  const found: Finding[] = []
+  const say = (severity: Finding['severity'], kind: Finding['kind'], text: string): void => {
+    found.push(finding({ ...common, severity, kind, text }))
+  }
+  const severity = serviceSeverity(service) ?? 'ongoing'
+  const isDown = severity === 'critical'
+  switch (health) {
+    case 'crashLooping': {
+      // The text says it already.
+      const because = common.because?.replace(/^Crash looping: /, '') ?? null
+      return [
+        finding({ ...common, because, severity, kind: 'crashLooping', text: `${name} is crash looping` }),
+      ]
+    }
+    case 'updating':
+      say('ongoing', 'serviceUpdating', `${name} is updating`)
+      break
+    case 'rollingBack':
+      say('ongoing', 'rolledBack', `${name} is rolling back`)
+      break
+    case 'paused': {
+      const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
+      // The text already says that it is paused.
+      const because = common.because?.replace(/^The \w+ is paused(?:: |$)/, '') || null
+      const text = `the ${what} of ${name} is paused`
+      found.push(finding({ ...common, because, severity: 'degraded', kind: 'updatePaused', text }))
+      break
+    }
+    case 'starting':
+      say('ongoing', 'serviceUpdating', `${name} is starting ${desired - running} of ${replicas}`)
+      break
+    case 'degraded':
+      if (!isDown) say('degraded', 'serviceDegraded', `${name} runs ${running} of ${replicas}`)
+      break
+    case 'running':
+    case 'complete':
+    case 'stopped':
+  }
+  if (isDown) say('critical', 'serviceDown', `${name} runs 0 of ${replicas}`)
+  return found
+}
+
+/** Where the trouble came with the latest update, the version before it is the quickest help. */
+function wayBack({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
+  const isUnwell = health === 'crashLooping' || health === 'degraded' || health === 'paused'
+  const isUpdated = update.state === 'paused' || update.state === 'completed'
+  if (!canRollBack || !isUnwell || !isUpdated || reason === null) return null
+  return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
+}
+
+function judgeJob(service: Service): Finding[] {
+  const { name, health } = service
+  const hasFailed = service.reason?.final === true
+  if (!hasFailed && health !== 'degraded' && health !== 'starting') return []
+  const isStalled = hasFailed || health === 'degraded'
+  return [
+    finding({
+      ...about(service),
+      severity: isStalled ? 'degraded' : 'ongoing',
+      kind: isStalled ? 'serviceDegraded' : 'serviceUpdating',
+      text: `job ${name} ${hasFailed ? 'failed' : isStalled ? 'is stalled' : 'is starting'}`,
+    }),
+  ]
+}

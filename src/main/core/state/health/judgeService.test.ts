@@ -1,0 +1,270 @@
+// What is true of a service, case by case: the engine's own counts say otherwise in most of these.
+import { describe, expect, it } from 'vitest'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { judgeService } from './judgeService.ts'
+import { exitsWith, noExits, type Exits } from './restarts.ts'
+import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+
+const start = Date.parse('2026-01-31T10:00:00Z')
+const time = (second: number): string => new Date(start + second * 1000).toISOString()
+const nodes = new Map(
+  [sampleNode({ id: 'node1' }), sampleNode({ id: 'node2' }), sampleNode({ id: 'dead', state: 'down' })].map(
+    (node) => [node.id, node],
+  ),
+)
+
+/** A task that was created and came to its state so many seconds after the start. */
+function task(
+  slot: number,
+  state: Task['state'],
+  created: number,
+  since = created,
+  more: Partial<Task> = {},
+): Task {
+  const isOver = ['failed', 'rejected', 'complete', 'shutdown'].includes(state)
+  return {
+    ...sampleTask({
+      id: `${slot}-${created}`,
+      slot,
+      state,
+      desiredState: isOver ? 'shutdown' : 'running',
+      createdAt: time(created),
+      since: time(since),
+      ...more,
+    }),
+    // As the record of a task reads it.
+    ...(more.nodeId === 'dead' ? { phase: 'ended' } : {}),
+  }
+}
+const crash = { error: 'task: non-zero exit (3)', exitCode: 3 }
+
+/** @param at seconds after the start @param history the task history limit */
+function judged(service: Partial<Service>, tasks: readonly Task[], at: number, history = 5): Service {
+  const sample = sampleService({ createdAt: time(0), updatedAt: time(0), ...service })
+  const exits = exitsWith(noExits, sample, tasks, { before: undefined, history, nodes })
+  return judgeService(sample, tasks, { nodes, exits, now: start + at * 1000 })
+}
+
+describe('replicas on a node that is down', () => {
+  it('do not run, whatever the engine counts', () => {
+    const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
+    const error =
+      'no suitable node (scheduling constraints not satisfied on 2 nodes; 1 node not available for new tasks)'
+    const next = task(1, 'pending', 100, 100, { nodeId: null, error })
+    expect(judged({ running: 1 }, [lost, next], 110)).toMatchObject({
+      running: 0,
+      desired: 1,
+      health: 'degraded',
+    })
+  })
+
+  it('leave their local volumes behind: who began elsewhere since did so without the data', () => {
+    const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
+    const next = task(1, 'running', 100, 101, { nodeId: 'node1' })
+    const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
+    const of = (tasks: readonly Task[], more: Partial<Service> = { data }) =>
+      judged(more, tasks, 200).withoutData
+    expect(of([lost, next])).toEqual([{ task: next.id, node: 'dead', empty: true }])
+    const earlier = task(1, 'shutdown', -100, -50, { nodeId: 'node1' })
+    expect(of([earlier, lost, next])).toMatchObject([{ empty: false }])
+    expect(of([lost, next], {})).toEqual([])
+    expect(of([{ ...lost, state: 'shutdown' }, next])).toEqual([])
+  })
+
+  it('are neither surplus of a service that was filled up elsewhere, nor of a global one', () => {
+    const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
+    const filled = [lost, task(1, 'running', 50), task(2, 'running', 0)]
+    const replicated = { mode: { kind: 'replicated', replicas: 2 }, running: 3, desired: 2 } as const
+    expect(judged(replicated, filled, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
+    const onEach = ['node1', 'node2', 'dead'].map((nodeId, i) => ({
+      ...task(0, 'running', i, i, { nodeId }),
+      slot: null,
+    }))
+    const global = { mode: { kind: 'global' }, running: 3, desired: 2 } as const
+    expect(judged(global, onEach, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
+  })
+
+  it('a surplus task in one slot does not hide a missing one in another', () => {
+    const tasks = [task(1, 'running', 0), task(1, 'running', 50), task(2, 'rejected', 0)]
+    const service = { mode: { kind: 'replicated', replicas: 2 }, running: 2, desired: 2 } as const
+    expect(judged(service, tasks, 100)).toMatchObject({ running: 1, overdue: 1, health: 'degraded' })
+  })
+})
+
+it('a global service that fits no node says so instead of being merely stopped', () => {
+  const nowhere = {
+    mode: { kind: 'global' as const },
+    running: 0,
+    desired: 0,
+    constraints: ['node.labels.gpu==1'],
+  }
+  expect(judged(nowhere, [], 100)).toMatchObject({
+    health: 'stopped',
+    reason: { plain: 'No node meets its constraints (node.labels.gpu==1)' },
+  })
+})
+
+describe('a crash loop', () => {
+  const crashes = [0, 100, 200, 300].map((at) => task(1, 'failed', at, at + 90, crash))
+  const now = task(1, 'running', 400)
+
+  it('is told while a task runs between two crashes, and names how often and why', () => {
+    expect(judged({}, [...crashes, now], 600, -1)).toMatchObject({
+      health: 'crashLooping',
+      running: 1,
+      restarts: 4,
+      restartsAtLeast: false,
+      crashLoop: { restarts: 4, since: time(90), replicas: 1 },
+      reason: { plain: 'Crash looping: 4 restarts in 9 min, exit 3' },
+    })
+  })
+
+  it('says at least where Swarm keeps no more tasks than these', () => {
+    const { reason, restartsAtLeast } = judged({}, [...crashes, now], 600, 5)
+    expect([reason?.plain, restartsAtLeast]).toEqual([
+      'Crash looping: at least 4 restarts in 9 min, exit 3',
+      true,
+    ])
+  })
+
+  it('remembers what Swarm has dropped meanwhile', () => {
+    const service = sampleService()
+    const read = (known: Exits, from: number, to: number, before?: readonly Task[]): Exits =>
+      exitsWith(known, service, crashes.slice(from, to), { before, history: 2, nodes })
+    const first = read(noExits, 0, 2)
+    const second = read(read(noExits, 0, 1), 0, 2, crashes.slice(0, 1))
+    const third = read(second, 1, 3, crashes.slice(0, 2))
+    expect(third.list).toHaveLength(3)
+    expect([first.cut.size, third.cut.size]).toEqual([1, 0])
+  })
+
+  it('ends ten minutes after the last crash, and at once with an update', () => {
+    expect(judged({}, [...crashes, now], 1000)).toMatchObject({
+      health: 'running',
+      reason: null,
+      restarts: 4,
+    })
+    const update = { state: 'completed', message: '', startedAt: time(395), completedAt: time(410) } as const
+    expect(judged({ update }, [...crashes, now], 420)).toMatchObject({ health: 'running', restarts: 0 })
+    const back = { ...update, state: 'rollback_completed', startedAt: time(-60) } as const
+    expect(judged({ update: back }, [...crashes, now], 420), 'nor does a failed update count').toMatchObject({
+      restarts: 0,
+    })
+  })
+
+  it('is over sooner where tasks used to end within seconds', () => {
+    const quick = [0, 10, 20].map((at) => task(1, 'failed', at, at + 2, crash))
+    expect(judged({}, [...quick, task(1, 'running', 30)], 60).health).toBe('crashLooping')
+    expect(judged({}, [...quick, task(1, 'running', 30)], 90).health).toBe('running')
+  })
+
+  it('is also a command that ends by itself without an error', () => {
+    const ends = [0, 10, 20, 30].map((at) => task(1, 'complete', at, at + 1, { exitCode: 0 }))
+    expect(judged({}, ends, 36, -1)).toMatchObject({
+      health: 'crashLooping',
+      reason: {
+        plain: 'Its command ends by itself (exit code 0), and Swarm starts it again: 4 restarts in 1 min',
+      },
+    })
+  })
+
+  it('is none of tasks that ended with the engine of their node, however often that restarts', () => {
+    const mode = { kind: 'global' } as const
+    const service = sampleService({ mode, createdAt: time(0), updatedAt: time(0) })
+    const killed = { slot: null, nodeId: 'node2', error: 'task: non-zero exit (137)', exitCode: 137 }
+    const ends = [30, 60, 90].map((at) => task(0, 'failed', at - 30, at, killed))
+    let exits = noExits
+    for (const [index, at] of [30, 60, 90].entries()) {
+      const back = new Map([['node2', sampleNode({ id: 'node2', updatedAt: time(at) })]])
+      const tasks = ends.slice(0, index + 1)
+      // The node is read a moment after its tasks.
+      exits = exitsWith(exits, service, tasks, { before: tasks, history: 5, nodes })
+      exits = exitsWith(exits, service, tasks, { before: tasks, history: 5, nodes: back })
+    }
+    const now = start + 100_000
+    const present = task(0, 'running', 91, 92, { slot: null, nodeId: 'node2' })
+    expect(judgeService(service, [...ends, present], { nodes, exits, now })).toMatchObject({
+      health: 'running',
+      restarts: 0,
+      crashLoop: null,
+    })
+  })
+
+  it('is one where the node only got a new label as its tasks ended: others there ran on', () => {
+    const service = sampleService({ createdAt: time(0), updatedAt: time(0) })
+    const other = task(1, 'running', 0, 0, { serviceId: 'other' })
+    const read = (known: Exits, count: number, present?: () => Iterable<Task>): Exits => {
+      const changed = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(count * 100 - 9) })]])
+      const tasks = crashes.slice(0, count)
+      return exitsWith(known, service, tasks, { before: tasks, history: 5, nodes: changed, present })
+    }
+    const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)
+    expect(exits.list).toHaveLength(3)
+    expect(read(exits, 3).list, 'also for who reads this service alone').toHaveLength(3)
+    expect([1, 2, 3].reduce((known, count) => read(known, count, () => crashes), noExits).list).toEqual([])
+  })
+
+  it('is none of a container that never started: that is down, for the reason that the engine gives', () => {
+    const error = 'starting container failed: unable to find user nobody2: no matching entries in passwd file'
+    const tries = [0, 10, 20, 30].map((at) => task(1, 'failed', at, at + 1, { error, exitCode: 128 }))
+    expect(judged({}, tries, 36)).toMatchObject({ health: 'degraded', crashLoop: null, running: 0 })
+  })
+})
+
+describe('a service that starts', () => {
+  it('is starting, also after a first failure, and down only when its time is over', () => {
+    const tries = [task(1, 'failed', 0, 2, crash), task(1, 'starting', 7)]
+    expect(judged({}, tries, 10)).toMatchObject({ health: 'starting', overdue: 0 })
+    expect(judged({}, tries, 40)).toMatchObject({ health: 'degraded', overdue: 1 })
+  })
+
+  it('has the time that its health check takes, and that a pull takes', () => {
+    const starting = [task(1, 'starting', 0)]
+    expect(judged({ healthCheckMs: 120_000 }, starting, 100).health).toBe('starting')
+    expect(judged({}, [task(1, 'preparing', 0)], 300).health).toBe('starting')
+  })
+
+  it('is starting where it was scaled up a moment ago', () => {
+    const service = { mode: { kind: 'replicated', replicas: 2 }, updatedAt: time(500) } as const
+    const tasks = [task(1, 'running', 0), task(2, 'preparing', 500)]
+    expect(judged(service, tasks, 505)).toMatchObject({ running: 1, desired: 2, health: 'starting' })
+    expect(judged(service, tasks.slice(0, 1), 505)).toMatchObject({
+      running: 1,
+      desired: 2,
+      health: 'starting',
+    })
+  })
+
+  it('is a job between two of its tasks; one that makes no step is degraded', () => {
+    const mode = { kind: 'replicated-job', total: 3, concurrent: 1 } as const
+    const job = { mode, running: 0, desired: 1, completed: 1 }
+    const done = task(0, 'complete', 100, 130)
+    expect(judged(job, [done], 140)).toMatchObject({ health: 'starting', overdue: 0 })
+    expect(judged(job, [done], 170)).toMatchObject({ health: 'degraded', overdue: 1 })
+    expect(judged(job, [done, task(1, 'preparing', 131)], 300).health).toBe('starting')
+    const failing = [done, task(1, 'failed', 131, 135, crash), task(1, 'starting', 171)]
+    expect(judged(job, failing, 175).health).toBe('degraded')
+  })
+})
+
+describe('a job', () => {
+  const job = { mode: { kind: 'replicated-job', total: 1, concurrent: 1 }, running: 0, desired: 1 } as const
+  const runOnce = { restart: 'none', labels: { 'swarmdeck.run-once': 'true' } } as const
+
+  it.each([job, runOnce])('has failed once Docker starts no other task', (service) => {
+    const failed = task(1, 'failed', 1, 5, crash)
+    expect(judged(service, [failed], 60).reason?.final).toBe(true)
+    expect(judged(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
+  })
+
+  it('does not run on a node that is down', () => {
+    const lost = task(1, 'running', 1, 1, { nodeId: 'dead', desiredState: 'complete' })
+    expect(judged({ ...job, running: 1 }, [lost], 60)).toMatchObject({ running: 0, overdue: 1 })
+  })
+
+  it('is complete after a rollback, although Docker never finishes the rollback', () => {
+    const update = { state: 'rollback_started', message: '', startedAt: time(0), completedAt: null } as const
+    expect(judged({ ...job, completed: 1, update }, [task(1, 'complete', 1)], 60).health).toBe('complete')
+  })
+})

@@ -1,0 +1,146 @@
+// Why a service does not run as specified: the cause in plain words, from its tasks, with the engine's own text beside it.
+import { assertNever } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Task } from '../../../../shared/model/task.ts'
+import { exitOf, failureInWords, remedyFor } from './failureInWords.ts'
+import { schedulingInWords } from './schedulingInWords.ts'
+import { placeOf } from '../taskOrder.ts'
+
+export type Reason = NonNullable<Service['reason']>
+type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
+
+/**
+ * The reason, or null where the service is as asked or nothing is known yet.
+ * @param tasks all tasks of the service the engine remembers @param now milliseconds
+ */
+export function serviceReason(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: Nodes,
+  now: number,
+): Reason | null {
+  const cause = causeOf(service, tasks, nodes)
+  switch (service.health) {
+    case 'paused':
+      return paused(service, cause)
+    case 'updating':
+    case 'rollingBack':
+      return cause
+    case 'crashLooping':
+      return looping(service, tasks, now)
+    case 'starting':
+    case 'degraded':
+      return cause ?? waiting(service, tasks, now)
+    case 'running':
+    case 'complete':
+    case 'stopped':
+      return null
+    default:
+      return assertNever(service.health)
+  }
+}
+
+function paused(service: Service, cause: Reason | null): Reason {
+  const back = service.update.state === 'rollback_paused'
+  const what = back ? 'The rollback is paused' : 'The update is paused'
+  const engine = service.update.message === '' ? null : service.update.message
+  if (cause === null) return { plain: what, engine }
+  const why = cause.plain.charAt(0).toLowerCase() + cause.plain.slice(1)
+  return { ...cause, plain: `${what}: ${why}`, engine: engine ?? cause.engine }
+}
+
+/** As in `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
+function looping({ crashLoop, restart }: Service, tasks: readonly Task[], now: number): Reason | null {
+  if (crashLoop === null) return null
+  const { restarts, atLeast, since } = crashLoop
+  const often = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${spell(now - Date.parse(since))}`
+  const last = tasks
+    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .reduce<Task | null>(
+      (newest, task) => (newest !== null && newest.since > task.since ? newest : task),
+      null,
+    )
+  if (last === null) return { plain: `Crash looping: ${often}`, engine: null }
+  if (last.phase === 'complete') {
+    return {
+      plain: `Its command ends by itself (exit code 0), and Swarm starts it again: ${often}`,
+      engine: null,
+      remedy: remedyFor(last),
+    }
+  }
+  const isUnhealthy = /unhealthy container/i.test(last.error ?? '')
+  const end = isUnhealthy ? 'its health check fails' : exitOf(last)
+  return {
+    plain: `Crash looping: ${often}${end === null ? '' : `, ${end}`}`,
+    engine: last.error,
+    remedy: remedyFor(last),
+  }
+}
+
+/** In whole minutes, so that it does not change with every look. */
+function spell(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / 60_000))
+  return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`
+}
+
+/** What keeps the places that do not run from running: no node for them, or failures. */
+function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+  const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
+  if (stuck !== undefined && stuck.error !== null) {
+    return { plain: schedulingInWords(stuck.error, service), engine: stuck.error }
+  }
+  const failures = openFailures(tasks, service.restart)
+  const newest = failures[0]
+  if (newest === undefined) return null
+  const node = newest.nodeId === null ? null : (nodes.get(newest.nodeId)?.hostname ?? null)
+  return {
+    plain: failureInWords(newest, { node, ports: service.ports }),
+    engine: newest.error ?? (newest.message === '' ? null : newest.message),
+    remedy: remedyFor(newest),
+  }
+}
+
+/**
+ * The failed tasks, newest first, of places where nothing runs, or ended well, since. Where a service is always started again,
+ * one that ended well has failed, too.
+ */
+export function openFailures(tasks: readonly Task[], restart: Service['restart'] = 'on-failure'): Task[] {
+  const running = new Set(tasks.filter((task) => task.phase === 'running').map(placeOf))
+  const ended = new Map<string, string>()
+  for (const task of tasks) {
+    const place = placeOf(task)
+    if (task.phase === 'complete' && restart !== 'any' && task.createdAt > (ended.get(place) ?? ''))
+      ended.set(place, task.createdAt)
+  }
+  return tasks
+    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .filter((task) => !running.has(placeOf(task)))
+    .filter((task) => task.createdAt >= (ended.get(placeOf(task)) ?? ''))
+    .sort((a, b) => b.since.localeCompare(a.since))
+}
+
+/** Swarm gives a task its networks and ports before it looks for a node: that takes moments, or never ends. */
+const allocationMs = 15_000
+
+function waiting(service: Service, tasks: readonly Task[], now: number): Reason | null {
+  const missing = service.desired - service.running
+  const starting = tasks.filter((task) => task.phase === 'starting').length
+  if (starting > 0) {
+    return { plain: starting === 1 ? '1 task is starting' : `${starting} tasks are starting`, engine: null }
+  }
+  const pending = tasks.filter((task) => task.phase === 'pending')
+  const [first] = pending
+  if (first === undefined || missing <= 0) return null
+  const engine = first.message === '' ? null : first.message
+  if (first.state === 'new' && now - Date.parse(first.createdAt) > allocationMs) {
+    return { plain: 'Swarm cannot allocate its networks or published ports', engine }
+  }
+  return {
+    plain:
+      pending.length === 1
+        ? '1 task is waiting for a node'
+        : `${pending.length} tasks are waiting for a node`,
+    engine,
+  }
+}

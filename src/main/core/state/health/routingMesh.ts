@@ -1,0 +1,15 @@
+// Ports of the routing mesh, and the nodes whose kernel cannot do it: nothing answers on them there, though the service runs.
+import type { ClusterState } from '../clusterState.ts'
+
+type Known = Pick<ClusterState, 'nodes' | 'strains'>
+
+/** Host names of the ready nodes that are known to lack ip_vs; none is asked for it. */
+export const withoutMesh = ({ nodes, strains = [] }: Known): string[] =>
+  strains.flatMap(({ kind, id }) => {
+    const node = kind === 'noMesh' ? nodes.get(id) : undefined
+    return node?.state === 'ready' ? [node.hostname] : []
+  })
+
+export const meshCause = 'the routing mesh needs the kernel module ip_vs, which is missing there'
+export const meshRemedy =
+  'Publish the port in host mode, or install and load the module there: modprobe ip_vs'

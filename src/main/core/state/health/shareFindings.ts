@@ -1,0 +1,60 @@
+// Health findings about mounted shares. There is one for each server, because all of its shares usually fail together.
+import type { HealthReason } from '../../../../shared/model/cluster.ts'
+import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
+import { preciseBytes } from '../../../../shared/text/units.ts'
+import type { ClusterState } from '../clusterState.ts'
+
+type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'>
+
+const MAX_NAMES = 3
+/** With less than this, writes fail or are about to. */
+const FULL_BELOW_BYTES = 1024 * 1024
+
+export function listNames(names: readonly string[]): string {
+  const unique = [...new Set(names)].sort()
+  const more = unique.length - MAX_NAMES
+  return `${unique.slice(0, MAX_NAMES).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+export const hungShareRemedy = (server: string): string =>
+  `Check the file server ${server}, its exports, and the firewall between it and the nodes. Tasks on a hard mount continue when it responds again.`
+
+export function shareFindings({
+  shares = [],
+  nodes,
+}: Pick<ClusterState, 'shares' | 'nodes'>): ShareFinding[] {
+  const current = shares.filter(({ nodeId }) => nodes.get(nodeId)?.state === 'ready')
+  const hostname = ({ nodeId }: MountedShare): string => nodes.get(nodeId)?.hostname ?? nodeId
+  const volumesOf = (group: readonly MountedShare[]): string =>
+    listNames(group.flatMap(({ volumes }) => volumes))
+  return [...Map.groupBy(current, ({ server }) => server)].flatMap(([server, group]) => {
+    const findings: ShareFinding[] = []
+    const hung = group.filter(({ problem }) => problem !== null)
+    if (hung[0] !== undefined) {
+      findings.push({
+        severity: 'critical',
+        kind: 'shareHung',
+        subject: server,
+        text: `the file server ${server} is not responding to ${listNames(hung.map(hostname))}`,
+        because: `${hung[0].problem}; this blocks ${volumesOf(hung)}`,
+        remedy: hungShareRemedy(server),
+      })
+    }
+    const full = group
+      .filter((share) => !share.readOnly && isNearlyFull(share))
+      .sort((a, b) => (a.freeBytes ?? 0) - (b.freeBytes ?? 0))
+    if (full[0] !== undefined) {
+      const { address, freeBytes, totalBytes } = full[0]
+      const isFull = (freeBytes ?? 0) < FULL_BELOW_BYTES
+      findings.push({
+        severity: isFull ? 'critical' : 'degraded',
+        kind: 'shareFull',
+        subject: server,
+        text: `the share ${address} ${isFull ? 'is full' : `has ${preciseBytes(freeBytes ?? 0)} left`}`,
+        because: `${usedPercent(full[0])}% of ${preciseBytes(totalBytes ?? 0)} is used; this affects ${volumesOf(full)}`,
+        remedy: `Free up space on ${server}, or raise the share's quota.`,
+      })
+    }
+    return findings
+  })
+}

@@ -1,0 +1,134 @@
+// One connection in use: the link to its swarm, and the live picture above it, which stays while the link changes, so that
+// whoever watches goes on watching.
+import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
+import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import { EngineConnection } from '../docker/connection.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { ClusterFeed } from './clusterFeed.ts'
+import type { ClusterState } from './clusterState.ts'
+import { glance, steadyLink, type LiveGlance } from './health/glance.ts'
+import { clusterInfo } from './read/info.ts'
+import type { Exits } from './health/restarts.ts'
+import { SwarmLink, type OtherManagers } from './swarmLink.ts'
+
+/** Keeps what happens in a cluster for longer than its engine does. */
+export interface Recorder {
+  /** What is known of the ended tasks of a swarm, by service id. */
+  exitsOf(swarmId: string): ReadonlyMap<string, Exits>
+  /** Returns how to stop. */
+  follow(feed: ClusterFeed, engine: () => Engine): () => void
+}
+
+/** Owns one link and one feed. */
+export class OpenCluster {
+  readonly link: SwarmLink
+  readonly feed: ClusterFeed
+  #savedNode: string | null = null
+  readonly #closing = new AbortController()
+  readonly #stopRecording: () => void
+  /** No other node is ready. */
+  #alone = false
+  #seen: { readonly state: ClusterState; readonly glance: LiveGlance } | null = null
+  /** As glances show it. */
+  #steadyLink: LinkState | null = null
+
+  constructor(
+    connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    others: OtherManagers & {
+      /** Whether the manager in use advertises an address that it no longer has. */
+      goneAddress(signal: AbortSignal): Promise<GoneAddress | null>
+    },
+    deps: LinkDeps,
+    /** It led to a swarm before this program started. */
+    wasInSwarm: boolean,
+    recorder: Recorder | null,
+  ) {
+    this.link = new SwarmLink(connection.endpoint, connection.secrets, {
+      name: connection.name,
+      open: (endpoint, secrets) => new EngineConnection({ endpoint, secrets, deps, stoodBefore: wasInSwarm }),
+      others,
+      check: async (engine, signal) => {
+        const { swarmId } = await clusterInfo(engine, signal)
+        const shown = this.feed.state.info?.swarmId
+        if (shown !== undefined && shown !== swarmId)
+          throw new AppError('swarm.none', 'This machine is in another swarm now.')
+      },
+    })
+    this.link.onState((state) => {
+      this.#steadyLink = steadyLink(state, this.#steadyLink)
+    })
+    this.feed = new ClusterFeed(this.link, deps.log, {
+      wasManager: wasInSwarm,
+      ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),
+    })
+    this.#stopRecording = recorder?.follow(this.feed, () => this.link.engine()) ?? (() => {})
+    let managers = ''
+    this.feed.onChange(() => {
+      const { info, nodes } = this.feed.state
+      if (this.feed.fresh && info !== null) this.#lookAtAddress((signal) => others.goneAddress(signal))
+      if (!this.feed.fresh || this.link.other !== null || info === null) return
+      this.#savedNode = info.nodeId
+      const present = [...nodes.values()].flatMap(({ id, manager }) => (manager === null ? [] : [id])).join()
+      if (present !== managers) others.prepare()
+      managers = present
+    })
+  }
+
+  /** The node that the saved address leads to; null where it was not seen yet. */
+  get savedNode(): string | null {
+    return this.#savedNode
+  }
+
+  /** The link's state, whichever manager it leads to at the moment. */
+  get state(): LinkState {
+    return this.link.state
+  }
+
+  /** Stays true during the attempts to reconnect. */
+  get isOffline(): boolean {
+    return isOffline(this.#steadyLink ?? this.link.state)
+  }
+
+  /** Takes another way to the saved manager; resolves when the old link is closed. The new one is not connected yet. */
+  relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
+    this.#savedNode = null
+    this.#alone = false
+    this.#steadyLink = null
+    return this.link.relink(endpoint, secrets)
+  }
+
+  /** A manager that no other node reaches may have another address than it says. */
+  #lookAtAddress(look: (signal: AbortSignal) => Promise<GoneAddress | null>): void {
+    const { nodes, info } = this.feed.state
+    const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
+    const isAlone = others.length > 0 && others.every(({ state }) => state !== 'ready')
+    if (isAlone === this.#alone) return
+    this.#alone = isAlone
+    if (!isAlone) return this.feed.setGoneAddress(null)
+    look(this.#closing.signal).then(
+      (gone) => this.feed.setGoneAddress(this.#alone ? gone : null),
+      () => {},
+    )
+  }
+
+  /** Computed once for each picture. */
+  glance(connectionId: string): LiveGlance {
+    const { state } = this.feed
+    if (this.#seen?.state !== state) {
+      const link = this.#steadyLink ?? state.link
+      this.#seen = { state, glance: { ...glance(connectionId, state), link } }
+    }
+    return this.#seen.glance
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#stopRecording()
+    this.feed.close()
+    await this.link.close()
+  }
+}

@@ -1,0 +1,19 @@
+// A task is replaced rather than restarted: who works with one goes on in its successor.
+import type { Task } from '../../../shared/model/task.ts'
+
+/** The task itself, or the one that runs in its place since. */
+export function presentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
+  const same = tasks.find((task) => task.id === id) ?? null
+  if (same?.phase === 'running') return same
+  const known = same ?? before
+  if (known === null) return null
+  const heirs = tasks.filter(({ serviceId, slot, nodeId, phase }) => {
+    return (
+      phase === 'running' &&
+      serviceId === known.serviceId &&
+      slot === known.slot &&
+      (slot !== null || nodeId === known.nodeId)
+    )
+  })
+  return heirs[0] ?? same
+}

@@ -1,0 +1,43 @@
+// Reading nodes.
+import { byName } from '../../../../shared/text/byName.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { askItems, askJson } from '../../docker/ask.ts'
+import type { RepeatedAnswer } from '../../docker/repeatedAnswer.ts'
+import { normalizeNode } from '../records/nodeRecord.ts'
+
+/** All nodes, managers first, then by name. GET /nodes. @param repeated as `askItems` takes it */
+export async function listNodes(
+  engine: Engine,
+  signal: AbortSignal,
+  repeated?: RepeatedAnswer,
+): Promise<SwarmNode[]> {
+  const nodes: SwarmNode[] = []
+  for await (const items of await askItems(engine, { path: '/nodes', about: 'the nodes' }, signal, repeated))
+    nodes.push(...items.map(normalizeNode))
+  return nodes.sort((a, b) => a.role.localeCompare(b.role) || byName(a.hostname, b.hostname))
+}
+
+/**
+ * One node by id or host name. GET /nodes/ID.
+ * @throws AppError `engine.notFound`; `input.invalid` where several nodes share that name
+ */
+export async function getNode(engine: Engine, reference: string, signal: AbortSignal): Promise<SwarmNode> {
+  return normalizeNode(await inspectNode(engine, reference, signal))
+}
+
+/** The engine's own object. GET /nodes/ID. @throws as getNode */
+export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
+  const about = `node ${reference}`
+  const raw = await askJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
+  const node = normalizeNode(raw)
+  // The engine takes any beginning of an id; a mistyped name must not become another node
+  const meant = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
+  if (!meant) throw new AppError('engine.notFound', `There is no ${about}.`)
+  return raw
+}
+
+/** Ids may be shortened as this app itself shows them, but not down to a letter or two. */
+export const isIdPrefix = (id: string, reference: string): boolean =>
+  reference.length >= 8 && id.startsWith(reference)

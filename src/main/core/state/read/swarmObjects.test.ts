@@ -1,0 +1,37 @@
+// Who uses a secret, and who would again: a rollback leads a service to what it used before its last update.
+import { afterEach, expect, it } from 'vitest'
+import { standInEngine, type EngineStandIn } from '../../../../testing/docker/engineStandIn.ts'
+import { goneObjects } from '../../../features/services/rollBack.ts'
+import { listObjects } from './swarmObjects.ts'
+
+const { signal } = new AbortController()
+let stand: EngineStandIn | undefined
+afterEach(() => stand?.close())
+
+const using = (secret: string) => ({
+  Name: 'web',
+  TaskTemplate: {
+    ContainerSpec: { Secrets: [{ SecretID: `id-${secret}`, SecretName: secret, File: { Name: 'pw' } }] },
+  },
+})
+const web = { ID: 'w', Spec: using('db_v2'), PreviousSpec: using('db') }
+const swarm = async (...secrets: readonly string[]) => {
+  const there = secrets.map((Name) => ({ ID: `id-${Name}`, Spec: { Name } }))
+  stand = await standInEngine(({ path }) => ({ body: path === '/services' ? [web] : there }))
+  return stand.engine
+}
+
+it('a secret that only a rollback would need says for whom', async () => {
+  const found = await listObjects(await swarm('db', 'db_v2'), 'secret', signal)
+  expect(found.map(({ name, users, rollbacks }) => [name, users.length, rollbacks])).toEqual([
+    ['db', 0, ['web']],
+    ['db_v2', 1, []],
+  ])
+})
+
+it('a rollback is told which of its secrets are gone', async () => {
+  const engine = await swarm('db_v2')
+  expect(await goneObjects(engine, web.PreviousSpec, signal)).toEqual(['secret db'])
+  expect(await goneObjects(engine, web.Spec, signal)).toEqual([])
+  expect(await goneObjects(engine, null, signal)).toEqual([])
+})

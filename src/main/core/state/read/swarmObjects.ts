@@ -1,0 +1,82 @@
+// Reading secrets and configs, with the services that use them.
+import { byName } from '../../../../shared/text/byName.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
+import type { Engine } from '../../docker/engine.ts'
+import { askJson } from '../../docker/ask.ts'
+import { isIdPrefix } from './nodes.ts'
+import { fromServices } from './rawServices.ts'
+import { listOf } from '../../docker/fields.ts'
+import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
+
+/** By an object's id, who uses it and who would after a rollback. GET /services. */
+async function readUses(
+  engine: Engine,
+  kind: ObjectKind,
+  signal: AbortSignal,
+): Promise<(id: string) => Pick<SwarmObject, 'users' | 'rollbacks'>> {
+  const uses = Map.groupBy(await fromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
+  return (id) => {
+    const all = uses.get(id) ?? []
+    const users = all
+      .flatMap(({ user, isPast }) => (isPast ? [] : user))
+      .sort((a, b) => byName(a.service, b.service))
+    const using = new Set(users.map(({ service }) => service))
+    const once = new Set(all.map(({ user }) => user.service))
+    return { users, rollbacks: [...once].filter((name) => !using.has(name)).sort(byName) }
+  }
+}
+
+/** All of one kind by name. GET /secrets or /configs, GET /services. */
+export async function listObjects(
+  engine: Engine,
+  kind: ObjectKind,
+  signal: AbortSignal,
+): Promise<SwarmObject[]> {
+  const about = `the ${kind}s`
+  const [raw, usesOf] = await Promise.all([
+    askJson(engine, { path: `/${kind}s`, about }, signal),
+    readUses(engine, kind, signal),
+  ])
+  return listOf(raw, about)
+    .map((each) => normalizeObject(kind, each))
+    .map((each) => ({ ...each, ...usesOf(each.id) }))
+    .sort((a, b) => byName(a.name, b.name))
+}
+
+/** One by id or name. Errors: `engine.notFound`. */
+export async function getObject(
+  engine: Engine,
+  kind: ObjectKind,
+  reference: string,
+  signal: AbortSignal,
+): Promise<SwarmObject> {
+  const raw = await inspectObject(engine, kind, reference, signal)
+  const object = normalizeObject(kind, raw)
+  return { ...object, ...(await readUses(engine, kind, signal))(object.id) }
+}
+
+/** The engine's own object. GET /secrets/{id} or /configs/{id}. Errors: `engine.notFound`. */
+export async function inspectObject(
+  engine: Engine,
+  kind: ObjectKind,
+  reference: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const about = `${kind} ${reference}`
+  const raw = await askJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
+  const { id, name } = normalizeObject(kind, raw)
+  // The engine takes any beginning of an id; a mistyped name must not become another one.
+  if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
+  throw new AppError('engine.notFound', `There is no ${about}.`)
+}
+
+/** What a config holds, base64. Errors: `engine.notFound`. */
+export async function readConfig(
+  engine: Engine,
+  reference: string,
+  signal: AbortSignal,
+): Promise<{ readonly name: string; readonly base64: string }> {
+  const raw = await inspectObject(engine, 'config', reference, signal)
+  return { name: normalizeObject('config', raw).name, base64: configData(raw) }
+}

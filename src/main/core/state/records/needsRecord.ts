@@ -1,0 +1,68 @@
+// What a task asks of a node, as its template says it; and generic resources, which nodes and templates tell alike.
+import { z } from 'zod'
+import type { TaskNeeds } from '../../../../shared/model/service.ts'
+import { list, text, whole } from '../../docker/fields.ts'
+
+/** How many of each kind. A named one, such as a single GPU by its UUID, counts as one. */
+export const genericResources = list(
+  z.object({
+    DiscreteResourceSpec: z.object({ Kind: text, Value: whole }).nullish(),
+    NamedResourceSpec: z.object({ Kind: text }).nullish(),
+  }),
+).transform((resources) => {
+  const amounts = new Map<string, number>()
+  for (const { DiscreteResourceSpec: discrete, NamedResourceSpec: named } of resources) {
+    const kind = discrete?.Kind ?? named?.Kind ?? ''
+    amounts.set(kind, (amounts.get(kind) ?? 0) + (discrete?.Value ?? 1))
+  }
+  return Object.fromEntries(amounts)
+})
+
+/** Of a spec's TaskTemplate; one that is left out needs nothing. */
+export const needsRecord = z
+  .object({
+    ContainerSpec: z
+      .object({
+        Mounts: list(
+          z.object({
+            Type: text,
+            VolumeOptions: z.object({ DriverConfig: z.object({ Name: text }).nullish() }).nullish(),
+          }),
+        ),
+      })
+      .nullish(),
+    Resources: z
+      .object({
+        Reservations: z
+          .object({ NanoCPUs: whole, MemoryBytes: whole, GenericResources: genericResources })
+          .nullish(),
+      })
+      .nullish(),
+    Placement: z
+      .object({ MaxReplicas: whole, Platforms: list(z.object({ Architecture: text, OS: text })) })
+      .nullish(),
+    LogDriver: z.object({ Name: text }).nullish(),
+  })
+  .nullish()
+  .transform((template): TaskNeeds => {
+    const reserved = template?.Resources?.Reservations
+    const volumeDrivers = (template?.ContainerSpec?.Mounts ?? [])
+      .filter(({ Type: type }) => type === 'volume')
+      .map(({ VolumeOptions: options }) => options?.DriverConfig?.Name ?? '')
+      .filter((driver) => driver !== '' && driver !== 'local')
+    const log = template?.LogDriver?.Name ?? ''
+    return {
+      nanoCpus: reserved?.NanoCPUs ?? 0,
+      memoryBytes: reserved?.MemoryBytes ?? 0,
+      generic: reserved?.GenericResources ?? {},
+      maxPerNode: template?.Placement?.MaxReplicas ?? 0,
+      // Variants of one processor are told apart by nobody who places tasks.
+      platforms: [
+        ...new Set((template?.Placement?.Platforms ?? []).map((each) => `${each.OS}/${each.Architecture}`)),
+      ],
+      plugins: [
+        ...volumeDrivers.map((name) => ({ type: 'Volume' as const, name })),
+        ...(log === '' || log === 'none' ? [] : [{ type: 'Log' as const, name: log }]),
+      ],
+    }
+  })

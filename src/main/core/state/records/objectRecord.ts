@@ -1,0 +1,93 @@
+// A secret or config as GET /secrets and GET /configs answer it, and what of a service's spec says that it uses one.
+import { z } from 'zod'
+import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarmObject.ts'
+import { versionOf } from '../../../../shared/swarm/objectVersion.ts'
+import { labelMap, list, parseRecord, stackOf, text, whole } from '../../docker/fields.ts'
+
+const driver = z.object({ Name: text }).nullish()
+const objectRecord = z.object({
+  ID: z.string().min(1),
+  CreatedAt: text,
+  UpdatedAt: text,
+  Spec: z.object({ Name: text, Labels: labelMap, Data: text, Driver: driver, Templating: driver }),
+})
+
+/** One of GET /secrets or /configs, without who uses it. @throws AppError `engine.failed` where the answer is none */
+export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObject, 'users' | 'rollbacks'> {
+  const { ID, CreatedAt, UpdatedAt, Spec } = parseRecord(objectRecord, raw, `a ${kind}`)
+  return {
+    kind,
+    id: ID,
+    name: Spec.Name,
+    ...versionOf(Spec.Name),
+    labels: Spec.Labels,
+    stack: stackOf(Spec.Labels),
+    driver: Spec.Driver?.Name || null,
+    templating: Spec.Templating?.Name || null,
+    bytes: kind === 'config' ? Buffer.byteLength(Spec.Data, 'base64') : null,
+    createdAt: CreatedAt,
+    updatedAt: UpdatedAt,
+  }
+}
+
+/** What a config holds, base64 as the engine gave it. */
+export const configData = (raw: unknown): string => parseRecord(objectRecord, raw, 'a config').Spec.Data
+
+const file = z.object({ Name: text, UID: text, GID: text, Mode: whole }).nullish()
+const usingSpec = z.object({
+  Name: text,
+  Labels: labelMap,
+  TaskTemplate: z
+    .object({
+      ContainerSpec: z
+        .object({
+          Secrets: list(z.object({ SecretID: text, File: file })),
+          Configs: list(z.object({ ConfigID: text, File: file })),
+          Privileges: z.object({ CredentialSpec: z.object({ Config: text }).nullish() }).nullish(),
+        })
+        .nullish(),
+    })
+    .nullish(),
+})
+const usingRecord = z.object({
+  ID: z.string().min(1),
+  UpdateStatus: z.object({ State: text }).nullish(),
+  Spec: usingSpec,
+  PreviousSpec: usingSpec.nullish(),
+})
+
+export interface ObjectUse {
+  /** Of the secret or config. */
+  readonly id: string
+  readonly user: ObjectUser
+  /** As a rollback would have it. */
+  readonly isPast: boolean
+}
+
+/** What a service uses, and used before its last update. @param raw one of GET /services */
+export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
+  const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(usingRecord, raw, 'a service')
+  const paused = UpdateStatus?.State === 'paused'
+  return [Spec, ...(PreviousSpec ? [PreviousSpec] : [])].flatMap((spec) => {
+    const container = spec.TaskTemplate?.ContainerSpec
+    const files =
+      kind === 'secret'
+        ? (container?.Secrets ?? []).map(({ SecretID, File }) => ({ id: SecretID, File }))
+        : (container?.Configs ?? []).map(({ ConfigID, File }) => ({ id: ConfigID, File }))
+    const credential = kind === 'config' ? (container?.Privileges?.CredentialSpec?.Config ?? '') : ''
+    const use = (id: string, as: Pick<ObjectUser, 'target' | 'uid' | 'gid' | 'mode'>): ObjectUse => ({
+      id,
+      user: { serviceId: ID, service: spec.Name, stack: stackOf(spec.Labels), ...as, paused },
+      isPast: spec !== Spec,
+    })
+    return [
+      // A config without a file is the one that the credential spec names.
+      ...files.flatMap(({ id, File }) =>
+        File ? use(id, { target: File.Name, uid: File.UID, gid: File.GID, mode: File.Mode }) : [],
+      ),
+      ...(credential === ''
+        ? []
+        : [use(credential, { target: 'credential spec', uid: '', gid: '', mode: null })]),
+    ]
+  })
+}

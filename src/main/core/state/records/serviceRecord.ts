@@ -1,0 +1,205 @@
+// A service as GET /services?status=true answers it, and how it becomes a Service (its reason comes from its tasks).
+import { z } from 'zod'
+import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
+import type { PublishedPort, Service, ServiceMode } from '../../../../shared/model/service.ts'
+import { updateState } from '../../../../shared/model/service.ts'
+import { serviceHealthOf } from '../health/serviceHealth.ts'
+import {
+  labelMap,
+  list,
+  oneOf,
+  parseRecord,
+  stackOf,
+  text,
+  time,
+  version,
+  whole,
+} from '../../docker/fields.ts'
+import { dataIn, mountsRecord } from './mountsRecord.ts'
+import { needsRecord } from './needsRecord.ts'
+
+const portRecord = z.object({
+  Protocol: oneOf(['tcp', 'udp', 'sctp'], 'tcp'),
+  TargetPort: whole,
+  PublishedPort: whole,
+  PublishMode: oneOf(['ingress', 'host'], 'ingress'),
+})
+const attachments = list(z.object({ Target: text, Aliases: list(z.string()) }))
+const replicatedJob = z.object({ MaxConcurrent: whole.nullish(), TotalCompletions: whole.nullish() })
+
+/** Durations in nanoseconds; 0 leaves it to the image, then to the engine. */
+const healthCheck = z.object({
+  Test: list(z.string()),
+  Interval: whole,
+  Timeout: whole,
+  Retries: whole,
+  StartPeriod: whole,
+})
+
+const serviceRecord = z.object({
+  ID: z.string().min(1),
+  Version: version,
+  CreatedAt: text,
+  UpdatedAt: text,
+  Spec: z.object({
+    Name: text,
+    Labels: labelMap,
+    TaskTemplate: z
+      .object({
+        ContainerSpec: z
+          .object({
+            Image: text,
+            TTY: z.boolean().nullish(),
+            Healthcheck: healthCheck.nullish(),
+            Mounts: mountsRecord,
+          })
+          .nullish(),
+        PluginSpec: z.object({ Remote: text }).nullish(),
+        Placement: z
+          .object({
+            Constraints: list(z.string()),
+            Preferences: list(z.object({ Spread: z.object({ SpreadDescriptor: text }).nullish() })),
+          })
+          .nullish(),
+        Resources: z.object({ Limits: z.object({ NanoCPUs: whole }).nullish() }).nullish(),
+        RestartPolicy: z.object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any') }).nullish(),
+        Networks: attachments,
+      })
+      .nullish(),
+    Mode: z
+      .object({
+        // Left out means one, not none.
+        Replicated: z.object({ Replicas: z.number().nullish() }).nullish(),
+        Global: z.object({}).nullish(),
+        ReplicatedJob: replicatedJob.nullish(),
+        GlobalJob: z.object({}).nullish(),
+      })
+      .nullish(),
+    /** Where engines before 1.25 kept them; still there on old services. */
+    Networks: attachments,
+    EndpointSpec: z.object({ Ports: list(portRecord) }).nullish(),
+  }),
+  PreviousSpec: z.object({}).nullish(),
+  Endpoint: z.object({ Ports: list(portRecord) }).nullish(),
+  UpdateStatus: z.object({ State: text, Message: text, StartedAt: time, CompletedAt: time }).nullish(),
+  ServiceStatus: z.object({ RunningTasks: whole, DesiredTasks: whole, CompletedTasks: whole }).nullish(),
+  JobStatus: z.object({ LastExecution: time }).nullish(),
+})
+type ServiceRecord = z.output<typeof serviceRecord>
+const needyRecord = z.object({ Spec: z.object({ TaskTemplate: needsRecord }) })
+
+const headRecord = z.object({
+  ID: z.string().min(1),
+  Version: version,
+  ServiceStatus: z.object({ RunningTasks: whole, DesiredTasks: whole, CompletedTasks: whole }).nullish(),
+})
+
+/** What tells, before the whole is read, whether a service changed: its version and its counts. */
+export function serviceHead(raw: unknown): { readonly id: string; readonly mark: string } {
+  const record = parseRecord(headRecord, raw, 'a service')
+  const counts = record.ServiceStatus
+  return {
+    id: record.ID,
+    mark: `${record.Version}/${counts?.RunningTasks ?? 0}/${counts?.DesiredTasks ?? 0}/${counts?.CompletedTasks ?? 0}`,
+  }
+}
+
+/** One service of GET /services?status=true. @throws AppError `engine.failed` where the answer is no service */
+export function normalizeService(raw: unknown): Service {
+  const record = parseRecord(serviceRecord, raw, 'a service')
+  const template = record.Spec.TaskTemplate
+  const mode = modeOf(record)
+  const status = record.ServiceStatus
+  const running = status?.RunningTasks ?? 0
+  const completed = status?.CompletedTasks ?? 0
+  const update = record.UpdateStatus
+  const attached = template?.Networks.length ? template.Networks : record.Spec.Networks
+  const base = {
+    id: record.ID,
+    version: record.Version,
+    name: record.Spec.Name,
+    stack: stackOf(record.Spec.Labels),
+    image: template?.ContainerSpec?.Image ?? template?.PluginSpec?.Remote ?? '',
+    mode,
+    restart: template?.RestartPolicy?.Condition ?? 'any',
+    running,
+    // The engine goes on asking for MaxConcurrent tasks of a replicated job that is complete
+    desired:
+      mode.kind === 'replicated-job'
+        ? Math.max(0, Math.min(mode.concurrent, mode.total - completed))
+        : (status?.DesiredTasks ?? 0),
+    completed,
+    overdue: 0,
+    restarts: 0,
+    restartsAtLeast: false,
+    crashLoop: null,
+    update: {
+      state: updateState.options.find((state) => state === update?.State) ?? 'none',
+      message: update?.Message ?? '',
+      startedAt: update?.StartedAt ?? null,
+      completedAt: update?.CompletedAt ?? null,
+    },
+    ports: portsOf(record),
+    networks: attached.map(({ Target }) => Target),
+    aliases: Object.fromEntries(
+      attached.flatMap(({ Target, Aliases }) => (Aliases.length === 0 ? [] : [[Target, Aliases]])),
+    ),
+    constraints: template?.Placement?.Constraints ?? [],
+    needs: parseRecord(needyRecord, raw, 'a service').Spec.TaskTemplate,
+    cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
+    data: dataIn(template?.ContainerSpec?.Mounts ?? []),
+    ...databaseIn(record, raw),
+    withoutData: [],
+    healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),
+    spreadOver: (template?.Placement?.Preferences ?? []).flatMap(
+      ({ Spread: spread }) => spread?.SpreadDescriptor ?? [],
+    ),
+    labels: record.Spec.Labels,
+    canRollBack: record.PreviousSpec !== undefined && record.PreviousSpec !== null,
+    reason: null,
+    createdAt: record.CreatedAt,
+    updatedAt: record.UpdatedAt,
+  }
+  return { ...base, health: serviceHealthOf(base) }
+}
+
+const specRecord = z.object({ Spec: z.unknown() })
+
+/** Variables and commands are parsed only for databases, which keeps large swarms fast. */
+function databaseIn({ Spec }: ServiceRecord, raw: unknown): { database?: DatabaseStorage } {
+  if (databaseKindOf(Spec.TaskTemplate?.ContainerSpec?.Image ?? '', Spec.Labels) === null) return {}
+  const database = databaseStorage(specRecord.parse(raw).Spec)
+  return database === null ? {} : { database }
+}
+
+/** The start period, then as many checks as may fail before the task is called unhealthy. */
+function healthCheckMs(check: z.output<typeof healthCheck> | null | undefined): number {
+  if (!check || check.Test[0] === 'NONE') return 0
+  const interval = check.Interval || 30e9
+  return (check.StartPeriod + interval * (check.Retries || 3) + (check.Timeout || 30e9)) / 1e6
+}
+
+function modeOf(record: ServiceRecord): ServiceMode {
+  const mode = record.Spec.Mode
+  if (mode?.ReplicatedJob) {
+    // Docker's defaults. A total of 0 would make a job count as done without running.
+    const concurrent = mode.ReplicatedJob.MaxConcurrent ?? 1
+    return { kind: 'replicated-job', total: mode.ReplicatedJob.TotalCompletions ?? concurrent, concurrent }
+  }
+  if (mode?.GlobalJob) return { kind: 'global-job' }
+  if (mode?.Global) return { kind: 'global' }
+  return { kind: 'replicated', replicas: mode?.Replicated?.Replicas ?? 1 }
+}
+
+/** `Endpoint` knows the ports the engine chose; until it is filled, what was asked for counts. */
+function portsOf(record: ServiceRecord): PublishedPort[] {
+  const chosen = record.Endpoint?.Ports ?? []
+  const ports = chosen.length > 0 ? chosen : (record.Spec.EndpointSpec?.Ports ?? [])
+  return ports.map((port) => ({
+    published: port.PublishedPort === 0 ? null : port.PublishedPort,
+    target: port.TargetPort,
+    protocol: port.Protocol,
+    mode: port.PublishMode,
+  }))
+}

@@ -1,0 +1,59 @@
+// Where an engine listens and what it tells the other nodes, as it keeps that in `swarm/docker-state.json`.
+import { z } from 'zod'
+import { jsonOf } from '../platform/jsonOf.ts'
+
+const saved = z.object({
+  ListenAddr: z.string().catch(''),
+  AdvertiseAddr: z.string().catch(''),
+  DataPathAddr: z.string().catch(''),
+})
+
+export interface SavedAddresses {
+  /** As in `0.0.0.0:2377`; empty where it is not known. */
+  readonly listen: string
+  /** As in `10.0.0.11:2377`. */
+  readonly advertise: string
+  readonly dataPath: string
+}
+
+/** Null where the text is no such file. */
+export function savedAddresses(text: string): SavedAddresses | null {
+  const found = saved.safeParse(jsonOf(text))
+  if (!found.success) return null
+  const { ListenAddr: listen, AdvertiseAddr: advertise, DataPathAddr: dataPath } = found.data
+  return { listen, advertise, dataPath }
+}
+
+/** `10.0.0.11` of `10.0.0.11:2377`, `::1` of `[::1]:2377`. */
+export function hostOf(address: string): string {
+  const bracketed = /^\[([^\]]*)\]/.exec(address)?.[1]
+  if (bracketed !== undefined) return bracketed
+  return address.split(':').length > 2 ? address : address.replace(/:\d*$/, '')
+}
+
+/** `[::1]:2377` of `::1`. */
+export const withHost = (host: string, port: string): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+
+const swarmPort = '2377'
+export const portOf = (address: string): string =>
+  /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? swarmPort
+
+/** The address given, else the one the other nodes know, else that of the default route. Null: there is none. */
+export const advertised = (
+  asked: string | undefined,
+  before: string,
+  own: readonly string[],
+): string | null => asked ?? (own.includes(before) ? before : (own[0] ?? null))
+
+/** Listens everywhere where the address is none of this machine, on the same port. */
+export function fitting(kept: SavedAddresses, own: readonly string[], advertise: string): SavedAddresses {
+  const has = (address: string): boolean => own.includes(hostOf(address))
+  const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(kept.listen))
+  return {
+    listen:
+      kept.listen !== '' && (isAnywhere || has(kept.listen)) ? kept.listen : `0.0.0.0:${portOf(kept.listen)}`,
+    advertise,
+    dataPath: kept.dataPath === '' || has(kept.dataPath) ? kept.dataPath : '',
+  }
+}

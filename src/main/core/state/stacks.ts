@@ -1,0 +1,54 @@
+// Stacks: services and networks grouped by the label com.docker.stack.namespace. The engine knows no stacks of its own.
+import { byName } from '../../../shared/text/byName.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { StackSummary } from '../../../shared/contract/stacks.ts'
+import type { Network } from '../../../shared/model/network.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { stackTotals } from '../../../shared/swarm/stackTotals.ts'
+
+/** All stacks by name. */
+export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {
+  const servicesOf = Map.groupBy(services, ({ stack }) => stack)
+  const networksOf = Map.groupBy(networks, ({ stack }) => stack)
+  return stackNames(services, networks).map((name) =>
+    summarize(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []),
+  )
+}
+
+/** One stack with its services. @throws AppError `engine.notFound` */
+export function getStack(
+  name: string,
+  services: readonly Service[],
+  networks: readonly Network[],
+): StackSummary & { members: Service[] } {
+  if (!stackNames(services, networks).includes(name)) {
+    throw new AppError('engine.notFound', `There is no stack ${name}.`)
+  }
+  return {
+    ...summarize(name, services, networks),
+    members: services.filter((service) => service.stack === name),
+  }
+}
+
+/** The names that any of these carries, in order. */
+export function stackNames(services: readonly Service[], networks: readonly Network[]): string[] {
+  const names = new Set<string>()
+  for (const { stack } of [...services, ...networks]) if (stack !== null) names.add(stack)
+  return [...names].sort(byName)
+}
+
+/** One stack's line, out of all services and networks. */
+export function summarize(
+  name: string,
+  services: readonly Service[],
+  networks: readonly Network[],
+): StackSummary {
+  const members = services.filter((service) => service.stack === name)
+  const own = networks.filter((network) => network.stack === name)
+  return {
+    name,
+    services: members.length,
+    ...stackTotals(members, own),
+    networks: own.map((network) => network.name).sort(byName),
+  }
+}

@@ -1,0 +1,254 @@
+// Which manager the link leads to, and when, while managers come and go. Time is simulated; no machine is reached.
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { endpoint, type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
+import type { Engine } from '../docker/engine.ts'
+import { NoOtherManager, type OtherManager } from '../nodeLinks/nodeLinks.ts'
+import { SwarmLink, type ManagerLink } from './swarmLink.ts'
+
+const at = (host: string): Endpoint => endpoint.parse({ kind: 'ssh', host, user: 'root' })
+const noSecrets = { hops: [null] }
+const node2: OtherManager = { nodeId: 'n2', name: 'node2', endpoint: at('10.0.0.12'), secrets: noSecrets }
+const silence = new AppError('link.lost', 'Nothing has been heard from the engine for 5 s.').toData()
+
+/** A link whose state a test sets by hand. */
+class FakeLink implements ManagerLink {
+  readonly host: string
+  readonly listeners = new Set<(state: LinkState) => void>()
+  readonly own: Engine
+  state: LinkState = { state: 'idle' }
+  closed = false
+  /** What it becomes when it is asked to connect. */
+  answers: boolean
+
+  constructor(host: string, answers: boolean) {
+    this.host = host
+    this.answers = answers
+    // Only told apart here, never asked.
+    this.own = Object.create({ engineVersion: host })
+  }
+  become(state: LinkState): void {
+    this.state = state
+    for (const listener of this.listeners) listener(state)
+  }
+  up(): void {
+    this.become({
+      state: 'connected',
+      since: now(),
+      via: 'ssh-stream',
+      latencyMs: null,
+      engineVersion: '28.5.0',
+      apiVersion: '1.51',
+    })
+  }
+  lost(lastLiveAt = now()): void {
+    this.become({
+      state: 'reconnecting',
+      since: now(),
+      lastLiveAt,
+      attempt: 1,
+      nextTryAt: now(),
+      error: silence,
+    })
+  }
+  onState(listener: (state: LinkState) => void): () => void {
+    this.listeners.add(listener)
+    return () => void this.listeners.delete(listener)
+  }
+  connect(): void {
+    if (this.answers) this.up()
+    else this.become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: now(), error: silence })
+  }
+  retryNow = (): void => this.connect()
+  disconnect = async (): Promise<void> => this.become({ state: 'idle' })
+  engine = (): Engine => this.own
+  answer = (): void => {}
+  close = async (): Promise<void> => void (this.closed = true)
+}
+const now = (): string => new Date().toISOString()
+
+const links: FakeLink[] = []
+const down = new Set<string>()
+let find: () => Promise<OtherManager | null>
+let fault: AppError | null
+let couldLead: boolean
+let otherFault: AppError | null
+let link: SwarmLink
+
+beforeEach(() => {
+  vi.useFakeTimers()
+  links.length = 0
+  down.clear()
+  find = async () => node2
+  fault = null
+  couldLead = true
+  otherFault = null
+  link = new SwarmLink(at('10.0.0.11'), noSecrets, {
+    name: 'prod',
+    open: (to) => {
+      const host = to.kind === 'ssh' ? to.host : to.kind
+      const opened = new FakeLink(host, !down.has(host))
+      links.push(opened)
+      return opened
+    },
+    others: { savedName: () => 'node1', couldLead: () => couldLead, find: () => find(), prepare: () => {} },
+    check: async (engine) => {
+      const found = engine === links[0]?.own ? fault : otherFault
+      if (found !== null) throw found
+    },
+  })
+})
+afterEach(async () => {
+  await link.close()
+  vi.useRealTimers()
+})
+
+const saved = (): FakeLink => links[0] ?? expect.fail('no link was opened')
+const shown = (): string | undefined =>
+  link.state.state === 'connected' ? (link.state.failover?.to ?? 'saved') : link.state.state
+const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
+
+test('a manager that is silent is replaced at once, one that broke off only after some seconds', async () => {
+  link.connect()
+  expect(shown()).toBe('saved')
+  saved().lost(new Date(Date.now() - 5_000).toISOString())
+  await pass(0)
+  expect(link.state).toMatchObject({
+    state: 'connected',
+    failover: { from: 'node1', to: 'node2', address: 'root@10.0.0.12', error: silence, answers: false },
+  })
+  expect(link.engine()).toBe(links[1]?.own)
+})
+
+test('a short cut changes nothing', async () => {
+  link.connect()
+  saved().lost()
+  await pass(3)
+  saved().up()
+  await pass(60)
+  expect(links).toHaveLength(1)
+  expect(shown()).toBe('saved')
+})
+
+test('returns once the saved manager has worked for a while, and later the next time', async () => {
+  link.connect()
+  saved().lost()
+  await pass(5)
+  expect(shown()).toBe('node2')
+  saved().up()
+  await pass(10)
+  expect(shown(), 'it has only just come back').toBe('node2')
+  saved().lost()
+  await pass(1)
+  saved().up()
+  await pass(10)
+  expect(shown(), 'it went away in between').toBe('node2')
+  await pass(8)
+  expect(shown()).toBe('saved')
+  expect(links[1]?.closed, 'requests under way may end').toBe(false)
+  await pass(31)
+  expect(links[1]?.closed).toBe(true)
+
+  saved().lost()
+  await pass(5)
+  saved().up()
+  await pass(20)
+  expect(shown(), 'it is not trusted as soon as before').toBe('node2')
+  await pass(15)
+  expect(shown()).toBe('saved')
+})
+
+test('a saved manager that answers and is locked is named, and used only where the user asks for it', async () => {
+  link.connect()
+  saved().lost()
+  await pass(5)
+  fault = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  saved().up()
+  await pass(60)
+  expect(link.state).toMatchObject({ failover: { answers: true, error: { code: 'swarm.locked' } } })
+  link.retryNow()
+  expect(shown()).toBe('saved')
+})
+
+test('where no other manager can be used it says why of each, and goes on looking', async () => {
+  const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.12 is not known.').toData()
+  find = () => Promise.reject(new NoOtherManager([{ nodeId: 'n2', name: 'node2', error }]))
+  link.connect()
+  saved().lost()
+  await pass(5)
+  expect(link.state).toMatchObject({ state: 'reconnecting', others: [{ name: 'node2', error }] })
+  find = async () => node2
+  await pass(6)
+  expect(shown()).toBe('node2')
+})
+
+test('begins with another manager where the saved one is away from the start; goes on where that one is lost, too', async () => {
+  saved().answers = false
+  link.connect()
+  await pass(0)
+  expect(shown()).toBe('node2')
+  find = async () => ({ ...node2, nodeId: 'n3', name: 'node3', endpoint: at('10.0.0.13') })
+  links[1]?.lost()
+  await pass(0)
+  expect(shown()).toBe('node3')
+  expect(links[1]?.closed).toBe(true)
+})
+
+test('a refused login waits for the user, and a disconnected cluster stays so', async () => {
+  const error = new AppError('ssh.authFailed', 'Wrong password.').toData()
+  saved().become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: null, error })
+  await pass(60)
+  expect(links).toHaveLength(1)
+  saved().lost()
+  await link.disconnect()
+  await pass(60)
+  expect(links).toHaveLength(1)
+  expect(shown()).toBe('idle')
+})
+
+test('a manager that answers without showing the swarm is left at once; the user may go back to it', async () => {
+  const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  fault = locked
+  link.connect()
+  couldLead = false
+  link.doubt(locked)
+  await pass(0)
+  expect(shown(), 'one manager of two leads nothing').toBe('saved')
+  couldLead = true
+  link.doubt(locked)
+  await pass(0)
+  expect(link.state).toMatchObject({
+    failover: { to: 'node2', answers: true, error: { code: 'swarm.locked' } },
+  })
+  link.retryNow()
+  link.doubt(locked)
+  await pass(10)
+  expect(shown()).toBe('saved')
+})
+
+test('where the other manager does not show the swarm either, the saved one says why', async () => {
+  const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  link.connect()
+  saved().lost()
+  await pass(5)
+  expect(shown()).toBe('node2')
+  fault = locked
+  otherFault = new AppError('swarm.noQuorum', 'The swarm has no leader.')
+  saved().up()
+  await pass(3)
+  expect(shown()).toBe('saved')
+  link.doubt(locked)
+  await pass(60)
+  expect(shown()).toBe('saved')
+})
+
+test('an engine that restarts is not said to have left its swarm, unless that lasts', async () => {
+  const left = new AppError('swarm.none', 'node1 is not part of a swarm.')
+  fault = left
+  link.connect()
+  link.doubt(left)
+  await pass(10)
+  expect(link.state).toMatchObject({ failover: { to: 'node2', error: { code: 'docker.notRunning' } } })
+  await pass(10)
+  expect(link.state).toMatchObject({ failover: { to: 'node2', error: { code: 'swarm.none' } } })
+})

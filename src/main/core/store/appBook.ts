@@ -1,0 +1,85 @@
+// What is known of apps beside their services: the newest commit of each repository, and the builds with their logs.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import {
+  appBuild,
+  appCommits,
+  buildLine,
+  type AppBuild,
+  type AppCommits,
+  type BuildLine,
+} from '../../../shared/model/app.ts'
+import { inStore } from './database.ts'
+
+/** All throw `store.failed` where SQLite does. */
+export interface AppBook {
+  commits(connectionId: string): AppCommits[]
+  setCommits(connectionId: string, commits: AppCommits): void
+  /** Newest first. @param app of this one only */
+  builds(connectionId: string, app?: string): AppBuild[]
+  addBuild(connectionId: string, build: Omit<AppBuild, 'id'>, log: readonly BuildLine[]): void
+  /** Null where the build is no longer kept. */
+  log(connectionId: string, buildId: number): BuildLine[] | null
+  /** The app is gone. */
+  forget(connectionId: string, app: string): void
+}
+
+const keptBuilds = 30
+/** Of the longest log its end counts. */
+const keptLines = 5000
+const row = z
+  .object({ id: z.number(), document: z.string() })
+  .transform(({ id, document }) => ({ ...withoutId.parse(JSON.parse(document)), id }))
+const withoutId = appBuild.omit({ id: true })
+
+export function appBook(database: DatabaseSync): AppBook {
+  return {
+    commits: (connectionId) =>
+      inStore('read the commits of apps', () =>
+        database
+          .prepare('SELECT document FROM app_commits WHERE connection_id = ?')
+          .all(connectionId)
+          .map(({ document }) => appCommits.parse(JSON.parse(String(document)))),
+      ),
+    setCommits: (connectionId, commits) =>
+      inStore('save the commits of an app', () => {
+        database
+          .prepare('INSERT OR REPLACE INTO app_commits VALUES (?, ?, ?)')
+          .run(connectionId, commits.app, JSON.stringify(commits))
+      }),
+    builds: (connectionId, app) =>
+      inStore('read the builds of apps', () =>
+        database
+          .prepare(
+            `SELECT id, document FROM app_builds WHERE connection_id = ? AND app = coalesce(?, app)
+             ORDER BY id DESC`,
+          )
+          .all(connectionId, app ?? null)
+          .map((each) => row.parse(each)),
+      ),
+    addBuild: (connectionId, build, log) =>
+      inStore('save a build', () => {
+        database
+          .prepare('INSERT INTO app_builds (connection_id, app, document, log) VALUES (?, ?, ?, ?)')
+          .run(connectionId, build.app, JSON.stringify(build), JSON.stringify(log.slice(-keptLines)))
+        database
+          .prepare(
+            `DELETE FROM app_builds WHERE connection_id = ? AND app = ? AND id NOT IN
+             (SELECT id FROM app_builds WHERE connection_id = ? AND app = ? ORDER BY id DESC LIMIT ?)`,
+          )
+          .run(connectionId, build.app, connectionId, build.app, keptBuilds)
+      }),
+    log: (connectionId, buildId) =>
+      inStore('read the log of a build', () => {
+        const found = database
+          .prepare('SELECT log FROM app_builds WHERE connection_id = ? AND id = ?')
+          .get(connectionId, buildId)
+        return found === undefined ? null : z.array(buildLine).parse(JSON.parse(String(found['log'])))
+      }),
+    forget: (connectionId, app) =>
+      inStore('forget an app', () => {
+        for (const table of ['app_commits', 'app_builds'])
+          database.prepare(`DELETE FROM ${table} WHERE connection_id = ? AND app = ?`).run(connectionId, app)
+      }),
+  }
+}

@@ -1,0 +1,65 @@
+// Secrets sealed with a key file, beside those of the desktop's keychain in the same data folder.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { keychain } from '../../../testing/appFixture.ts'
+import type { SecretStore } from '../deps.ts'
+import { freshKey, keyFileSecrets } from './keyFile.ts'
+import { openStore } from './store.ts'
+
+let dataDir: string
+beforeEach(() => {
+  dataDir = mkdtempSync(join(tmpdir(), 'key-'))
+})
+afterEach(() => rmSync(dataDir, { recursive: true }))
+
+async function using<T>(secrets: SecretStore, work: (store: Awaited<ReturnType<typeof openStore>>) => T) {
+  const store = await openStore({ dataDir, secrets, log: () => {} })
+  try {
+    return await work(store)
+  } finally {
+    store.close()
+  }
+}
+
+it('opens what the same key sealed, and tells another key from damage', async () => {
+  const key = freshKey()
+  const sealed = await keyFileSecrets(key).seal('hunter2 ü')
+  expect(Buffer.from(sealed).includes('hunter2')).toBe(false)
+  expect(await keyFileSecrets(key).open(sealed)).toBe('hunter2 ü')
+  await expect(keyFileSecrets(freshKey()).open(sealed)).rejects.toThrow('another key file')
+  for (const at of [12, 30, sealed.length - 1]) {
+    const damaged = Buffer.from(sealed)
+    damaged[at] = (damaged[at] ?? 0) ^ 1
+    await expect(keyFileSecrets(key).open(damaged)).rejects.toThrow('damaged')
+  }
+  await expect(keyFileSecrets(key).open(sealed.subarray(0, 20))).rejects.toThrow('damaged')
+})
+
+it.each(['', 'secret', `${freshKey()}x`, Buffer.alloc(16).toString('base64')])(
+  'refuses %j as a key',
+  (text) => {
+    expect(() => keyFileSecrets(text)).toThrow('openssl rand -base64 32')
+  },
+)
+
+it('keeps secrets over a restart, and leaves those that the desktop sealed', async () => {
+  const file = keyFileSecrets(freshKey())
+  await using(keychain, ({ secrets }) => secrets.keep('c1', 0, 'of the desktop'))
+  await using(file, async ({ secrets }) => {
+    expect(secrets.one('c1')).toBeNull()
+    await secrets.keep('c1', 0, 'of the browser host')
+  })
+  await using(file, ({ secrets }) => expect(secrets.one('c1')).toBe('of the browser host'))
+  await using(keychain, async ({ secrets }) => {
+    expect(secrets.one('c1')).toBe('of the desktop')
+    await secrets.keep('c1', 0, 'newer')
+  })
+  await using(file, ({ secrets }) => {
+    expect(secrets.one('c1')).toBe('of the browser host')
+    // Another machine must get neither.
+    secrets.forget('c1', 0)
+  })
+  await using(keychain, ({ secrets }) => expect(secrets.one('c1')).toBeNull())
+})

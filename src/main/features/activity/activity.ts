@@ -1,0 +1,122 @@
+// What happened in all clusters: recorded while they are connected, and told to whoever looks, whether they are or not.
+import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { MetricsHistory } from '../../../shared/model/metrics.ts'
+import type { Log } from '../../core/deps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { Pulse } from '../../core/jobs/pulse.ts'
+import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
+import type { Recorder } from '../../core/state/openCluster.ts'
+import type { ActivityBook, ActivityFilter } from './activityBook.ts'
+import { recordCluster, type ContainerEnd } from './recordCluster.ts'
+
+export interface ActivityParts {
+  /** Of a demo: what happens there is gone with it. */
+  readonly bookOf: (connectionId: string) => ActivityBook
+  /** The swarm that a connection led to last. */
+  readonly swarmOf: (connectionId: string) => string | null
+  readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerEnd>
+  readonly log: Log
+}
+
+/** For what the engine still knows, once a connection stands; milliseconds. */
+const longestMs = 5_000
+
+export class Activity {
+  readonly #parts: ActivityParts
+  readonly #listeners = new Map<string, Set<(events: readonly SwarmEvent[]) => void>>()
+  /** Connections whose record is complete up to now. */
+  readonly #complete = new Set<string>()
+
+  constructor(parts: ActivityParts) {
+    this.#parts = parts
+  }
+
+  recorder(connectionId: string): Recorder {
+    const { bookOf, containerEnd, log } = this.#parts
+    const book = bookOf(connectionId)
+    return {
+      exitsOf: (swarmId) => {
+        try {
+          return book.exitsOf(swarmId)
+        } catch (error) {
+          log('warn', 'Earlier restarts could not be read', { error: String(error) })
+          return new Map()
+        }
+      },
+      follow: (feed: ClusterFeed, engine: () => Engine) => {
+        const tell = (events: readonly SwarmEvent[]): void => {
+          if (events.length === 0) this.#complete.add(connectionId)
+          for (const listener of this.#listeners.get(connectionId) ?? []) listener(events)
+        }
+        const stop = recordCluster({
+          book,
+          feed,
+          engine,
+          log,
+          containerEnd: (taskId, signal) => containerEnd(connectionId, taskId, signal),
+          tell,
+        })
+        return () => {
+          this.#complete.delete(connectionId)
+          stop()
+        }
+      },
+    }
+  }
+
+  /** Oldest first. Errors: `store.failed`. */
+  list(connectionId: string, filter: ActivityFilter): SwarmEvent[] {
+    const swarmId = this.#parts.swarmOf(connectionId)
+    return swarmId === null ? [] : this.#parts.bookOf(connectionId).list(swarmId, filter)
+  }
+
+  /** The same once what the engine still knows of an open connection is in it, or it takes too long. */
+  async listWhole(connectionId: string, filter: ActivityFilter, signal: AbortSignal): Promise<SwarmEvent[]> {
+    const changed = new Pulse()
+    const stop = this.#listen(connectionId, () => changed.beat())
+    const until = AbortSignal.any([signal, AbortSignal.timeout(longestMs)])
+    try {
+      while (!this.#complete.has(connectionId) && !until.aborted) await changed.wait(longestMs, until)
+    } finally {
+      stop()
+    }
+    return this.list(connectionId, filter)
+  }
+
+  exitsSince(connectionId: string, serviceId: string, since: number): MetricsHistory['exits'] {
+    const swarmId = this.#parts.swarmOf(connectionId)
+    if (swarmId === null) return { before: 0, list: [] }
+    return this.#parts.bookOf(connectionId).exitsSince(swarmId, serviceId, since)
+  }
+
+  /** The newest past events, then each as it is recorded. Exits in a row come again with each, under the same id. */
+  async *watch(
+    connectionId: string,
+    filter: ActivityFilter,
+    signal: AbortSignal,
+  ): AsyncGenerator<SwarmEvent, void, undefined> {
+    const pulse = new Pulse()
+    const queue: SwarmEvent[] = []
+    const stop = this.#listen(connectionId, (events) => {
+      queue.push(...events.filter(({ actorName }) => filter.name === undefined || actorName === filter.name))
+      pulse.beat()
+    })
+    try {
+      if (filter.limit > 0) yield* this.list(connectionId, filter)
+      while (!signal.aborted) {
+        const event = queue.shift()
+        if (event === undefined) await pulse.wait(60_000, signal)
+        else yield event
+      }
+    } finally {
+      stop()
+    }
+  }
+
+  #listen(connectionId: string, listener: (events: readonly SwarmEvent[]) => void): () => void {
+    const listeners = this.#listeners.get(connectionId) ?? new Set()
+    this.#listeners.set(connectionId, listeners)
+    listeners.add(listener)
+    return () => listeners.delete(listener)
+  }
+}

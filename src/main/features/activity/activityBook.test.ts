@@ -1,0 +1,146 @@
+// The record: each thing once, exits in a row as one event, bounded whatever a crash loop brings, and honest about gaps.
+import type { DatabaseSync } from 'node:sqlite'
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import { exitOf, exitsWith, noExits, type Exit } from '../../core/state/health/restarts.ts'
+import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import { passingDatabase } from '../../core/store/database.ts'
+import { activityBook, type ActivityBook } from './activityBook.ts'
+
+const now = Date.now()
+const minute = 60_000
+const service = { id: 's1', name: 'shop_web' }
+const nodeName = (): string => 'node1'
+let database: DatabaseSync
+let book: ActivityBook
+beforeEach(() => {
+  database = passingDatabase()
+  book = activityBook(database)
+})
+
+const event = (id: string, at: number, part: Partial<SwarmEvent> = {}): SwarmEvent => ({
+  id,
+  at: new Date(at).toISOString(),
+  type: 'service',
+  action: 'update',
+  actorId: 's1',
+  actorName: 'shop_web',
+  text: 'updated',
+  tone: 'busy',
+  attributes: {},
+  ...part,
+})
+/** Ended so many milliseconds after `now`. */
+const exit = (id: number, at: number, ranMs = 43_000): Exit =>
+  exitOf(
+    sampleTask({
+      id: `t${id}`,
+      name: 'shop_web.1',
+      state: 'failed',
+      desiredState: 'shutdown',
+      exitCode: 137,
+      error: 'task: non-zero exit (137)',
+      createdAt: new Date(now + at - ranMs - 13_000).toISOString(),
+      startedAt: new Date(now + at - ranMs).toISOString(),
+      since: new Date(now + at).toISOString(),
+    }),
+  )
+const loop = (count: number, everyMs: number): Exit[] =>
+  Array.from({ length: count }, (_, index) => exit(index, (index - count) * everyMs))
+const add = (exits: readonly Exit[], ahead = 0): SwarmEvent[] =>
+  book.addExits('swarm', [{ service, exits, ahead, nodeName }])
+
+const countSince = (since: number): number => {
+  const { before, list } = book.exitsSince('swarm', 's1', since)
+  return (list.at(-1)?.number ?? before) - before
+}
+
+it('has what is told twice, or by two programs, once', () => {
+  const other = activityBook(database)
+  book.add('swarm', [event('a', now, { text: 'first' })])
+  const both = other.add('swarm', [event('a', now), event('b', now + 1)])
+  expect(both.map(({ text }) => text)).toEqual(['first', 'updated'])
+  add(loop(3, minute))
+  other.addExits('swarm', [{ service, exits: loop(3, minute), ahead: 0, nodeName }])
+  expect(
+    book.list('swarm', { limit: 10, name: 'shop_web' }).filter(({ type }) => type === 'service'),
+  ).toHaveLength(2)
+  expect(countSince(0)).toBe(3)
+})
+
+it('tells exits in a row as one event, with the time that the last task ran', () => {
+  add([exit(1, 0)])
+  add([exit(2, minute), exit(3, 2 * minute)])
+  add([exit(4, 60 * minute)])
+  expect(book.list('swarm', { limit: 10 }).map(({ text }) => text)).toEqual([
+    'failed 3 times in 2 min, last: exited with code 137 (killed) after 43 s on node1',
+    'exited with code 137 (killed) after 43 s on node1',
+  ])
+})
+
+it('is told by the clock of this machine', () => {
+  add([exit(1, 10 * minute)], 10 * minute)
+  expect(book.list('swarm', { limit: 1 })[0]?.at).toBe(new Date(now).toISOString())
+})
+
+describe('a crash loop of days', () => {
+  it('neither fills the disk nor pushes out updates, and its number stays right', () => {
+    const all = loop(6000, (5 * 60_000) / 10)
+    book.add('swarm', [event('update', now - 5 * 24 * 60 * minute)])
+    for (let from = 0; from < all.length; from += 100) add(all.slice(from, from + 100))
+    const rows = database.prepare('SELECT count(*) AS count FROM task_exits').get()?.['count']
+    expect(rows).toBeLessThan(2000)
+    expect(countSince(0)).toBe(6000)
+    const day = countSince(now - 24 * 60 * minute)
+    // To the hour.
+    expect(Math.abs(day - 2880)).toBeLessThanOrEqual(120)
+    const events = book.list('swarm', { limit: 10 })
+    expect(events.map(({ type }) => type)).toEqual(['service', 'task'])
+    expect(events[1]?.text).toContain('failed 6000 times in 50 h')
+  })
+
+  it('is known with its length after a restart of the program', () => {
+    const tasks = loop(900, minute).map(({ taskId, at, createdAt }) =>
+      sampleTask({
+        id: taskId,
+        serviceId: 's1',
+        state: 'failed',
+        desiredState: 'shutdown',
+        createdAt: new Date(createdAt).toISOString(),
+        since: new Date(at).toISOString(),
+      }),
+    )
+    const read = { before: [], history: -1, nodes: new Map() }
+    const exits = exitsWith(noExits, sampleService(), tasks, read)
+    add(exits.list)
+    const list = activityBook(database).exitsOf('swarm').get('s1')?.list ?? []
+    expect(list).toHaveLength(500)
+    expect(list.at(-1)).toMatchObject({ count: { restarts: 900 }, series: { restarts: 900 } })
+    const next = sampleTask({
+      ...tasks[0],
+      id: 'next',
+      since: new Date(now + 1).toISOString(),
+      createdAt: new Date(now).toISOString(),
+    })
+    const more = exitsWith({ ...noExits, list }, sampleService(), [next], read)
+    expect(more.list.at(-1)?.count.restarts).toBe(901)
+  })
+})
+
+it('says where it begins, and of which times it knows nothing', () => {
+  const hour = 60 * minute
+  book.watched('swarm', now - 5 * hour, now - 4 * hour)
+  book.watched('swarm', now - 4 * hour, now - 3 * hour)
+  book.watched('swarm', now - 3 * hour + 30_000, now - 2 * hour)
+  book.watched('swarm', now - hour, now)
+  const told = book
+    .list('swarm', { limit: 10 })
+    .map(({ action, at, attributes }) => [action, at, attributes['since']])
+  const time = (ms: number): string => new Date(ms).toISOString()
+  expect(told).toEqual([
+    ['begin', time(now - 5 * hour), undefined],
+    ['gap', time(now - hour), time(now - 2 * hour)],
+  ])
+  expect(book.watchedUntil('swarm')).toBe(now)
+  expect(book.watchedUntil('other')).toBeNull()
+})

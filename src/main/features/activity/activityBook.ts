@@ -1,0 +1,316 @@
+// The record of what happened in each swarm, for an engine remembers only its last few hundred events and a few tasks of each
+// replica. Each thing has a key of its own, so it is there once, however often it is told and by whichever program.
+import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
+import { z } from 'zod'
+import type { MetricsHistory } from '../../../shared/model/metrics.ts'
+import { swarmEvent, type SwarmEvent } from '../../../shared/model/cluster.ts'
+import { mostExits, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
+import { inStore } from '../../core/store/database.ts'
+import { exitsInWords } from './exitsInWords.ts'
+
+/** What is asked for: of one service, node or other object by its name, or all. Times in milliseconds. */
+export interface ActivityFilter {
+  readonly name?: string | undefined
+  readonly since?: number | undefined
+  /** The newest so many. */
+  readonly limit: number
+}
+
+export interface NewExits {
+  readonly service: { readonly id: string; readonly name: string }
+  /** Oldest first. */
+  readonly exits: readonly Exit[]
+  /** Milliseconds that the clock of the swarm is ahead of this machine's. */
+  readonly ahead: number
+  readonly nodeName: (id: string) => string | undefined
+}
+
+/** Every function throws `store.failed` where SQLite fails. */
+export interface ActivityBook {
+  /** What another program wrote already stays. @returns them as they are in the record */
+  add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
+  /** Exits of a service in a row are one event. @returns these events, as far as they go now */
+  addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
+  /** Oldest first, with the times of which nothing is known. */
+  list(swarmId: string, filter: ActivityFilter): SwarmEvent[]
+  /** The latest exits of each service, by its id. */
+  exitsOf(swarmId: string): Map<string, Exits>
+  /** When tasks of a service ended unasked since then, by this machine's clock. */
+  exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
+  /** The swarm was watched from then to then. */
+  watched(swarmId: string, since: number, until: number): void
+  /** When it was watched last; null where it never was. */
+  watchedUntil(swarmId: string): number | null
+}
+
+const dayMs = 24 * 3_600_000
+const keptMs = 400 * dayMs
+/** Of one swarm: a year of fifty updates a day. */
+const mostEvents = 20_000
+/** As far as charts go back. */
+const exitsKeptMs = 31 * dayMs
+/** Of one swarm, whatever happens. */
+const mostExitRows = 100_000
+/** What is old is let go after so many writes, and the exits of one service after so many of them. */
+const tidiedEvery = 20_000
+const thinnedEvery = 500
+/** Exits of a service with a longer pause between two of them are two events. */
+const seriesMs = 10 * 60_000
+/** Shorter ones are no gap. */
+const shortestGapMs = 60_000
+
+const count = z.object({ restarts: z.number(), atLeast: z.boolean() })
+const exit: z.ZodType<Exit> = z.object({
+  taskId: z.string(),
+  name: z.string(),
+  place: z.string(),
+  nodeId: z.string().nullable(),
+  createdAt: z.number(),
+  startedAt: z.number().nullable(),
+  at: z.number(),
+  why: z.string(),
+  ran: z.boolean(),
+  count,
+  series: count.extend({ since: z.number() }).nullable(),
+})
+const eventRow = z
+  .object({ document: z.string() })
+  .transform((row) => swarmEvent.parse(JSON.parse(row.document)))
+const exitRow = z
+  .object({ service_id: z.string(), at: z.number(), number: z.number(), document: z.string() })
+  .transform((row) => ({ ...row, exit: exit.parse(JSON.parse(row.document)) }))
+const spanRow = z.object({ since: z.number(), until: z.number() })
+
+export function activityBook(database: DatabaseSync): ActivityBook {
+  /** Since the last tidying, by swarm, and by service. */
+  const written = new Map<string, number>()
+  const isDue = (id: string, size: number, every: number): boolean => {
+    // Also with the first write of a program: an earlier one may have ended before it was due.
+    const count = (written.get(id) ?? every) + size
+    written.set(id, count >= every ? 0 : count)
+    return count >= every
+  }
+
+  const write = <T>(swarmId: string, size: number, work: () => T): T =>
+    inStore('record what happened', () => {
+      database.exec('BEGIN IMMEDIATE')
+      try {
+        const result = work()
+        if (isDue(swarmId, size, tidiedEvery)) tidy(swarmId)
+        database.exec('COMMIT')
+        return result
+      } catch (error) {
+        database.exec('ROLLBACK')
+        throw error
+      }
+    })
+
+  const tidy = (swarmId: string): void => {
+    const now = Date.now()
+    for (const [table, time, kept, most] of [
+      ['activity', 'at', keptMs, mostEvents],
+      ['task_exits', 'at', exitsKeptMs, mostExitRows],
+      ['watched_times', 'until', keptMs, mostEvents],
+    ] as const) {
+      database.prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`).run(swarmId, now - kept)
+      database
+        .prepare(
+          `DELETE FROM ${table} WHERE swarm_id = ?1 AND ${time} <
+             (SELECT ${time} FROM ${table} WHERE swarm_id = ?1 ORDER BY ${time} DESC LIMIT 1 OFFSET ?2)`,
+        )
+        .run(swarmId, most)
+    }
+  }
+
+  /** Of exits long ago, the first one of each hour stays: it knows how many there were before it. */
+  const thinOut = (swarmId: string, serviceId: string): void => {
+    database
+      .prepare(
+        `DELETE FROM task_exits WHERE swarm_id = ?1 AND task_id IN (
+           SELECT task_id FROM (
+             SELECT task_id, row_number() OVER (ORDER BY number DESC) AS place,
+               row_number() OVER (PARTITION BY at / 3600000 ORDER BY number) AS place_in_hour
+             FROM task_exits WHERE swarm_id = ?1 AND service_id = ?2)
+           WHERE place > ?3 AND place_in_hour > 1)`,
+      )
+      .run(swarmId, serviceId, mostExits)
+  }
+
+  const keep = (swarmId: string, event: SwarmEvent, how: 'IGNORE' | 'REPLACE'): boolean => {
+    const { id, at, type, actorId, actorName } = event
+    const { changes } = database
+      .prepare(`INSERT OR ${how} INTO activity VALUES (?, ?, ?, ?, ?, ?, ?)`)
+      .run(swarmId, id, Date.parse(at), type, actorId, actorName, JSON.stringify(event))
+    return changes > 0
+  }
+
+  const kept = (swarmId: string, { id }: SwarmEvent): SwarmEvent =>
+    eventRow.parse(
+      database.prepare('SELECT document FROM activity WHERE swarm_id = ? AND id = ?').get(swarmId, id),
+    )
+
+  const addExit = (
+    swarmId: string,
+    { service, ahead, nodeName }: NewExits,
+    ended: Exit,
+  ): SwarmEvent | null => {
+    const at = ended.at - ahead
+    const { changes } = database
+      .prepare(
+        `INSERT OR IGNORE INTO task_exits VALUES (?1, ?2, ?3, ?4, 1 + coalesce(
+           (SELECT max(number) FROM task_exits WHERE swarm_id = ?1 AND service_id = ?3), 0), ?5)`,
+      )
+      .run(swarmId, ended.taskId, service.id, at, JSON.stringify(ended))
+    const found = database
+      .prepare(
+        `SELECT document FROM activity WHERE swarm_id = ? AND actor_name = ? AND type = 'task'
+         ORDER BY at DESC LIMIT 1`,
+      )
+      .get(swarmId, service.name)
+    const last = found === undefined ? null : eventRow.parse(found)
+    if (changes === 0) return last
+    const goesOn = last !== null && last.actorId === service.id && at - Date.parse(last.at) <= seriesMs
+    const event = exitsInWords(ended, {
+      service,
+      at,
+      node: nodeName(ended.nodeId ?? ''),
+      series: goesOn ? last : null,
+    })
+    keep(swarmId, event, 'REPLACE')
+    return event
+  }
+
+  const gapsIn = (swarmId: string, since: number): SwarmEvent[] => {
+    const spans = database
+      .prepare('SELECT since, until FROM watched_times WHERE swarm_id = ? ORDER BY since')
+      .all(swarmId)
+      .map((row) => spanRow.parse(row))
+    const gaps: SwarmEvent[] = []
+    let until: number | null = null
+    for (const span of spans) {
+      const isGap = until === null || span.since - until > shortestGapMs
+      if (isGap && span.since >= since && (until !== null || since === 0)) gaps.push(gap(until, span.since))
+      until = Math.max(until ?? 0, span.until)
+    }
+    return gaps
+  }
+
+  return {
+    add: (swarmId, events) =>
+      events.length === 0
+        ? []
+        : write(swarmId, events.length, () =>
+            events.map((event) => (keep(swarmId, event, 'IGNORE') ? event : kept(swarmId, event))),
+          ),
+    addExits: (swarmId, all) => {
+      const size = all.reduce((sum, { exits }) => sum + exits.length, 0)
+      if (size === 0) return []
+      return write(swarmId, size, () => {
+        const told = new Map<string, SwarmEvent>()
+        for (const some of all)
+          for (const ended of some.exits) {
+            const event = addExit(swarmId, some, ended)
+            if (event !== null) told.set(event.id, event)
+            if (isDue(some.service.id, 1, thinnedEvery)) thinOut(swarmId, some.service.id)
+          }
+        return [...told.values()]
+      })
+    },
+    list: (swarmId, { name, since = 0, limit }) =>
+      inStore('read what happened', () => {
+        const values: SQLInputValue[] = [swarmId, since]
+        if (name !== undefined) values.push(name)
+        const events = database
+          .prepare(
+            `SELECT document FROM activity WHERE swarm_id = ? AND at >= ? ${name === undefined ? '' : 'AND actor_name = ?'}
+             ORDER BY at DESC LIMIT ?`,
+          )
+          .all(...values, limit)
+          .map((row) => eventRow.parse(row))
+          .toReversed()
+        const oldest = events[0]
+        const from = events.length < limit || oldest === undefined ? since : Date.parse(oldest.at)
+        return [...events, ...gapsIn(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+      }),
+    exitsOf: (swarmId) =>
+      inStore('read what happened', () => {
+        const rows = database
+          .prepare(
+            `SELECT service_id, at, number, document FROM (
+               SELECT *, row_number() OVER (PARTITION BY service_id ORDER BY at DESC) AS place
+               FROM task_exits WHERE swarm_id = ?)
+             WHERE place <= ? ORDER BY at`,
+          )
+          .all(swarmId, mostExits)
+          .map((row) => exitRow.parse(row))
+        return new Map(
+          [...Map.groupBy(rows, (row) => row.service_id)].map(([id, own]) => [
+            id,
+            { ...noExits, list: own.map((row) => row.exit) },
+          ]),
+        )
+      }),
+    exitsSince: (swarmId, serviceId, since) =>
+      inStore('read what happened', () => {
+        const rows = database
+          .prepare(
+            `SELECT service_id, at, number, document FROM task_exits
+             WHERE swarm_id = ? AND service_id = ? AND at >= ? ORDER BY at`,
+          )
+          .all(swarmId, serviceId, since)
+          .map((row) => exitRow.parse(row))
+        const before = z
+          .object({ number: z.number().nullable() })
+          .parse(
+            database
+              .prepare(
+                'SELECT max(number) AS number FROM task_exits WHERE swarm_id = ? AND service_id = ? AND at < ?',
+              )
+              .get(swarmId, serviceId, since),
+          ).number
+        return {
+          before: before ?? (rows[0]?.number ?? 1) - 1,
+          list: rows.map(({ at, number, exit: { taskId, name, why } }) => ({
+            at,
+            taskId,
+            name,
+            why,
+            number,
+          })),
+        }
+      }),
+    watched: (swarmId, since, until) =>
+      inStore('record what happened', () => {
+        const { changes } = database
+          .prepare(
+            `UPDATE watched_times SET until = max(until, ?3) WHERE swarm_id = ?1 AND since =
+               (SELECT max(since) FROM watched_times WHERE swarm_id = ?1 AND since <= ?2 AND until >= ?2)`,
+          )
+          .run(swarmId, since, until)
+        if (changes === 0)
+          database.prepare('INSERT OR REPLACE INTO watched_times VALUES (?, ?, ?)').run(swarmId, since, until)
+      }),
+    watchedUntil: (swarmId) =>
+      inStore('read what happened', () => {
+        const row = database
+          .prepare('SELECT max(until) AS until FROM watched_times WHERE swarm_id = ?')
+          .get(swarmId)
+        return z.object({ until: z.number().nullable() }).parse(row).until
+      }),
+  }
+}
+
+/** @param since null where the record begins */
+function gap(since: number | null, until: number): SwarmEvent {
+  return {
+    id: `gap-${until}`,
+    at: new Date(until).toISOString(),
+    type: 'record',
+    action: since === null ? 'begin' : 'gap',
+    actorId: '',
+    actorName: 'Swarmdeck',
+    text: since === null ? 'began to record this swarm' : 'was not connected, so there is no record',
+    tone: 'idle',
+    attributes: since === null ? {} : { since: new Date(since).toISOString() },
+  }
+}

@@ -1,0 +1,49 @@
+// What is said of tasks that ended unasked: one, or several in a row.
+import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { Exit } from '../../core/state/health/restarts.ts'
+
+export interface ExitFacts {
+  readonly service: { readonly id: string; readonly name: string }
+  /** By this machine's clock; milliseconds. */
+  readonly at: number
+  readonly node: string | undefined
+  /** Those before it, as this function told them. */
+  readonly series: SwarmEvent | null
+}
+
+/** As in `failed 38 times in 1 h, last: exited with code 137 (killed) after 43 s on node1`. */
+export function exitsInWords(exit: Exit, { service, at, node, series }: ExitFacts): SwarmEvent {
+  const times = Number(series?.attributes['times'] ?? 0) + 1
+  const since = series?.attributes['since'] ?? new Date(at).toISOString()
+  const one = endInWords(exit, node)
+  const often = `failed ${times} times in ${spell(at - Date.parse(since))}, last: `
+  return {
+    id: series?.id ?? `exit-${exit.taskId}`,
+    at: new Date(at).toISOString(),
+    type: 'task',
+    action: 'exit',
+    actorId: service.id,
+    actorName: service.name,
+    text: times === 1 ? one : `${often}${one}`,
+    tone: 'bad',
+    attributes: { since, times: String(times), task: exit.name },
+  }
+}
+
+function endInWords({ ran, why, startedAt, at }: Exit, node: string | undefined): string {
+  const on = node === undefined ? '' : ` on ${node}`
+  const after = startedAt === null ? '' : ` after ${spell(at - startedAt)}`
+  const code = /^Exits with code (.+?)(?: right after start)?$/.exec(why)?.[1]
+  if (code !== undefined) return `exited with code ${code}${after}${on}`
+  if (why === 'Out of memory') return `ran out of memory${after}${on}`
+  if (/ends by itself/.test(why)) return `ended by itself (exit code 0)${after}${on}`
+  const reason = why.charAt(0).toLowerCase() + why.slice(1)
+  return `${ran ? 'ended' : 'could not start'}${after}${on}: ${reason}`
+}
+
+/** As in `43 s`, `12 min` or `3 h`. */
+function spell(ms: number): string {
+  const seconds = Math.max(1, Math.round(ms / 1000))
+  if (seconds < 120) return `${seconds} s`
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`
+}

@@ -1,0 +1,37 @@
+// Activity: what happened in each cluster, and the cluster as a whole.
+import type { Core } from '../../core/core.ts'
+import { clusterTime } from '../../core/state/clusterState.ts'
+import type { Metrics } from '../metrics/metrics.ts'
+import { passingDatabase } from '../../core/store/database.ts'
+import { containerEnd } from '../tasks/taskContainer.ts'
+import { Activity } from './activity.ts'
+import { activityBook, type ActivityBook } from './activityBook.ts'
+import { clusterHandlers } from './handlers.ts'
+
+export function openActivity(
+  { store, clusters, nodeLinks, deps }: Core,
+  metrics: () => Pick<Metrics, 'noteKill'>,
+) {
+  const recorded = activityBook(store.database)
+  let recordedOfDemo: ActivityBook | null = null
+  const activity = new Activity({
+    // Also of a connection that was removed a moment ago.
+    bookOf: (id) =>
+      store.connections.list().find((saved) => saved.id === id)?.endpoint.kind === 'demo'
+        ? (recordedOfDemo ??= activityBook(passingDatabase()))
+        : recorded,
+    swarmOf: (id) => store.swarms.of(id),
+    containerEnd: async (id, taskId, signal) => {
+      const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
+      const end = await containerEnd({ clusters, nodeLinks: { host } }, id, taskId, signal)
+      // Containers of the demo end as part of the show.
+      if (end.outOfMemory && !clusters.connection(id).demo) {
+        const age = clusterTime(clusters.picture(id)?.info ?? null, Date.now()) - end.endedAt
+        metrics().noteKill(id, end.serviceId, Date.now() - age)
+      }
+      return end
+    },
+    log: deps.log,
+  })
+  return { activity, handlers: { cluster: clusterHandlers(clusters, activity) } }
+}

@@ -1,0 +1,98 @@
+// Tells somebody outside: a webhook, or a command on this machine.
+import { unescape } from 'node:querystring'
+import { AppError } from '../../../shared/errors.ts'
+import { runProcess, sanitizeShellVariable } from '../../core/platform/processes.ts'
+import type { Message } from './message.ts'
+
+const patienceMs = 10_000
+const longestAnswer = 300
+/** However long a service asks to be left alone. */
+const longestWaitMs = 3_600_000
+
+/** `fetch` refuses a URL with credentials, and quotes it in the error. They are sent as Basic authentication instead. */
+export function splitCredentials(address: string): {
+  url: string
+  host: string
+  headers: Record<string, string>
+} {
+  const url = new URL(address)
+  const { host, username, password } = url
+  if (username === '' && password === '') return { url: address, host, headers: {} }
+  url.username = url.password = ''
+  const credentials = Buffer.from(unescape(`${username}:${password}`)).toString('base64')
+  return { url: url.href, host, headers: { Authorization: `Basic ${credentials}` } }
+}
+
+/**
+ * Slack, Mattermost and Rocket.Chat show `text`, Discord `content`. @returns what was answered
+ * @throws AppError `alert.undelivered`, without the address: it is a secret; with `waitMs` in its details where it is to wait
+ */
+export async function callWebhook(address: string, message: Message, fetching = fetch): Promise<string> {
+  const { url, host, headers } = splitCredentials(address)
+  const text = withoutMentions(message.text)
+  let response: Response
+  try {
+    response = await fetching(url, {
+      method: 'POST',
+      headers: { ...headers, 'Content-Type': 'application/json' },
+      body: JSON.stringify({ ...message, text, content: text }),
+      redirect: 'error',
+      signal: AbortSignal.timeout(patienceMs),
+    })
+  } catch (error) {
+    const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
+    const isLate = cause instanceof DOMException && cause.name === 'TimeoutError'
+    const why = isLate
+      ? 'no answer within 10 s'
+      : cause instanceof Error && !cause.message.includes('://')
+        ? cause.message
+        : 'no connection'
+    throw new AppError('alert.undelivered', `${host} did not get the message: ${why}.`)
+  }
+  const answer = (await response.text().catch(() => '')).trim().slice(0, longestAnswer)
+  const said = `${response.status}${answer === '' ? '' : ` ${answer}`}`
+  if (response.ok) return said
+  const waitMs = waitOf(response.headers.get('Retry-After'))
+  if (waitMs === null) throw new AppError('alert.undelivered', `${host} refused the message: ${said}`)
+  throw new AppError(
+    'alert.undelivered',
+    `${host} takes no messages for ${Math.ceil(waitMs / 1000)} s: ${said}`,
+    { details: { waitMs }, hint: 'Nothing is to be done: they are sent then.' },
+  )
+}
+
+/** Names and errors hold what they like, and wake nobody but those who read the channel. */
+const withoutMentions = (text: string): string =>
+  text.replaceAll(/@(?=(?:all|channel|here|everyone)\b)/gi, '@\u200b').replaceAll('<!', '<\u200b!')
+
+/** Seconds, or a date. */
+function waitOf(retryAfter: string | null): number | null {
+  if (retryAfter === null) return null
+  const seconds = Number(retryAfter)
+  const ms = Number.isNaN(seconds) ? Date.parse(retryAfter) - Date.now() : seconds * 1000
+  return Number.isNaN(ms) ? null : Math.min(Math.max(ms, 1_000), longestWaitMs)
+}
+
+/**
+ * In the shell; the message is in its environment, so that no name becomes a part of the command.
+ * @returns what it printed @throws AppError `alert.undelivered`
+ */
+export async function runCommand(command: string, { cluster, state, text, url }: Message): Promise<string> {
+  const env = {
+    ...process.env,
+    ALERT_CLUSTER: sanitizeShellVariable(cluster),
+    ALERT_STATE: state,
+    ALERT_TEXT: sanitizeShellVariable(text),
+    ALERT_URL: sanitizeShellVariable(url ?? ''),
+  }
+  const { code, stdout, stderr, stopped } = await runProcess(
+    { shell: command },
+    { env, timeoutMs: 3 * patienceMs },
+  ).catch((cause: unknown) => {
+    throw new AppError('alert.undelivered', 'The shell for the command could not be started.', { cause })
+  })
+  const output = (stdout.trim() || stderr.trim()).slice(0, longestAnswer)
+  if (code === 0 && !stopped) return output === '' ? 'The command ended well.' : output
+  const how = stopped ? 'did not end within 30 s' : `ended with exit code ${code ?? 'unknown'}`
+  throw new AppError('alert.undelivered', `The command ${how}${output === '' ? '.' : `: ${output}`}`)
+}

@@ -1,0 +1,77 @@
+// Alerts: what lasts too long in any open cluster, and who is told.
+import { appsOf } from '../../../shared/apps/appRecord.ts'
+import type { Core } from '../../core/core.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import type { Metrics } from '../metrics/metrics.ts'
+import type { AppBook } from '../../core/store/appBook.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import { alertBook } from './alertBook.ts'
+import { Alerts } from './alerts.ts'
+import { failureLastsMs, failuresOf, ruleUser, type Failure } from './failures.ts'
+import { alertsHandlers } from './handlers.ts'
+import type { SelfChecks } from './observe.ts'
+import { troubleSince } from './troubleSince.ts'
+import { alerted } from '../../../shared/model/alert.ts'
+
+interface Parts {
+  readonly metrics: Metrics
+  readonly commits: AppBook['commits']
+  /** Rules that run by themselves and failed, and destinations of backups that cannot be used. */
+  readonly failedRules: (connectionId: string) => readonly Failure[]
+  readonly selfChecks: () => SelfChecks
+}
+
+export function openAlerts(
+  { deps, store, clusters, wake }: Core,
+  { metrics, commits, failedRules, selfChecks }: Parts,
+) {
+  const book = alertBook(store.database)
+  const alerts = new Alerts({
+    book,
+    secrets: store.secrets,
+    fetch: deps.fetch ?? fetch,
+    clusters: () =>
+      clusters.all().flatMap(({ id, name, demo }) => {
+        const state = clusters.picture(id)
+        if (state === null) return []
+        const health = state.synced ? clusterHealth(state) : null
+        let known: readonly Failure[] | null = null
+        const failures = (): readonly Failure[] => {
+          if (known !== null) return known
+          const newest = commits(id)
+          // Only a commit that could not be deployed is about an app
+          const apps = newest.some(({ problem }) => problem !== null)
+            ? appsOf(state.services.values(), state.nodes.values())
+            : []
+          const since = new Date(Date.now() - failureLastsMs).toISOString()
+          const entries = store.audit.failed(id, since).filter(({ who }) => who !== ruleUser)
+          known = [...failuresOf(entries, apps, newest), ...failedRules(id)]
+          return known
+        }
+        return [
+          {
+            id,
+            name,
+            demo,
+            isOffline: clusters.isOffline(id),
+            state,
+            health,
+            figures: metrics.latest(id),
+            failures,
+          },
+        ]
+      }),
+    self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
+    log: deps.log,
+  })
+  return {
+    handlers: { alerts: alertsHandlers(alerts, book, metrics, deps.confirm) },
+    book,
+    find: (id: string) => {
+      const found = book.find(Number(id))
+      return found && { connectionId: found.connectionId, parts: alerted(found) }
+    },
+    troubleSince: troubleSince(book),
+    background: (lease: Lease) => alerts.start(() => lease.held, wake),
+  }
+}

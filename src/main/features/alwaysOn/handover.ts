@@ -1,0 +1,312 @@
+// Hands rules to the always-on host so that none runs in two places and none is lost: journal, turn off here, send, read back by
+// id, remove here. Once the journal is written, a request may have arrived, so only the host's response can decide the outcome.
+import { z } from 'zod'
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { stable } from '../../../shared/util/json.ts'
+import type { MovedRule } from '../../../shared/model/alwaysOn.ts'
+import type { AutomationRule, AutomationState } from '../../../shared/model/automation.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { Failure } from '../alerts/failures.ts'
+import { isInterruption, withDeadline, type FarHost } from './farHost.ts'
+import type { Heartbeats } from './heartbeat.ts'
+import type { HostLink } from './hostLink.ts'
+import { digestUrl } from './moveAlerts.ts'
+
+export interface RuleTransfer {
+  find(id: string): AutomationRule | null
+  isRunning(id: string): boolean
+  /** Changes nothing else, so a run that is due stays due. */
+  setEnabled(id: string, on: boolean): void
+  export(id: string): MovedRule | null
+  import(moved: MovedRule): void
+  remove(id: string): void
+  followLabels(connectionId: string, on: boolean): void
+}
+
+/** The journal of operations. */
+export interface Journal {
+  setRecovery(id: string, state: object | null): void
+  recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
+  forget(id: string): void
+}
+
+const handoverState = z.object({
+  host: z.string(),
+  /** The id of the cluster's connection on the host. */
+  remoteId: z.string(),
+  rules: z.array(
+    z.object({
+      id: z.string(),
+      wasOn: z.boolean(),
+      /** An identical rule on the host, which takes over instead. */
+      twinId: z.string().optional(),
+      /** The host had an older rule with this id, so finding the id there proves nothing. */
+      replaces: z.boolean(),
+    }),
+  ),
+  /** The host's name for each backup destination. */
+  destinations: z.record(z.string(), z.string()),
+  followsLabels: z.boolean(),
+  heartbeat: z.boolean(),
+  /** Why the last attempt failed. */
+  error: z.string().optional(),
+})
+type HandoverState = z.infer<typeof handoverState>
+
+interface Handover {
+  readonly operationId: string
+  readonly connectionId: string
+  readonly state: HandoverState
+  readonly isForeign?: boolean
+}
+interface Result {
+  readonly moved: number
+  readonly problems: string[]
+}
+export interface HandoverDeps {
+  readonly journal: Journal
+  readonly rules: RuleTransfer
+  readonly link: Pick<HostLink, 'use' | 'chosen'>
+  readonly heartbeat: Pick<Heartbeats, 'url' | 'remove'>
+}
+
+/** Short, because quitting waits for a handover. */
+const REQUEST_TIMEOUT_MS = 15_000
+
+export async function readRules(
+  client: Client,
+  connectionId: string,
+): Promise<{ readonly rules: readonly AutomationState[]; readonly followsLabels: boolean }> {
+  try {
+    for await (const current of client.automation.watch({ connectionId })) return current
+  } catch (error) {
+    // Removing a cluster removes its rules.
+    if (error instanceof AppError && error.code === 'connection.notFound')
+      return { rules: [], followsLabels: false }
+    throw error
+  }
+  throw new AppError('cancelled', 'The rules could not be read, because Swarmdeck is shutting down.')
+}
+
+export class Handovers {
+  readonly #deps: HandoverDeps
+
+  constructor(deps: HandoverDeps) {
+    this.#deps = deps
+  }
+
+  /** Can be canceled through `far` until the journal is written. */
+  async start(
+    operationId: string,
+    far: FarHost,
+    {
+      connectionId,
+      ruleIds,
+      ...options
+    }: Omit<HandoverState, 'host' | 'rules'> & { connectionId: string; ruleIds: readonly string[] },
+  ): Promise<Result> {
+    const { journal, rules } = this.#deps
+    const { rules: remote } = await readRules(far.client, options.remoteId)
+    const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
+    const entries = local.map((rule) => {
+      // A copy that is turned off here must not turn off the one that the host runs.
+      const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
+      const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
+      const twin = remote.find(
+        (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,
+      )
+      return { id: rule.id, wasOn: rule.on, replaces, ...(!replaces && twin && { twinId: twin.id }) }
+    })
+    const state = { ...options, host: far.name, rules: entries }
+    journal.setRecovery(operationId, state)
+    for (const { id } of entries) rules.setEnabled(id, false)
+    if (state.followsLabels) rules.followLabels(connectionId, false)
+    return this.#settle({ operationId, connectionId, state })
+  }
+
+  /** Finishes the interrupted handover of a cluster, if there is one. */
+  async resume(connectionId: string): Promise<Result> {
+    const handover = this.#all().find((each) => each.connectionId === connectionId && !each.isForeign)
+    if (handover === undefined) return { moved: 0, problems: [] }
+    const result = await this.#settle(handover)
+    this.#deps.journal.forget(handover.operationId)
+    return result
+  }
+
+  /**
+   * Call after each check of the host, while no move is running.
+   * @param error why the host is unreachable, or null if it responded
+   * @returns the clusters whose handover can be resumed now
+   */
+  review(error: string | null): string[] {
+    const { journal, rules, link } = this.#deps
+    return this.#all().flatMap((handover) => {
+      const { operationId, connectionId, state, isForeign } = handover
+      if (isForeign) return []
+      const isChosen = link.chosen()?.name === state.host
+      if (isChosen && error === null) return [connectionId]
+      // The user gave up on that host, and has turned each rule on again or removed it.
+      if (!isChosen && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
+        if (state.followsLabels) rules.followLabels(connectionId, true)
+        journal.setRecovery(operationId, null)
+        journal.forget(operationId)
+      } else {
+        const why = isChosen && error !== null ? error : `${state.host} is no longer the always-on host.`
+        if (why !== state.error) journal.setRecovery(operationId, { ...state, error: why })
+      }
+      return []
+    })
+  }
+
+  /** What is unresolved in a cluster, as a sentence without a period. Null if nothing is. */
+  describe(connectionId: string): string | null {
+    const state = this.#all().find((each) => each.connectionId === connectionId)?.state
+    if (state === undefined) return null
+    const names = [
+      ...state.rules.flatMap(({ id }) => this.#deps.rules.find(id) ?? []).map(({ name }) => `“${name}”`),
+      ...(state.followsLabels ? ['autoscaler labels'] : []),
+    ]
+    return names.length === 0
+      ? `${state.host} has not confirmed the move`
+      : `${state.host} has not confirmed these rules, which were turned off here: ${listed(names, 5)}`
+  }
+
+  failures(connectionId: string): Failure[] {
+    return this.#all().flatMap(({ connectionId: id, state: { host, error } }): Failure[] =>
+      id !== connectionId || error === undefined
+        ? []
+        : [
+            {
+              about: 'move',
+              what: 'automation',
+              target: host,
+              text: `The move to ${host} is not finished`,
+              because: `${this.describe(connectionId)}. ${error}`,
+              remedy: `It finishes automatically once ${host} responds. If ${host} is gone for good, forget it in Settings and turn the rules on again in Automation.`,
+            },
+          ],
+    )
+  }
+
+  #all(): Handover[] {
+    return this.#deps.journal.recoveries().flatMap(({ id, state, ...rest }) => {
+      const { data } = handoverState.safeParse(state)
+      return data === undefined ? [] : [{ ...rest, operationId: id, state: data }]
+    })
+  }
+
+  async #settle(handover: Handover): Promise<Result> {
+    const { journal, link } = this.#deps
+    const { operationId, state } = handover
+    try {
+      const result = await link.use((far) => {
+        if (far.name === state.host) return this.#transfer(handover, withDeadline(far, REQUEST_TIMEOUT_MS))
+        throw new AppError('engine.conflict', `${state.host} is no longer the always-on host.`)
+      })
+      journal.setRecovery(operationId, null)
+      return result
+    } catch (error) {
+      const why = error instanceof AppError ? error.message : 'The handover failed unexpectedly.'
+      journal.setRecovery(operationId, { ...state, error: why })
+      throw error
+    }
+  }
+
+  /** Safe to repeat from any point. */
+  async #transfer({ connectionId, state }: Handover, { client, name: host }: FarHost): Promise<Result> {
+    const { rules, heartbeat } = this.#deps
+    const { remoteId } = state
+    const refusals = new Map<string, string>()
+    const attempt = (key: string, request: Promise<unknown>): Promise<unknown> =>
+      request.catch((error: unknown) => {
+        if (!(error instanceof AppError) || isInterruption(error)) throw error
+        refusals.set(key, error.message)
+      })
+    const readRemote = async () => {
+      const current = await readRules(client, remoteId)
+      return { ...current, byId: new Map(current.rules.map((rule) => [rule.id, rule])) }
+    }
+
+    const before = await readRemote()
+    for (const { id, wasOn, twinId, replaces } of state.rules) {
+      const moved = rules.export(id)
+      // A rule that is on again was kept here by the user, or the process died before turning it off.
+      if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
+      if (rules.isRunning(id)) refusals.set(id, 'It is running. Move again when it has finished.')
+      else if (twinId === undefined) {
+        const actions = renameDestinations(moved.rule, state.destinations)
+        const rule = { ...moved.rule, connectionId: remoteId, on: wasOn, actions }
+        await attempt(id, client.alwaysOn.takeRule({ ...moved, rule }))
+      } else {
+        const twin = before.byId.get(twinId)?.actions ?? []
+        const actions = withRejectedImages(twin, moved.rule.actions)
+        if (stable(actions) !== stable(twin))
+          await attempt(id, client.automation.change({ id: twinId, to: { actions } }))
+      }
+    }
+    if (state.followsLabels)
+      await attempt('labels', client.automation.followLabels({ connectionId: remoteId, on: true }))
+    const url = state.heartbeat ? heartbeat.url() : null
+    if (url !== null && (await client.alwaysOn.urlDigests()).heartbeat === null)
+      await attempt('heartbeat', client.heartbeat.set({ url }))
+
+    const after = await readRemote()
+    const hasHeartbeat = url !== null && (await client.alwaysOn.urlDigests()).heartbeat === digestUrl(url)
+    const problems: string[] = []
+    const staysHere = (what: string, key: string): void =>
+      void problems.push(`${what} stays here. ${refusals.get(key) ?? `${host} did not confirm it.`}`)
+    let moved = 0
+    for (const { id, wasOn, twinId } of state.rules) {
+      const local = rules.find(id)
+      if (local === null) continue
+      const remote = after.byId.get(twinId ?? id)
+      const mustRun = wasOn || local.on
+      if (remote !== undefined && !refusals.has(id) && (remote.on || !mustRun)) {
+        rules.remove(id)
+        moved += 1
+      } else {
+        rules.setEnabled(id, mustRun && remote?.on !== true)
+        staysHere(`“${local.name}”`, id)
+      }
+    }
+    if (state.followsLabels) {
+      rules.followLabels(connectionId, !after.followsLabels)
+      if (!after.followsLabels) staysHere('Following autoscaler labels', 'labels')
+    }
+    if (hasHeartbeat) heartbeat.remove()
+    else if (url !== null) staysHere('The heartbeat', 'heartbeat')
+    return { moved, problems }
+  }
+}
+
+/** Equal for rules that do the same, whatever their names are and whatever they remember. */
+const describeWork = ({ when, actions }: AutomationRule): string =>
+  stable([
+    when,
+    actions.map((action) =>
+      // With `newest`, the image is only the tag that the service had when the rule was saved.
+      action.kind === 'service.image'
+        ? { ...action, lastImage: '', except: [], ...(action.newest !== undefined && { image: '' }) }
+        : action,
+    ),
+  ])
+
+/** The rule that takes over must not retry an image that was rolled back here. */
+const withRejectedImages = (twin: AutomationRule['actions'], local: AutomationRule['actions']) =>
+  twin.map((action, index) => {
+    const source = local[index]
+    if (action.kind !== 'service.image' || source?.kind !== 'service.image' || !source.except?.length)
+      return action
+    return { ...action, except: [...new Set([...(action.except ?? []), ...source.except])] }
+  })
+
+const renameDestinations = (
+  { actions }: AutomationRule,
+  names: HandoverState['destinations'],
+): AutomationRule['actions'] =>
+  actions.map((action) =>
+    'destination' in action && Object.hasOwn(names, action.destination)
+      ? { ...action, destination: names[action.destination] ?? action.destination }
+      : action,
+  )

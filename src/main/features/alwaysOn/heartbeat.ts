@@ -1,0 +1,153 @@
+// Requests a URL every minute, so that a monitoring service notices when rules stop running. The URL is a secret.
+import { randomUUID } from 'node:crypto'
+import { z } from 'zod'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { heartbeat, type Heartbeat } from '../../../shared/model/alwaysOn.ts'
+import { splitCredentials } from '../alerts/deliver.ts'
+import type { SelfCheck } from '../alerts/observe.ts'
+import type { Core } from '../../core/core.ts'
+import { storedDocument } from '../../core/store/database.ts'
+import { owners } from '../../core/store/secrets.ts'
+
+const INTERVAL_MS = 60_000
+const TIMEOUT_MS = 10_000
+/** Each URL has its own id, so that another process on the same data folder never calls an outdated URL. */
+const stored = heartbeat.extend({ id: z.string() })
+
+export class Heartbeats {
+  readonly #core: Pick<Core, 'deps' | 'store' | 'work'>
+  readonly #document
+  #sent = { id: '', at: 0 }
+
+  constructor(core: Pick<Core, 'deps' | 'store' | 'work'>) {
+    this.#core = core
+    this.#document = storedDocument(core.store.database, 'heartbeat', stored)
+  }
+
+  url(): string | null {
+    const current = this.#document.read()
+    return current && this.#core.store.secrets.one(owners.heartbeat(current.id))
+  }
+
+  remove(): void {
+    this.#document.write(null)
+    this.#core.store.secrets.forgetFamily(owners.heartbeat(''))
+  }
+
+  /** Call every few seconds, and only in the process that runs the rules. */
+  async sendIfDue(now: number): Promise<void> {
+    const id = this.#document.read()?.id
+    if (id === undefined || (id === this.#sent.id && Math.abs(now - this.#sent.at) < INTERVAL_MS - 1_000))
+      return
+    this.#sent = { id, at: now }
+    await this.#send(id)
+  }
+
+  check(): SelfCheck {
+    const current = this.#document.read()
+    if (!current?.last?.error) return null
+    return {
+      severity: 'degraded',
+      text: `The heartbeat to ${current.host} is failing`,
+      because: current.last.error,
+      remedy: 'Check the URL in Settings ▸ Heartbeat, and send a test.',
+    }
+  }
+
+  handlers(): Handlers['heartbeat'] {
+    const { secrets, audit } = this.#core.store
+    const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void =>
+      void audit.add({
+        connectionId: null,
+        connectionName: '',
+        who,
+        via,
+        what,
+        target,
+        text,
+        command: null,
+        outcome: 'done',
+        detail: '',
+      })
+    return {
+      get: async () => heartbeat.nullable().parse(this.#document.read()),
+      set: async ({ url }, { caller }) => {
+        const id = randomUUID()
+        await secrets.keep(owners.heartbeat(id), 0, url)
+        const previous = this.#document.read()
+        const next = { host: new URL(url).host, last: null, failures: 0 }
+        this.#document.write({ ...next, id })
+        if (previous !== null) secrets.forgetAll(owners.heartbeat(previous.id))
+        record(caller, 'heartbeat.set', next.host, 'heartbeat set')
+        return next
+      },
+      remove: async (_, { caller }) => {
+        const previous = this.#document.read()
+        this.remove()
+        if (previous !== null) record(caller, 'heartbeat.remove', previous.host, 'heartbeat removed')
+      },
+      test: async () => {
+        const id = this.#document.read()?.id
+        const result = id === undefined ? null : await this.#send(id)
+        if (result === null)
+          throw new AppError('engine.notFound', 'No heartbeat is set.', { hint: 'Set its URL first.' })
+        if (result.last?.error)
+          throw new AppError('alert.undelivered', result.last.error, {
+            hint: 'Check the URL, and that this machine can reach it.',
+          })
+        return result
+      },
+    }
+  }
+
+  /** @returns null if the heartbeat was removed or replaced during the request */
+  async #send(id: string): Promise<Heartbeat | null> {
+    const { deps, store, work } = this.#core
+    const url = store.secrets.one(owners.heartbeat(id))
+    const error =
+      url === null
+        ? 'Its URL is not available to the Swarmdeck that runs the rules. Enter it again there.'
+        : await ping(url, deps.fetch ?? fetch, work.signal)
+    const current = work.signal.aborted ? null : this.#document.read()
+    if (current?.id !== id) return null
+    if (error !== null && current.failures === 0) deps.log('warn', 'The heartbeat failed', { error })
+    const result = {
+      host: current.host,
+      last: { at: new Date().toISOString(), error },
+      failures: error === null ? 0 : current.failures + 1,
+    }
+    this.#document.write({ ...result, id })
+    return result
+  }
+}
+
+const networkError = z.object({ cause: z.object({ code: z.string().regex(/^[A-Z_\d]+$/) }) })
+
+/** @returns why it failed, or null. Never quotes the response or the error's message, because both can contain the URL. */
+async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal): Promise<string | null> {
+  const { url, host, headers } = splitCredentials(address)
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS)
+  try {
+    // A redirect usually leads to a login page, which would look like success.
+    const response = await fetchUrl(url, {
+      headers,
+      redirect: 'manual',
+      signal: AbortSignal.any([signal, timeout.signal]),
+    })
+    if (!response.ok) return `${host} responded with status ${response.status}.`
+    // Healthchecks.io reports these two failures with status 200.
+    const start = Buffer.from((await response.body?.getReader().read())?.value ?? []).toString('utf8', 0, 32)
+    if (start.startsWith('OK (not found)')) return `${host} has no check with this URL.`
+    return start.startsWith('OK (rate limited)') ? `${host} ignored the request: too many requests.` : null
+  } catch (error) {
+    if (timeout.signal.aborted) return `${host} did not respond within ${TIMEOUT_MS / 1000} s.`
+    const code = networkError.safeParse(error).data?.cause.code
+    return `${host} is unreachable${code === undefined ? '' : ` (${code})`}.`
+  } finally {
+    clearTimeout(timer)
+    // Releases the rest of the response.
+    timeout.abort()
+  }
+}

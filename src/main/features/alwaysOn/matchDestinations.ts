@@ -1,0 +1,55 @@
+// Finds the always-on host's equivalent of each backup destination. Names prove nothing, so locations are compared.
+import { stable } from '../../../shared/util/json.ts'
+import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
+
+export interface DestinationMatch {
+  readonly destination: BackupDestination
+  /** `local`: only this computer can reach it. `missing`: it must be added to the host. */
+  readonly state: 'found' | 'missing' | 'local'
+  /** Its name on the host. */
+  readonly remoteName: string
+}
+
+const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i
+
+/** Whether the URL means something else on another machine. */
+export const isLoopbackUrl = (url: string): boolean => LOOPBACK.test(URL.parse(url)?.hostname ?? '')
+
+/** @returns null for a location that means something else on another machine */
+function locationOf(place: BackupPlace): string | null {
+  if (place.kind === 's3') {
+    const url = URL.parse(place.url)
+    return url === null || LOOPBACK.test(url.hostname)
+      ? null
+      : stable([url.origin, place.bucket, place.folder])
+  }
+  if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return null
+  const hops = [...place.endpoint.jump, place.endpoint]
+  if (LOOPBACK.test(hops[0]?.host ?? '')) return null
+  // Only a path below the home folder depends on the user.
+  const user = place.path.startsWith('~') ? place.endpoint.user : ''
+  const route = hops.map(({ host, port }) => [host.toLowerCase(), port])
+  return stable([route, user, place.path.replace(/\/+$/, '')])
+}
+
+/** @param local each destination, and its location with this computer's SSH aliases resolved */
+export function matchDestinations(
+  local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupPlace }>,
+  remote: readonly BackupDestination[],
+): DestinationMatch[] {
+  const remoteNames = new Set(remote.map(({ name }) => name))
+  const taken = new Set([...remoteNames, ...local.map(({ destination }) => destination.name)])
+  return local.map(({ destination, resolved }) => {
+    const { name, encrypted } = destination
+    const location = locationOf(resolved)
+    if (location === null) return { destination, state: 'local', remoteName: name }
+    const same = remote.filter((each) => each.encrypted === encrypted && locationOf(each.place) === location)
+    const found = same.find((each) => each.name === name) ?? same[0]
+    if (found !== undefined) return { destination, state: 'found', remoteName: found.name }
+    let remoteName = name
+    if (remoteNames.has(name))
+      for (let number = 2; taken.has(remoteName); number += 1) remoteName = `${name.slice(0, 55)}-${number}`
+    taken.add(remoteName)
+    return { destination, state: 'missing', remoteName }
+  })
+}

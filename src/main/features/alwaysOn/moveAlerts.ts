@@ -1,0 +1,138 @@
+// Copies webhooks to the always-on host, with the alert rules that they and the moving rules depend on. They also stay here,
+// because this computer still reports on its clusters and on the host.
+import { createHash } from 'node:crypto'
+import type { Client } from '../../../shared/contract/index.ts'
+import { stable } from '../../../shared/util/json.ts'
+import type { AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
+import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
+import type { AutomationState } from '../../../shared/model/automation.ts'
+import { startingRules } from '../alerts/startingRules.ts'
+import type { Core } from '../../core/core.ts'
+import { owners } from '../../core/store/secrets.ts'
+import type { FarHost } from './farHost.ts'
+import type { Heartbeats } from './heartbeat.ts'
+import { isLoopbackUrl } from './matchDestinations.ts'
+
+export interface AlertDeps extends Pick<Core, 'store' | 'deps'> {
+  /** This process. */
+  readonly own: Client
+  readonly heartbeat: Pick<Heartbeats, 'url'>
+}
+
+export interface AlertPlan {
+  readonly summary: Pick<
+    AlwaysOnMove,
+    'channels' | 'localChannels' | 'alertRules' | 'keptAlertRules' | 'notifies' | 'heartbeat'
+  >
+  /** As they will be saved on the host. */
+  readonly rules: readonly AlertRule[]
+  readonly webhooks: ReadonlyArray<{ channel: AlertChannel; url: string; ruleIds: string[] }>
+  /** Ids of enabled alert rules that trigger a moving rule. */
+  readonly triggerIds: readonly string[]
+}
+
+export const digestUrl = (url: string): string => createHash('sha256').update(url).digest('hex')
+
+const hasSameSettings = (one: AlertRule, other: AlertRule | undefined): boolean =>
+  stable({ ...one, channels: [] }) === stable({ ...other, channels: [] })
+
+export async function planAlerts(
+  moving: readonly AutomationState[],
+  { client }: FarHost,
+  { own, store, deps, heartbeat }: AlertDeps,
+): Promise<AlertPlan> {
+  const [local, remote, digests] = await Promise.all([
+    own.alerts.rules(),
+    client.alerts.rules(),
+    client.alwaysOn.urlDigests(),
+  ])
+  const localChannels =
+    deps.host === 'desktop' ? [{ name: 'Desktop notifications', why: 'the host has no desktop' }] : []
+  const portable = local.channels.flatMap((channel) => {
+    const url = store.secrets.one(owners.alertChannel(channel.id))
+    if (url !== null && !isLoopbackUrl(url)) {
+      const remoteId = Object.keys(digests.channels).find((id) => digests.channels[id] === digestUrl(url))
+      return [{ channel, url, remoteId }]
+    }
+    const why =
+      channel.kind === 'command'
+        ? 'it runs a command on this computer'
+        : url === null
+          ? 'its URL was not saved'
+          : 'its URL leads to this computer'
+    localChannels.push({ name: channel.name, why })
+    return []
+  })
+  const subscribed = ({ on, channels }: AlertRule) =>
+    on ? portable.filter(({ channel }) => channels.includes(channel.id)) : []
+  const triggers = new Set(moving.flatMap(({ when }) => (when.kind === 'alert' ? when.rule : [])))
+  const needed = local.rules.filter((rule) => triggers.has(rule.id) || subscribed(rule).length > 0)
+
+  const keptAlertRules: string[] = []
+  const rules = needed.flatMap((rule): AlertRule[] => {
+    const existing = remote.rules.find(({ id }) => id === rule.id)
+    if (existing === undefined)
+      return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
+    if (!rule.on || hasSameSettings(existing, rule)) return []
+    const isDefault = startingRules.some((each) => hasSameSettings(existing, each))
+    if (isDefault) return [{ ...rule, channels: existing.channels }]
+    keptAlertRules.push(existing.name)
+    return []
+  })
+  const missing = portable.filter(({ remoteId }) => remoteId === undefined)
+  // Two channels with one URL become one.
+  const webhooks = [...new Map(missing.map((each) => [each.url, each])).values()].map(({ channel, url }) => ({
+    channel,
+    url,
+    ruleIds: needed.filter((rule) => subscribed(rule).some((each) => each.url === url)).map(({ id }) => id),
+  }))
+
+  const usable = new Set(remote.channels.flatMap((channel) => (channel.usable ? channel.id : [])))
+  const notifies = [...new Map([...remote.rules, ...rules].map((rule) => [rule.id, rule])).values()].some(
+    ({ id, on, when, channels }) =>
+      on &&
+      when.kind === 'failed' &&
+      when.what === 'automation' &&
+      (channels.some((each) => usable.has(each)) || webhooks.some(({ ruleIds }) => ruleIds.includes(id))),
+  )
+  const heartbeatUrl = heartbeat.url()
+  const planHeartbeat = (): AlwaysOnMove['heartbeat'] => {
+    if (heartbeatUrl === null) return 'none'
+    if (isLoopbackUrl(heartbeatUrl)) return 'local'
+    return [null, digestUrl(heartbeatUrl)].includes(digests.heartbeat) ? 'moves' : 'hostHasOwn'
+  }
+  return {
+    summary: {
+      channels: webhooks.map(({ channel }) => channel.name),
+      localChannels,
+      alertRules: rules.map(({ name }) => name),
+      keptAlertRules,
+      notifies,
+      heartbeat: planHeartbeat(),
+    },
+    rules,
+    webhooks,
+    triggerIds: needed.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
+  }
+}
+
+/** @returns the ids of triggers that are not enabled on the host */
+export async function moveAlerts(
+  { rules, webhooks, triggerIds }: AlertPlan,
+  { client }: FarHost,
+): Promise<ReadonlySet<string>> {
+  for (const rule of rules) await client.alerts.saveRule(rule)
+  for (const { channel, url, ruleIds } of webhooks) {
+    const { name, page, quiet } = channel
+    await client.alerts.addChannel({
+      kind: 'webhook',
+      name,
+      target: url,
+      page: isLoopbackUrl(page) ? '' : page,
+      rules: ruleIds,
+      quiet,
+    })
+  }
+  const saved = (await client.alerts.rules()).rules
+  return new Set(triggerIds.filter((id) => !saved.some((rule) => rule.id === id && rule.on)))
+}

@@ -1,0 +1,178 @@
+// What stacks, apps and image rules need on the always-on host: revisions, and the saved Git and registry logins.
+import { appsOf } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { CarriedRevision } from '../../../shared/model/alwaysOn.ts'
+import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import { registryNamed } from '../../../shared/model/registry.ts'
+import { lastReadFromGit } from '../../../shared/model/stack.ts'
+import { maxClientFrameLength } from '../../../shared/rpc/frames.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import type { Core } from '../../core/core.ts'
+import { carried, type KeptStacks } from '../stacks/carriedRevisions.ts'
+import { gitServerOf, isLocalRepository, shown } from '../../core/git/gitAddress.ts'
+import type { KeptRevision } from '../stacks/revisionTable.ts'
+import { owners } from '../../core/store/secrets.ts'
+import { isInterruption, type FarHost } from './farHost.ts'
+
+export interface StackParts extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
+  readonly stacks: KeptStacks
+}
+
+export interface PlannedStacks {
+  readonly swarmId: string
+  /** The newest revision of each stack here. */
+  readonly newest: ReadonlyMap<string, KeptRevision>
+  /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
+  readonly repositories: ReadonlyMap<string, string>
+  /** Stacks with revisions that are newer than the host's, and when its newest one began. */
+  readonly ahead: ReadonlyMap<string, string>
+  /** Servers with a login here and none there. */
+  readonly gitLogins: readonly string[]
+  readonly registryLogins: readonly string[]
+}
+
+/** @param rules of the cluster, here and there */
+export async function planStacks(
+  { id, swarmId = '' }: Connection,
+  rules: readonly AutomationState[],
+  { client }: FarHost,
+  { store, clusters, stacks, keptLogin }: StackParts,
+): Promise<PlannedStacks> {
+  const [theirs, theirGit, theirRegistries] = await Promise.all([
+    client.alwaysOn.newestRevisions({ swarmId }),
+    client.apps.logins(),
+    client.registries.list(),
+  ])
+  const newest = new Map<string, KeptRevision>()
+  const repositories = new Map<string, string>()
+  const ahead = new Map<string, string>()
+  for (const { stack } of stacks.revisions.newest(swarmId)) {
+    const history = stacks.revisions.list(swarmId, stack)
+    const since = theirs.find((each) => each.stack === stack)?.at ?? ''
+    if (history[0] !== undefined) newest.set(stack, history[0])
+    const origin = lastReadFromGit(history.map(({ document }) => document.source))
+    if (origin !== undefined) repositories.set(stack, origin.url)
+    if (endedSince(history, since).length > 0) ahead.set(stack, since)
+  }
+  const documents = [...newest.values()].map(({ document }) => document)
+  const picture = clusters.picture(id)
+  const services = [...(picture?.services.values() ?? [])]
+  const apps = appsOf(services, picture?.nodes.values() ?? [])
+  const urls = [...repositories.values(), ...apps.map(({ source }) => source.url)]
+  const images = [
+    ...documents.flatMap((document) => Object.values(document.images)),
+    ...apps.flatMap(({ name, registry }) => (registry === '' ? [] : `${registry}/${name}`)),
+    ...rules.flatMap(({ actions }) => actions.flatMap((each) => ('image' in each ? (each.image ?? []) : []))),
+  ]
+  return {
+    swarmId,
+    newest,
+    repositories,
+    ahead,
+    gitLogins: [...new Set(urls.flatMap((url) => gitServerOf(url) ?? []))].filter(
+      (server) =>
+        store.secrets.one(owners.gitServer(server)) !== null &&
+        !theirGit.some((each) => each.server === server),
+    ),
+    registryLogins: [...new Set(images.map((image) => registryNamed(parseImage(image).registry)))].filter(
+      (server) =>
+        keptLogin(server) !== null &&
+        !theirRegistries.some((each) => each.server === server && each.kept !== 'missing'),
+    ),
+  }
+}
+
+/** Oldest first. How a running deploy ends is known only here. */
+const endedSince = (history: readonly KeptRevision[], since: string): KeptRevision[] =>
+  history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
+
+/** Why no other machine can follow the branch of this stack, and what to do; null where one can. */
+export function whyNotFollowed(stack: string, { newest, repositories }: PlannedStacks): string | null {
+  const kept = newest.get(stack)
+  const url = repositories.get(stack)
+  if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
+  if (isLocalRepository(url))
+    return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
+  return kept?.revision.outcome === 'running'
+    ? `${stack} is being deployed. Move again when that has ended.`
+    : null
+}
+
+/** Logins first: the host's rules may use a revision at once. @returns why a stack did not arrive, by its name */
+export async function moveStacks(
+  { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
+  connectionId: string,
+  { client }: FarHost,
+  { store, stacks, keptLogin }: StackParts,
+): Promise<Map<string, string>> {
+  for (const server of gitLogins) {
+    const [username = '', ...token] = store.secrets.one(owners.gitServer(server))?.split(':') ?? []
+    await client.apps.saveLogin({ url: server, username, token: token.join(':') })
+  }
+  for (const server of registryLogins) {
+    const { username = '', password, identitytoken = '' } = keptLogin(server) ?? {}
+    const secret = password === undefined ? { identitytoken } : { password }
+    await client.alwaysOn.takeRegistryLogin({ server, username, secret })
+  }
+  const failed = new Map<string, string>()
+  for (const [stack, since] of ahead) {
+    const all = endedSince(stacks.revisions.list(swarmId, stack), since).map((each) => carried(each, stacks))
+    try {
+      for (const revisions of inFrames(all))
+        await client.alwaysOn.takeRevisions({ connectionId, swarmId, revisions })
+    } catch (error) {
+      if (!(error instanceof AppError) || isInterruption(error)) throw error
+      failed.set(stack, [error.message, error.hint].filter(Boolean).join(' '))
+    }
+  }
+  return failed
+}
+
+/** Leaves room for the rest of the call. */
+const mostBytes = maxClientFrameLength - 4096
+
+/** A frame that is too long would close the link. */
+function inFrames(all: readonly CarriedRevision[]): CarriedRevision[][] {
+  const frames: CarriedRevision[][] = []
+  let room = 0
+  for (const each of all) {
+    const bytes = Buffer.byteLength(JSON.stringify(each))
+    if (bytes > mostBytes)
+      throw new AppError('input.invalid', `Revision ${each.revision.number} is larger than 16 MB.`, {
+        hint: 'Deploy the stack on the host instead.',
+      })
+    if (bytes > room) {
+      frames.push([])
+      room = mostBytes
+    }
+    frames.at(-1)?.push(each)
+    room -= bytes
+  }
+  return frames
+}
+
+/** Asks the host to read the repository of a stack. @returns why it cannot, and what to do; null where it can */
+export async function whyNotRead(
+  stack: string,
+  { repositories }: PlannedStacks,
+  { client, name, account, key }: FarHost,
+): Promise<string | null> {
+  const url = repositories.get(stack) ?? ''
+  try {
+    await client.apps.refs({ url })
+    return null
+  } catch (error) {
+    if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
+    if (error.code === 'git.missing') return `${name} has no git. Install it there, and move again.`
+    const why = `${name} cannot read the repository: ${error.message}`
+    if (error.code === 'git.loginNeeded')
+      return `${why} Switch to ${name}, enter a login for it under New stack, and move again.`
+    const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(shown(url))}`
+    return /^(?:https?|git):/i.test(url.trim())
+      ? `${why} Move again once this works on ${name}:\n${test}`
+      : `${why}\nGive the SSH key of ${name} read access to it${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the server’s key, then move again:\n${test}`
+  }
+}

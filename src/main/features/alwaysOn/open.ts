@@ -1,0 +1,147 @@
+// Everything that keeps rules running day and night: the always-on host, the move to it, and the heartbeat.
+import { hostname } from 'node:os'
+import type { Client, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { asAppError } from '../../../shared/rpc/dispatch.ts'
+import type { ActionTools, RunAction } from '../../core/actions/accepted.ts'
+import type { SelfChecks } from '../alerts/observe.ts'
+import type { Core } from '../../core/core.ts'
+import { openInBrowser } from '../../core/platform/openInBrowser.ts'
+import type { Registries } from '../registries/registries.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import { Moves } from './actions.ts'
+import { withDeadline } from './farHost.ts'
+import { Handovers, type HandoverDeps } from './handover.ts'
+import { Heartbeats } from './heartbeat.ts'
+import { HostLink, readStatus } from './hostLink.ts'
+import { planMove, type MoveParts } from './move.ts'
+import { Relay } from './relay.ts'
+import { takeHandlers } from './takeHandlers.ts'
+import { DowntimeWatch, HostWatch } from './watchers.ts'
+
+const POLL_INTERVAL_MS = 5_000
+const PLAN_TIMEOUT_MS = 60_000
+/** Each attempt is an operation with an audit entry, so one that keeps failing is not repeated with every check. */
+const RESUME_RETRY_DELAY_MS = 5 * 60_000
+
+interface Parts extends Pick<MoveParts, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
+  /** A client of this process. */
+  readonly own: () => Client
+  readonly adoptLogin: Registries['adopt']
+  readonly run: RunAction
+}
+
+export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, journal, rules, run }: Parts) {
+  const { deps, store, openHost, wake, work } = core
+  // Set by systemd for the main process of a service.
+  const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
+  const relay = new Relay()
+  const link = new HostLink(core)
+  const heartbeat = new Heartbeats(core)
+  const hostWatch = new HostWatch(link)
+  const downtime = new DowntimeWatch(store.database, deps.host === 'browser', Date.now())
+  const handovers = new Handovers({ journal, rules, link, heartbeat })
+  const parts = (): MoveParts => ({ ...core, stacks, keptLogin, own: own(), heartbeat, handovers })
+  const moves = new Moves(link, parts)
+  const resumedAt = new Map<string, number>()
+
+  const wireTo = async (name: string) => {
+    // Pages fit only the methods of their own version.
+    if (link.chosen()?.name === name)
+      return link.use(async (far) => (await link.requireSameVersion(far)).wire())
+    throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
+      hint: 'Choose it again in the settings on this computer.',
+    })
+  }
+
+  const handlers: Handlers['alwaysOn'] = {
+    ...takeHandlers({ ...core, stacks, adoptLogin, rules, heartbeat, own }),
+    get: async () => {
+      const known = link.chosen()
+      if (known === null) return null
+      const { name, endpoint } = known
+      const address = openHost(endpoint, { hops: [] }).address
+      try {
+        return { name, address, endpoint, running: await link.use(readStatus), error: null }
+      } catch (error) {
+        return { name, address, endpoint, running: null, error: asAppError(error, name).toData() }
+      }
+    },
+    attach: async ({ endpoint }) => {
+      const attached = await link.attach(endpoint)
+      hostWatch.reset()
+      return attached
+    },
+    detach: async () => {
+      await link.detach()
+      hostWatch.reset()
+    },
+    wire: ({ name }, { signal }) => relay.carry(() => wireTo(name), signal),
+    send: async ({ id, frame }) => relay.send(id, frame),
+    open: () => link.use(async ({ pages }) => openInBrowser(pages)),
+    plan: (_, { signal }) =>
+      link.use(async (host) => {
+        const far = withDeadline(await link.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
+        const there = await far.client.connections.list()
+        const all = (await own().connections.list()).filter(({ demo }) => !demo)
+        return Promise.all(all.map(async (each) => (await planMove(each, far, there, parts())).plan))
+      }),
+  }
+
+  /** Checks the host, and resumes one interrupted move if it responds. */
+  async function watchHost(now: number): Promise<void> {
+    // A check that times out closes the connection, which a running move is using.
+    if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)
+      return
+    const resumable = handovers.review(hostWatch.status()?.error?.message ?? null)
+    if (resumable.length === 0) resumedAt.clear()
+    const next = resumable.find((id) => Math.abs(now - (resumedAt.get(id) ?? 0)) >= RESUME_RETRY_DELAY_MS)
+    if (next === undefined) return
+    resumedAt.set(next, now)
+    await run(next, { kind: 'alwaysOn.move', heartbeat: true, resume: true }, core.self)
+  }
+
+  function background(lease: Lease): () => void {
+    const logFailure = (error: unknown): void => {
+      if (!work.signal.aborted) deps.log('error', 'A background check failed', { error: String(error) })
+    }
+    const poll = async (): Promise<unknown> => {
+      wake.check()
+      const now = Date.now()
+      if (lease.held) downtime.recordIfDue(now)
+      return Promise.all([watchHost(now), lease.held && heartbeat.sendIfDue(now)])
+    }
+    const timer = setInterval(() => void poll().catch(logFailure), POLL_INTERVAL_MS).unref()
+    const unsubscribe = wake.onResume(() => hostWatch.wake())
+    return () => {
+      clearInterval(timer)
+      unsubscribe()
+      try {
+        // A service also stops cleanly when its machine shuts down, and that is downtime.
+        if (lease.held && !isService) downtime.recordIntendedStop()
+      } catch (error) {
+        logFailure(error)
+      }
+    }
+  }
+
+  return {
+    handlers: { alwaysOn: handlers, heartbeat: heartbeat.handlers() },
+    tools: (connection: ActionTools['connection']) => ({ alwaysOn: moves.tools(connection) }),
+    background,
+    failures: (connectionId: string) => handovers.failures(connectionId),
+    selfChecks: (): SelfChecks => ({
+      host: hostWatch.check(),
+      heartbeat: heartbeat.check(),
+      downtime: downtime.check(hostname(), Date.now()),
+    }),
+    /** Where rules run. */
+    machine: () => {
+      if (isService) return { name: hostname(), here: true }
+      const known = link.chosen()
+      const status = hostWatch.status()
+      return known && { name: known.name, here: false, ...(status && { reachable: status.error === null }) }
+    },
+    close: () => link.dispose(),
+  }
+}

@@ -1,0 +1,34 @@
+// A page's wire through this program to another one.
+import { expect, it, onTestFinished } from 'vitest'
+import { memoryWirePair } from '../../../testing/shared/memoryWire.ts'
+import { Relay } from './relay.ts'
+
+async function carried() {
+  const [near, far] = memoryWirePair()
+  const relay = new Relay()
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
+  const items = relay.carry(async () => near, stop.signal)
+  const { value } = await items.next()
+  return { relay, far, items, stop, id: String(value.id) }
+}
+
+it('carries frames both ways in order, also the last ones before the host goes', async () => {
+  const { relay, far, items, id } = await carried()
+  far.onMessage((frame) => far.send(`re ${frame}`))
+  relay.send(id, '1')
+  relay.send(id, '2')
+  await new Promise((resolve) => setTimeout(resolve))
+  far.close()
+  expect((await items.next()).value).toEqual({ frames: ['re 1', 're 2'] })
+  expect((await items.next()).done).toBe(true)
+  expect(() => relay.send(id, '3')).toThrow('is closed')
+})
+
+it('closes the wire to the host when the page goes', async () => {
+  const { far, items, stop } = await carried()
+  const next = items.next()
+  stop.abort()
+  expect((await next).done).toBe(true)
+  await new Promise((resolve) => far.onClose(resolve))
+})

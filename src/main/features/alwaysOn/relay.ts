@@ -1,0 +1,42 @@
+// Carries the wires of pages to the always-on host and back. Frames pass unread: the host checks them as it checks any page's.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { Relayed } from '../../../shared/model/alwaysOn.ts'
+import type { Wire } from '../../../shared/rpc/wire.ts'
+import { changesOf } from '../../core/jobs/changesOf.ts'
+
+export class Relay {
+  readonly #wires = new Map<string, Wire>()
+
+  /**
+   * Its id, then what the host sends, until either end closes. What waits here is limited: the host sends only what the page has
+   * asked for or given credit for.
+   */
+  async *carry(open: () => Promise<Wire>, signal: AbortSignal): AsyncGenerator<Relayed> {
+    const wire = await open()
+    const id = randomUUID()
+    const waiting: string[] = []
+    const closed = new AbortController()
+    wire.onMessage((frame) => waiting.push(frame))
+    wire.onClose(() => closed.abort())
+    this.#wires.set(id, wire)
+    try {
+      yield { id }
+      const either = AbortSignal.any([signal, closed.signal])
+      for await (const _ of changesOf((listener) => wire.onMessage(listener), either))
+        if (waiting.length > 0) yield { frames: waiting.splice(0) }
+      if (waiting.length > 0) yield { frames: waiting }
+    } finally {
+      this.#wires.delete(id)
+      wire.close()
+    }
+  }
+
+  /** @throws AppError `rpc.disconnected` */
+  send(id: string, frame: string): void {
+    const wire = this.#wires.get(id)
+    if (wire === undefined)
+      throw new AppError('rpc.disconnected', 'The link to the always-on host is closed.')
+    wire.send(frame)
+  }
+}

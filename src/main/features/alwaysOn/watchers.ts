@@ -1,0 +1,143 @@
+// Notices that Swarmdeck is not running: on the always-on host now, or on this machine before the current start.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { asAppError } from '../../../shared/rpc/dispatch.ts'
+import { counted } from '../../core/actions/consequence.ts'
+import type { SelfCheck } from '../alerts/observe.ts'
+import { storedDocument } from '../../core/store/database.ts'
+import { readStatus, type HostLink } from './hostLink.ts'
+
+const CHECK_INTERVAL_MS = 30_000
+/** Servers lock an account after a few refused logins. */
+const REFUSED_LOGIN_DELAY_MS = 15 * 60_000
+const LOGIN_ERRORS: readonly string[] = ['ssh.authFailed', 'host.rootNeeded']
+
+interface HostStatus {
+  readonly name: string
+  readonly error: AppErrorData | null
+}
+
+export class HostWatch {
+  readonly #link: Pick<HostLink, 'use' | 'chosen'>
+  #status: HostStatus | null = null
+  #checkedAt = -Infinity
+  #pending: object | null = null
+
+  constructor(link: Pick<HostLink, 'use' | 'chosen'>) {
+    this.#link = link
+  }
+
+  /** Null if no host is chosen, or it has not been checked since the start or the last sleep. */
+  status(): HostStatus | null {
+    return this.#status?.name === this.#link.chosen()?.name ? this.#status : null
+  }
+
+  /** Discards the last result and any check in progress. */
+  reset(): void {
+    this.#status = null
+    this.#pending = null
+    this.#checkedAt = -Infinity
+  }
+
+  /** After a sleep, earlier results say nothing, except that a login is refused. */
+  wake(): void {
+    if (!this.#isLoginRefused()) this.reset()
+  }
+
+  /** @returns whether a check was completed */
+  async checkIfDue(now: number): Promise<boolean> {
+    const delayMs = this.#isLoginRefused() ? REFUSED_LOGIN_DELAY_MS : CHECK_INTERVAL_MS
+    if (this.#pending !== null || Math.abs(now - this.#checkedAt) < delayMs) return false
+    this.#checkedAt = now
+    const name = this.#link.chosen()?.name
+    if (name === undefined) return true
+    const pending = (this.#pending = {})
+    const error = await this.#link.use(readStatus).then(
+      () => null,
+      (thrown: unknown) => asAppError(thrown, name).toData(),
+    )
+    if (this.#pending !== pending) return false
+    this.#pending = null
+    this.#status = { name, error }
+    return true
+  }
+
+  check(): SelfCheck {
+    if (this.#link.chosen() === null) return null
+    const status = this.status()
+    if (status === null) return 'unknown'
+    const { name, error } = status
+    if (error === null) return null
+    return {
+      severity: 'critical',
+      text: `The always-on host ${name} is unreachable`,
+      because: error.message,
+      remedy: `Its rules, backups and alerts may have stopped. ${error.hint}`,
+    }
+  }
+
+  #isLoginRefused(): boolean {
+    return LOGIN_ERRORS.includes(this.#status?.error?.code ?? '')
+  }
+}
+
+const RECORD_INTERVAL_MS = 15_000
+/** A restart or an update is not worth an alert. */
+const MIN_DOWNTIME_MS = 2 * 60_000
+/** Long enough for a channel that fails at first to be tried again. */
+const REPORT_FOR_MS = 10 * 60_000
+
+const uptime = z.object({
+  at: z.number(),
+  /** False after a stop that was intended. */
+  shouldRun: z.boolean(),
+  lastOutage: z.object({ from: z.number(), to: z.number() }).nullable(),
+})
+
+/** Call it only in the process that runs the rules. */
+export class DowntimeWatch {
+  readonly #document
+  readonly #isServer: boolean
+  readonly #startedAt: number
+  #recordedAt: number | null = null
+
+  /** @param isServer false for the desktop app, which is expected to be closed at times */
+  constructor(database: DatabaseSync, isServer: boolean, startedAt: number) {
+    this.#document = storedDocument(database, 'uptime', uptime)
+    this.#isServer = isServer
+    this.#startedAt = startedAt
+  }
+
+  recordIfDue(now: number): void {
+    if (this.#recordedAt !== null && Math.abs(now - this.#recordedAt) < RECORD_INTERVAL_MS) return
+    const previous = this.#document.read()
+    const wasDown =
+      this.#recordedAt === null &&
+      previous?.shouldRun === true &&
+      this.#isServer &&
+      this.#startedAt - previous.at >= MIN_DOWNTIME_MS
+    const lastOutage = wasDown ? { from: previous.at, to: this.#startedAt } : (previous?.lastOutage ?? null)
+    this.#document.write({ at: now, shouldRun: this.#isServer, lastOutage })
+    this.#recordedAt = now
+  }
+
+  recordIntendedStop(): void {
+    const current = this.#document.read()
+    if (current !== null) this.#document.write({ ...current, shouldRun: false })
+  }
+
+  check(machine: string, now: number): SelfCheck {
+    const outage = this.#document.read()?.lastOutage ?? null
+    if (outage === null || Math.abs(now - outage.to) > REPORT_FOR_MS) return null
+    const minutes = Math.round((outage.to - outage.from) / 60_000)
+    const duration = minutes < 120 ? counted(minutes, 'minute') : counted(Math.round(minutes / 60), 'hour')
+    return {
+      subject: String(outage.to),
+      severity: 'degraded',
+      text: `Swarmdeck on ${machine} was down for ${duration}`,
+      because: 'No rules ran and no alerts were sent during that time.',
+      remedy: 'It is running again. Automation lists late and missed runs.',
+    }
+  }
+}

@@ -1,0 +1,209 @@
+// An app from its Git repository to every node of the lab, a second version, and back.
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { weightKey } from '../../../shared/apps/appRecord.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../testing/lab/labRepository.ts'
+
+describe.skipIf(!hasLab)('an app, on the lab', () => {
+  let lab: LabApp
+  const { write, wish, deploy, remove } = labRepository('shop', () => lab)
+  beforeAll(async () => {
+    lab = await labApp([1, 2, 3], true)
+    tryOn(1, 'docker', 'service', 'rm', 'shop', 'proxy')
+    tryOn(1, 'docker', 'secret', 'rm', 'shop_key')
+  })
+  afterAll(async () => {
+    await lab?.close()
+    remove()
+  })
+  const apps = () => lab.app.handlers.apps.list({ connectionId: lab.connectionId }, lab.context)
+  const containersOn = (node: number, service: string): string[] =>
+    dockerOn(node, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${service}`)
+      .split('\n')
+      .filter((id) => id !== '')
+  const containers = (service: string): string[] => [1, 2, 3].flatMap((node) => containersOn(node, service))
+  const pages = (service = 'shop'): string[] =>
+    [1, 2, 3].flatMap((node) =>
+      containersOn(node, service).map((id) => dockerOn(node, 'exec', id, 'cat', '/www/page.txt')),
+    )
+
+  /** Earlier tasks may take their time to stop. */
+  const shows = (page: string) =>
+    vi.waitFor(() => expect(pages()).toEqual([page, page, page]), { timeout: 60_000, interval: 1000 })
+
+  it('is built on one node, reaches all others without a registry, and answers at its address', async () => {
+    write('first')
+    await deploy({ replicas: 3 })
+    const [app] = await apps()
+    expect(app).toMatchObject({ name: 'shop', port: 80, running: 3, desired: 3 })
+    expect(app?.current).toMatch(/^127\.0\.0\.1:\d+\/shop@sha256:/)
+    expect(app?.url).toMatch(/^http:\/\/[\d.]+:\d+$/)
+    await shows('first')
+    expect(labScript('exec', 'node3', 'docker', 'images', '--digests')).toContain(
+      app?.current.split('@')[1] ?? '?',
+    )
+  })
+
+  it('comes back to a node that lost its image', async () => {
+    const scaled = await lab.ended({ kind: 'service.scale', service: 'shop', replicas: 1 })
+    expect(scaled.state, told(scaled)).toBe('converged')
+    await vi.waitFor(() => expect(containers('shop')).toHaveLength(1), { timeout: 60_000, interval: 1000 })
+    const node = [2, 3].find((each) => containersOn(each, 'shop').length === 0) ?? 2
+    const [app] = await apps()
+    const has = (): boolean =>
+      dockerOn(node, 'images', '--digests').includes(app?.current.split('@')[1] ?? '?')
+    dockerOn(node, 'system', 'prune', '-af')
+    expect(has()).toBe(false)
+    await vi.waitFor(() => expect(has()).toBe(true), { timeout: 280_000, interval: 2000 })
+    const back = await lab.ended({ kind: 'service.scale', service: 'shop', replicas: 3 })
+    expect(back.state, told(back)).toBe('converged')
+  })
+
+  it('gets a new version, and goes back to the earlier one within seconds', async () => {
+    write('second')
+    await deploy()
+    await shows('second')
+    const [app] = await apps()
+    const earlier = app?.versions[1]?.image ?? ''
+    const done = await lab.ended({ kind: 'app.switch', app: 'shop', image: earlier })
+    expect(done.state, told(done)).toBe('converged')
+    await shows('first')
+  })
+
+  it('deploys a new commit by itself, once, and keeps the log of its build', async () => {
+    const changed = await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: true })
+    expect(changed.state, told(changed)).toBe('converged')
+    write('third')
+    await vi.waitFor(() => expect(pages()).toEqual(['third', 'third', 'third']), {
+      timeout: 240_000,
+      interval: 2000,
+    })
+    const { connectionId, context } = lab
+    // A task shows its page before it is healthy, and the deploy ends after that.
+    const builds = await vi.waitFor(
+      async () => {
+        const all = await lab.app.handlers.apps.builds({ connectionId, app: 'shop' }, context)
+        expect(all.map(({ subject }) => subject)).toEqual(['third', 'second', 'first'])
+        return all
+      },
+      { timeout: 120_000, interval: 1000 },
+    )
+    const build = builds[0]?.id ?? 0
+    const log = await lab.app.handlers.apps.buildLog({ connectionId, build }, context)
+    expect(log.map(({ text }) => text).join('\n')).toContain('COPY page.txt /www/page.txt')
+
+    // Whoever deploys an older commit keeps it: the newest is not deployed by itself again.
+    const { source, commit: newest } = await wish({})
+    const place = { path: '', ...source, ref: builds[1]?.commit ?? '' }
+    const older = await lab.app.handlers.apps.look(place, context)
+    await deploy({ commit: older.commit, subject: older.subject, context: older.context })
+    expect(await apps()).toMatchObject([{ autoDeploy: true, skipped: newest }])
+    await shows('second')
+    await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: false })
+  })
+
+  it('runs a command before each new version; where it fails, the earlier version stays', async () => {
+    write('fourth')
+    const done = await deploy({ before: 'echo moving the data to $(cat /www/page.txt)' })
+    expect(done.log.map(({ text }) => text)).toContain('moving the data to fourth')
+    await shows('fourth')
+    write('fifth')
+    const failed = await lab.ended(await wish({ before: 'echo no such table; exit 3' }), 300_000)
+    expect(failed.state, told(failed)).toBe('failed')
+    expect(failed.error?.message).toContain('exit code 3')
+    expect(failed.log.map(({ text }) => text)).toContain('no such table')
+    expect(pages()).toEqual(['fourth', 'fourth', 'fourth'])
+    expect(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}')).toBe('shop')
+  })
+
+  it('gets other variables and secrets without a new version', async () => {
+    const secret = await lab.ended({
+      kind: 'secret.create',
+      name: 'shop_key',
+      data: { from: 'text', text: 'open sesame' },
+    })
+    expect(secret.state, told(secret)).toBe('converged')
+    const env = { API_TOKEN: 'hello there' }
+    const done = await lab.ended({ kind: 'app.settings', app: 'shop', env, secrets: ['shop_key'] })
+    expect(done.state, told(done)).toBe('converged')
+    const values = () =>
+      [1, 2, 3].flatMap((node) =>
+        containersOn(node, 'shop').map((id) =>
+          dockerOn(node, 'exec', id, 'sh', '-c', 'echo $API_TOKEN; cat /run/secrets/shop_key'),
+        ),
+      )
+    // The old tasks may still be stopping.
+    await vi.waitFor(() => expect(values()).toEqual(Array(3).fill('hello there\nopen sesame')), {
+      timeout: 60_000,
+      interval: 1000,
+    })
+    expect(lab.wroteDown('hello there')).toBe(false)
+  })
+
+  it('runs two versions that share requests by labels alone, and keeps the new one', async () => {
+    // Nothing has to run there: its arguments say how it would route.
+    const args = ['--providers.swarm.exposedByDefault=false', '--entryPoints.web.address=:80']
+    const image = 'registry.lab:5000/traefik:3'
+    dockerOn(
+      1,
+      'service',
+      'create',
+      '-d',
+      '--no-resolve-image',
+      '--name',
+      'proxy',
+      '--replicas',
+      '0',
+      image,
+      ...args,
+    )
+    const address = { domains: ['shop.example.com'] }
+    await vi.waitFor(() => lab.preview({ kind: 'app.settings', app: 'shop', address }), { timeout: 30_000 })
+    const routed = await lab.ended({ kind: 'app.settings', app: 'shop', address })
+    expect(routed.state, told(routed)).toBe('converged')
+    await vi.waitFor(() => expect(pages()).toHaveLength(3), { timeout: 60_000, interval: 1000 })
+    const [before] = pages()
+    const present = containers('shop')
+    write('sixth')
+    await deploy({ blueGreen: true, before: '' })
+    expect(pages()).toEqual([before, before, before])
+    expect(pages('shop-next')).toEqual(['sixth', 'sixth', 'sixth'])
+    const next = containers('shop-next')
+
+    const weightOf = (service: string): string =>
+      dockerOn(1, 'service', 'inspect', '-f', `{{index .Spec.Labels "${weightKey('shop')}"}}`, service)
+    for (const [percent, weights] of [
+      [10, ['9', '1']],
+      [100, ['0', '1']],
+      [0, ['1', '0']],
+    ] as const) {
+      const shared = await lab.ended({ kind: 'app.share', app: 'shop', percent })
+      expect(shared.state, told(shared)).toBe('converged')
+      expect([weightOf('shop'), weightOf('shop-next')]).toEqual(weights)
+    }
+    expect([containers('shop'), containers('shop-next')]).toEqual([present, next])
+
+    const settled = await lab.ended({ kind: 'app.settle', app: 'shop', keep: 'next' })
+    expect(settled.state, told(settled)).toBe('converged')
+    await shows('sixth')
+    expect(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}').split('\n').sort()).toEqual([
+      'proxy',
+      'shop',
+    ])
+    dockerOn(1, 'service', 'rm', 'proxy')
+  })
+
+  it('is removed with the images of its versions and the labels of nodes', async () => {
+    const images = (): string[] =>
+      [1, 2, 3].map((node) => dockerOn(node, 'images', '-q', '--filter', 'reference=127.0.0.1:*/shop'))
+    expect(images()).not.toContain('')
+    const done = await lab.ended({ kind: 'app.remove', app: 'shop' })
+    expect(done.state, told(done)).toBe('converged')
+    expect(images()).toEqual(['', '', ''])
+    expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Spec.Labels}}', 'node1', 'node2', 'node3')).not.toContain(
+      'shop',
+    )
+    expect(await apps()).toEqual([])
+  })
+})

@@ -1,0 +1,99 @@
+// Asks an app's address once, as a visitor from here would.
+import { lookup as lookUp, type LookupAddress } from 'node:dns'
+import http, { type IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { TLSSocket } from 'node:tls'
+import { promisify } from 'node:util'
+import { z } from 'zod'
+import { listed } from '../../core/actions/consequence.ts'
+
+const patienceMs = 8000
+const failed = z.object({ code: z.string() })
+
+export interface Certificate {
+  readonly trusted: boolean
+  readonly subject: string
+  readonly issuer: string
+  readonly validTo: Date
+  readonly fingerprint: string
+}
+
+export type Heard =
+  /** `dns`: no name can be looked up here. */
+  | { readonly kind: 'dns' }
+  | { readonly kind: 'noRecord' }
+  | { readonly kind: 'refused' | 'silent' | 'unreachable'; readonly address: string }
+  | {
+      readonly kind: 'answer'
+      readonly address: string
+      readonly code: number
+      /** As Traefik says that it has no route, and programs in Go that they have no page. */
+      readonly isPlain404: boolean
+      /** Null over http. */
+      readonly certificate: Certificate | null
+    }
+
+export interface AskOptions {
+  readonly resolve?: (host: string) => Promise<LookupAddress>
+  /** Asked instead of the one that the name leads to. */
+  readonly at?: string | undefined
+}
+
+/** One GET, following no redirect. Never fails but for `signal`. */
+export async function askSite(
+  url: string,
+  { resolve = promisify(lookUp), at }: AskOptions,
+  signal: AbortSignal,
+): Promise<Heard> {
+  const { hostname, host, port, protocol, pathname } = new URL(url)
+  let address = at ?? ''
+  try {
+    if (at === undefined) address = (await resolve(hostname)).address
+  } catch (error) {
+    const code = failed.safeParse(error).data?.code
+    return { kind: code === 'ENOTFOUND' || code === 'ENODATA' ? 'noRecord' : 'dns' }
+  }
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  try {
+    const secure = protocol === 'https:'
+    const request = (secure ? https : http).get({
+      host: address,
+      port: port || (secure ? 443 : 80),
+      path: pathname,
+      headers: { host },
+      signal: limit,
+      agent: false,
+      // What is wrong with the certificate is told beside what answers.
+      ...(secure ? { servername: hostname, rejectUnauthorized: false } : {}),
+    })
+    const answer = await new Promise<IncomingMessage>((done, fail) => {
+      request.on('response', done).on('error', fail)
+    })
+    const certificate = answer.socket instanceof TLSSocket ? certificateOf(answer.socket) : null
+    const code = answer.statusCode ?? 0
+    const isPlain404 = code === 404 && (await beginningOf(answer)).trim() === '404 page not found'
+    answer.destroy()
+    return { kind: 'answer', address, code, isPlain404, certificate }
+  } catch (error) {
+    signal.throwIfAborted()
+    if (limit.aborted) return { kind: 'silent', address }
+    const code = failed.safeParse(error).data?.code
+    return { kind: code === 'ECONNREFUSED' ? 'refused' : 'unreachable', address }
+  }
+}
+
+async function beginningOf(answer: IncomingMessage): Promise<string> {
+  for await (const piece of answer) return String(piece)
+  return ''
+}
+
+function certificateOf(socket: TLSSocket): Certificate {
+  const { subject, issuer, valid_to: validTo, fingerprint256: fingerprint } = socket.getPeerCertificate()
+  return {
+    trusted: socket.authorized,
+    subject: listed([subject?.CN ?? []].flat()),
+    issuer: listed([issuer?.O ?? issuer?.CN ?? []].flat()),
+    validTo: new Date(validTo),
+    fingerprint,
+  }
+}

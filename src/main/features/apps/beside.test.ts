@@ -1,0 +1,235 @@
+// Two versions behind one Traefik service: Traefik 3 merges services of the same name where all but their servers is equal, and
+// each server keeps the weight of its own labels.
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { Action } from '../../../shared/actions/index.ts'
+import {
+  appsOf,
+  nextLabel,
+  recordIn,
+  recordLabel,
+  weightKey,
+  weightsFor,
+} from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { App } from '../../../shared/model/app.ts'
+import type { ServiceHealth } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
+import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import { mountsOf } from '../storage/mountVolume.ts'
+import { labelsOf, withPort } from './appSpec.ts'
+import { besideSpec, refuseUnequal, replacedBy, withWeight } from './besideSpec.ts'
+import { routeLabels } from './proxy.ts'
+import { dueFor, tendVersions } from './tendVersions.ts'
+
+const at = '2026-12-01T10:00:00.000Z'
+const version = { image: 'shop@sha256:2', commit: 'b09e3d4a7f15', at, subject: '', by: '' }
+const proxy = {
+  provider: 'swarm',
+  network: 'traefik',
+  entryPoint: 'websecure',
+  plainEntryPoint: 'web',
+  certificates: 'letsencrypt',
+  constraints: {},
+  retries: 'unanswered',
+} as const
+const address = { domains: ['shop.example'], path: '', user: 'mia', headers: { 'X-Frame-Options': 'DENY' } }
+const route = routeLabels('shop', { address, login: 'mia:$2b$10$x', port: 3000 }, proxy)
+const present = rawSpec.parse({
+  Name: 'shop',
+  Labels: { ...route, 'com.docker.stack.namespace': 'shop' },
+  TaskTemplate: {
+    ContainerSpec: { Image: 'shop@sha256:1' },
+    Networks: [{ Target: 'traefik', Aliases: ['shop'] }],
+  },
+  Mode: { Replicated: { Replicas: 3 } },
+  EndpointSpec: { Mode: 'vip', Ports: [{ TargetPort: 3000, PublishedPort: 30_000 }] },
+})
+const record = { app: 'shop', version, since: at, grows: false, errorsBefore: 4, wentBack: '' }
+const next = besideSpec(present, present, record)
+
+it('the next version has the same route, but gets nothing yet: no requests, no port, no names, no stack', () => {
+  const { 'swarmdeck.app.next': _, ...labels } = labelsOf(next)
+  expect(labels).toEqual({ ...route, [weightKey('shop')]: '0' })
+  expect(next).toMatchObject({ Name: 'shop-next', Mode: present.Mode, EndpointSpec: { Mode: 'vip' } })
+  expect(next.TaskTemplate['Networks']).toEqual([{ Target: 'traefik' }])
+  expect(() => besideSpec({ ...present, Labels: {} }, present, record)).toThrow(
+    'Traefik does not route to shop.',
+  )
+})
+
+it('the app takes over the networks of its next version and keeps its names', () => {
+  const more = [{ Target: 'traefik' }, { Target: 'backend' }]
+  const coming = { ...next, TaskTemplate: { ...next.TaskTemplate, Networks: more } }
+  expect(replacedBy(present, coming, 'shop').TaskTemplate['Networks']).toEqual([
+    { Target: 'traefik', Aliases: ['shop'] },
+    { Target: 'backend' },
+  ])
+})
+
+it('keeps a pin that was added after the canary started', () => {
+  const Placement = { Constraints: ['node.hostname==node2'] }
+  const pinned = { ...present, TaskTemplate: { ...present.TaskTemplate, Placement } }
+  expect(replacedBy(pinned, next, 'shop').TaskTemplate.Placement).toEqual(Placement)
+})
+
+const withMounts = (spec: RawSpec, ...Mounts: object[]): RawSpec => ({
+  ...spec,
+  TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts } },
+})
+const data = { Type: 'volume', Source: 'data', Target: '/data' }
+const uploads = { Type: 'volume', Source: 'uploads', Target: '/uploads' }
+
+it('keeps a mount that was added after the canary started', () => {
+  const canary = besideSpec(withMounts(present, data), withMounts(present, data), record)
+  expect(mountsOf(replacedBy(withMounts(present, data, uploads), canary, 'shop'))).toEqual([data, uploads])
+})
+
+it('drops a mount that the canary was deployed without', () => {
+  const before = withMounts(present, data, uploads)
+  const canary = besideSpec(before, withMounts(present, data), record)
+  expect(mountsOf(replacedBy(before, canary, 'shop'))).toEqual([data])
+})
+
+it('shares are refused where any other label differs, because Traefik would drop the route', () => {
+  refuseUnequal('shop', withWeight(present, 'shop', 9), withWeight(next, 'shop', 1))
+  const other = {
+    ...next,
+    Labels: { ...labelsOf(next), 'traefik.http.routers.shop.rule': 'Host(`else.example`)' },
+  }
+  expect(() => refuseUnequal('shop', present, other)).toThrow('routes to neither')
+})
+
+it('the next version may listen on another port, which the app has once that version replaces the live one', () => {
+  const source = { url: 'https://git.example/shop', ref: '', path: '' }
+  const app = recordLabel({ source, type: 'nodejs', port: 3000, versions: [] })
+  const live = { ...present, Labels: { ...labelsOf(present), ...app } }
+  const beside = besideSpec(live, withPort(live, 'shop', 3000, 80), record)
+  const key = 'traefik.http.services.shop.loadbalancer.server.port'
+  expect([labelsOf(live)[key], labelsOf(beside)[key]]).toEqual(['3000', '80'])
+  refuseUnequal('shop', live, beside)
+  const settled = replacedBy(live, beside, 'shop')
+  expect(labelsOf(settled)[key]).toBe('80')
+  expect(recordIn(labelsOf(settled))?.port).toBe(80)
+  expect(settled).toMatchObject({
+    TaskTemplate: { Networks: [{ Target: 'traefik', Aliases: ['shop'] }] },
+    EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 30_000 }] },
+  })
+})
+
+it.each([
+  [0, { present: 3, next: 3 }, { present: 1, next: 0 }],
+  [10, { present: 3, next: 3 }, { present: 9, next: 1 }],
+  [50, { present: 3, next: 3 }, { present: 1, next: 1 }],
+  [100, { present: 3, next: 3 }, { present: 0, next: 1 }],
+  // Each task is a server of its own.
+  [50, { present: 6, next: 2 }, { present: 1, next: 3 }],
+])('%i %% of requests with %j tasks are the weights %j', (percent, tasks, weights) => {
+  expect(weightsFor(percent, tasks)).toEqual(weights)
+})
+
+const appWith = (weights: { readonly present: number; readonly next: number }): App => {
+  const source = { url: 'https://git.example/shop', ref: '', path: '' }
+  const own = recordLabel({
+    source,
+    type: 'nodejs',
+    port: 3000,
+    versions: [],
+    autoDeploy: false,
+    before: '',
+    blueGreen: true,
+  })
+  const label = (weight: number) => ({ [weightKey('shop')]: String(weight) })
+  const running = { running: 3, desired: 3 }
+  const [app] = appsOf(
+    [
+      sampleService({ id: 'a', name: 'shop', labels: { ...own, ...label(weights.present) }, ...running }),
+      sampleService({
+        id: 'b',
+        name: 'shop-next',
+        labels: { ...nextLabel(record), ...label(weights.next) },
+        ...running,
+      }),
+    ],
+    [],
+  )
+  if (app === undefined) throw new Error('no app was found')
+  return app
+}
+
+it('both services are one app, which tells the share of its next version', () => {
+  expect(appWith({ present: 9, next: 1 }).next).toMatchObject({
+    serviceId: 'b',
+    version,
+    percent: 10,
+    running: 3,
+  })
+})
+
+const later = (minutes: number): number => Date.parse(at) + minutes * 60_000
+const tended = (weights: Parameters<typeof appWith>[0], more: Partial<NonNullable<App['next']>> = {}) => {
+  const app = appWith(weights)
+  const next = app.next === null ? null : { ...app.next, ...more }
+  return { app: { ...app, next }, service: sampleService({}), readOnly: false }
+}
+
+it('the old version is replaced half an hour after the new one has all requests', () => {
+  expect(dueFor(tended({ present: 0, next: 1 }), later(29), 0)).toBeNull()
+  expect(dueFor(tended({ present: 0, next: 1 }), later(30), 0)).toEqual({
+    kind: 'app.settle',
+    app: 'shop',
+    keep: 'next',
+  })
+  expect(dueFor(tended({ present: 1, next: 1 }), later(300), 0)).toBeNull()
+})
+
+it('returns the requests to the old version if the promotion could leave data behind', async () => {
+  vi.useFakeTimers({ now: later(30) })
+  onTestFinished(() => void vi.useRealTimers())
+  const actions: Action[] = []
+  const run = async (_: string, action: Action): Promise<void> => {
+    actions.push(action)
+    if (action.kind === 'app.settle') throw new AppError('data.atRisk', 'shop may move.')
+  }
+  const apps = () => [{ connectionId: 'lab', ...tended({ present: 0, next: 1 }) }]
+  const stop = tendVersions({ apps, errors: async () => 0, run, log: () => {} }, () => true)
+  await vi.advanceTimersToNextTimerAsync()
+  stop()
+  expect(actions).toMatchObject([
+    { kind: 'app.settle' },
+    { kind: 'app.share', percent: 0, why: expect.stringContaining('data') },
+  ])
+})
+
+it('a share that grows by itself takes the next step after ten minutes, once all tasks run', () => {
+  const wish = { kind: 'app.share', app: 'shop', percent: 25, grows: true, why: '' }
+  const grows = { grows: true }
+  expect(dueFor(tended({ present: 9, next: 1 }, grows), later(9), 0)).toBeNull()
+  expect(dueFor(tended({ present: 9, next: 1 }, grows), later(10), 0)).toEqual(wish)
+  expect(dueFor(tended({ present: 9, next: 1 }, { grows: true, running: 2 }), later(10), 0)).toBeNull()
+  expect(dueFor(tended({ present: 9, next: 1 }), later(10), 0)).toBeNull()
+})
+
+it('the old version gets all requests back where a new task ends, or error lines double', () => {
+  const shared = tended({ present: 9, next: 1 })
+  const back = (errors: number | null, tasks: readonly Task[] = [], health: ServiceHealth = 'running') => {
+    const due = dueFor({ ...shared, next: { health, tasks } }, 0, errors)
+    return due?.kind === 'app.share' && due.percent === 0 ? due.why : due
+  }
+  expect([back(null), back(10), back(3)]).toEqual([null, null, null])
+  expect(back(11)).toBe('It wrote 11 error lines in a minute, after 4 before.')
+  expect(back(0, [], 'crashLooping')).toMatch('again and again')
+  const started = (minutes: number, restarts: number): Task =>
+    sampleTask({ restarts, createdAt: new Date(later(minutes)).toISOString() })
+  expect(back(0, [started(1, 1)])).toBe('One of its tasks ended.')
+  expect(back(0, [started(-1, 1), started(1, 0)])).toBeNull()
+  // It has no requests to lose.
+  expect(dueFor(tended({ present: 1, next: 0 }), 0, 99)).toBeNull()
+})
+
+it('an app whose new version was removed by hand gets its requests back', () => {
+  const app = { ...appWith({ present: 0, next: 1 }), next: null }
+  const service = sampleService({ labels: { [weightKey('shop')]: '0' } })
+  expect(dueFor({ app, service, readOnly: false }, 0, null)).toEqual({ kind: 'app.settings', app: 'shop' })
+  expect(dueFor({ app, service, readOnly: true }, 0, null)).toBeNull()
+})

@@ -1,0 +1,102 @@
+// The service that runs an app's next version beside the present one. Traefik takes the tasks of both for servers of one service
+// as long as all their labels for it are equal but for weight and port: any other difference, and it drops the whole route. Pure.
+import { nextLabel, recordIn, weightKey, type NextRecord } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/mountVolume.ts'
+import { takenOver, withoutAliases } from './appNetworks.ts'
+import { labelsOf, withPort, withRecord } from './appSpec.ts'
+import { portKey } from './proxy.ts'
+
+export const nextName = (app: string): string => `${app}-next`
+
+/** On a canary: the paths at which the app had a mount that the canary was deployed without, one on each line. */
+const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
+
+const missingMounts = (present: RawSpec, next: RawSpec): RawMount[] =>
+  mountsOf(present).filter(({ Target }) => mountAt(next, Target) === undefined)
+
+/** Without what each version has its own. */
+const routeOf = (spec: RawSpec, app: string): [string, string][] =>
+  Object.entries(labelsOf(spec)).filter(
+    ([key]) => key.startsWith('traefik.') && key !== weightKey(app) && key !== portKey(app),
+  )
+
+/**
+ * @param present the app's service @param wanted the same with the next version
+ * Errors: `input.invalid` where Traefik does not route to it.
+ */
+export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord): RawSpec {
+  const { app } = record
+  const route = Object.fromEntries(routeOf(present, app))
+  const port = labelsOf(wanted)[portKey(app)]
+  if (labelsOf(present)['traefik.enable'] !== 'true')
+    throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
+      hint: 'Only Traefik can share requests between two versions: give the app a domain.',
+    })
+  const unmounted = missingMounts(present, wanted).map(({ Target }) => Target)
+  return {
+    Name: nextName(app),
+    Labels: {
+      ...route,
+      ...(port === undefined ? {} : { [portKey(app)]: port }),
+      [weightKey(app)]: '0',
+      ...nextLabel(record),
+      ...(unmounted.length > 0 && { [UNMOUNTED_LABEL]: unmounted.join('\n') }),
+    },
+    TaskTemplate: withoutAliases(wanted.TaskTemplate),
+    Mode: wanted.Mode,
+    UpdateConfig: wanted.UpdateConfig,
+    EndpointSpec: { Mode: 'vip' },
+  }
+}
+
+export const withWeight = (spec: RawSpec, app: string, weight: number): RawSpec => ({
+  ...spec,
+  Labels: { ...labelsOf(spec), [weightKey(app)]: String(weight) },
+})
+
+/** As it is without another version beside it. */
+export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
+  ...spec,
+  Labels: Object.fromEntries(Object.entries(labelsOf(spec)).filter(([key]) => key !== weightKey(app))),
+})
+
+/** Errors: `engine.conflict` where Traefik would take the two for something else than one service. */
+export function refuseUnequal(app: string, present: RawSpec, next: RawSpec): void {
+  const route = (spec: RawSpec): string =>
+    JSON.stringify(routeOf(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))
+  if (route(present) !== route(next))
+    throw new AppError(
+      'engine.conflict',
+      `The labels for Traefik of ${app} and ${nextName(app)} differ, so it routes to neither of them.`,
+      { hint: 'Give both services the same labels, or remove the new version.' },
+    )
+}
+
+/** The present service with the tasks of the next one, and requests led to the port that those listen on. */
+export function replacedBy(present: RawSpec, next: RawSpec, app: string): RawSpec {
+  const record = recordIn(labelsOf(present))
+  const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)
+  const led =
+    record === null ? present : withRecord(withPort(present, app, record.port, port), { ...record, port })
+  return takenOver(led, withPinsOf(present, withAddedMounts(present, next)))
+}
+
+/** A volume may have been mounted in the app after the canary started. */
+function withAddedMounts(present: RawSpec, next: RawSpec): RawSpec {
+  const unmounted = labelsOf(next)[UNMOUNTED_LABEL]?.split('\n') ?? []
+  const added = missingMounts(present, next).filter(({ Target }) => !unmounted.includes(Target))
+  return added.length === 0 ? next : withMounts(next, [...mountsOf(next), ...added])
+}
+
+const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
+
+/** The app may have been pinned to the node with its data after the canary started. */
+function withPinsOf(present: RawSpec, next: RawSpec): RawSpec {
+  const pins = (present.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
+  const constraints = next.TaskTemplate.Placement?.Constraints ?? []
+  if (pins.length === 0 || constraints.some(isPin)) return next
+  const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...pins] }
+  return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement } }
+}

@@ -1,0 +1,182 @@
+// Changes an app without a new version: how it is deployed, its variables and secrets, and where it answers.
+import { hash } from 'bcryptjs'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { markIn } from '../../../shared/apps/appPreviews.ts'
+import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { isForPages } from '../../../shared/apps/dockerfileParts.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { consequence, listed } from '../../core/actions/consequence.ts'
+import type { PreviewBody } from '../../core/actions/define.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { changeService } from '../services/changeService.ts'
+import {
+  hasHealthCheck,
+  labelsOf,
+  replacing,
+  variablesOf,
+  withHealthCheck,
+  withPublished,
+  withSettings,
+} from './appSpec.ts'
+import { moving } from './appNetworks.ts'
+import { staysThere } from './appVolumes.ts'
+import { besideIn, twoRun } from './beside.ts'
+import { withoutWeight } from './besideSpec.ts'
+import { chooseBuilder } from './chooseBuilder.ts'
+import { loginOf, lookAround } from './lookAround.ts'
+import { askingAgain } from './tendCertificates.ts'
+
+export type ChangeApp = ActionOf<'app.settings'>
+
+function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
+  const record = recordIn(labelsOf(spec))
+  if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
+  return record
+}
+
+const changedRecord = (record: AppRecord, wish: ChangeApp): AppRecord => ({
+  ...record,
+  autoDeploy: wish.autoDeploy ?? record.autoDeploy,
+  // Turned on again, it begins with the newest commit.
+  skipped: wish.autoDeploy === true ? undefined : record.skipped,
+  before: wish.before ?? record.before,
+  blueGreen: wish.blueGreen ?? record.blueGreen,
+  port: wish.port ?? record.port,
+  buildOn: wish.buildOn ?? record.buildOn,
+  target: wish.target ?? record.target,
+  registry: wish.registry ?? record.registry,
+  healthCheck: wish.healthCheck ?? record.healthCheck,
+  buildSecrets: wish.buildSecrets === undefined ? record.buildSecrets : Object.keys(wish.buildSecrets),
+})
+
+/** The variables that change and that its last build read: what is served has the old values until the next one. */
+function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
+  if (env === undefined) return []
+  const before = variablesOf(spec)
+  return [...new Set([...Object.keys(before), ...Object.keys(env)])].filter(
+    (name) =>
+      before[name] !== env[name] &&
+      (buildVariables.includes(name) || (type === 'nodejs' && isForPages(name))),
+  )
+}
+
+/** How the service changes, and where it has to run because of its volumes. Errors: `engine.notFound`, `input.invalid` at the field. */
+export async function changeOf(
+  engine: Engine,
+  wish: ChangeApp,
+  tools: ActionTools,
+  hashOf: (password: string) => Promise<string>,
+  signal: AbortSignal,
+): Promise<{ readonly apply: (spec: RawSpec) => RawSpec; readonly pinnedTo: string }> {
+  const { app } = wish
+  const state = await tools.picture(signal)
+  const hasTwo = besideIn(state, app)
+  if (hasTwo && holdsForOne.some((field) => wish[field] !== undefined)) throw twoRun(app)
+  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.figures() }
+  const roomy = wish.volumes?.length ? chooseBuilder(state.nodes.values(), choice).node.hostname : ''
+  const around = await lookAround(engine, state, wish, tools, roomy, signal)
+  const login = await loginOf(wish.address, hashOf)
+  const apply = (spec: RawSpec): RawSpec => {
+    const known = recordOf(wish, spec)
+    if (wish.autoDeploy === true && markIn(labelsOf(spec))?.isFork === true)
+      throw new AppError('input.invalid', 'Commits from a fork are never built by themselves.', {
+        field: 'autoDeploy',
+        hint: 'Read each change, then deploy it by hand.',
+      })
+    const unbuilt = [...new Set([...(known.unbuilt ?? []), ...unbuiltBy(wish, known, spec)])]
+    const record = { ...changedRecord(known, wish), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
+    const next = withSettings(spec, { ...wish, login }, record, around)
+    const isChecked = wish.healthCheck !== undefined || wish.port !== undefined
+    // Whether the image allows one of ours was found out when it was built.
+    const means = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
+    const checked = isChecked ? withHealthCheck(next, record, means, around.pace) : next
+    const labels = labelsOf(checked)
+    const asking = wish.asksCertificates
+      ? { ...checked, Labels: { ...labels, ...askingAgain(app, labels) } }
+      : checked
+    return hasTwo ? checked : withoutWeight(asking, app)
+  }
+  return { apply, pinnedTo: around.volumes?.pinnedTo ?? '' }
+}
+
+/** Both versions would need them. */
+const holdsForOne = [
+  'address',
+  'env',
+  'secrets',
+  'volumes',
+  'networks',
+  'memoryLimit',
+  'healthCheck',
+  'port',
+] as const
+
+/** Whether its tasks are replaced: all that they are made of is in the TaskTemplate. */
+const replacesTasks = (before: RawSpec, after: RawSpec): boolean =>
+  JSON.stringify(before.TaskTemplate) !== JSON.stringify(after.TaskTemplate)
+
+/** Errors: as `changeApp`. */
+export async function previewChange(
+  engine: Engine,
+  wish: ChangeApp,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const { Spec: spec } = await readService(engine, wish.app, signal)
+  // What it would be hashed to changes nothing of what is told.
+  const { apply, pinnedTo } = await changeOf(engine, wish, tools, async () => '…', signal)
+  const after = apply(spec)
+  const { networks } = await tools.picture(signal)
+  const unbuilt = unbuiltBy(wish, recordOf(wish, spec), spec)
+  return {
+    title: `Change settings of ${wish.app}?`,
+    intro: '',
+    consequences: [
+      replacesTasks(spec, after)
+        ? consequence('busy', replacing(after), 'If they fail, the engine rolls back.')
+        : consequence('ok', 'No task restarts.'),
+      ...(unbuilt.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${listed(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
+              'The build reads it: until the next one, the app serves what was built before.',
+            ),
+          ]),
+      ...moving(wish.app, spec, after, networks.values()),
+      ...(pinnedTo === '' ? [] : [staysThere(wish.app, pinnedTo)]),
+    ],
+    confirm: 'Change settings',
+    destructive: false,
+    typedName: null,
+    note: 'Can be undone with Roll back.',
+  }
+}
+
+/** Errors: `engine.notFound` where there is no such app, `input.invalid` at the field. */
+export async function changeApp(
+  engine: Engine,
+  wish: ChangeApp,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const { apply } = await changeOf(engine, wish, tools, (password) => hash(password, 10), signal)
+  if (wish.buildSecrets !== undefined) await tools.buildSecrets.keep(wish.app, wish.buildSecrets)
+  const change = {
+    apply: (service: RawService): RawSpec =>
+      apply(wish.port === undefined ? service.Spec : withPublished(service)),
+  }
+  const { before, warnings } = await changeService(engine, wish.app, change, signal)
+  return {
+    target: { kind: 'service', id: before.ID, name: wish.app },
+    follow: replacesTasks(before.Spec, apply(before.Spec))
+      ? { kind: 'serviceConverges', serviceId: before.ID, rollback: false }
+      : { kind: 'nothing', detail: 'No task restarts' },
+    warnings,
+    undo: { kind: 'service.rollback', service: wish.app },
+    action: wish,
+  }
+}

@@ -1,0 +1,217 @@
+// How an app's image reaches the nodes of the lab, its volumes and secrets, and what is said on bad days.
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { z } from 'zod'
+import { findLab } from '../../../../e2e/fixtures/lab.ts'
+import { dockerOn as dockerIn } from '../../../../e2e/fixtures/docker.ts'
+import { privateRegistry, type PrivateRegistry } from '../../../../e2e/fixtures/privateRegistry.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../testing/lab/labRepository.ts'
+
+const spec = z.tuple([
+  z.object({
+    Spec: z.object({
+      EndpointSpec: z.unknown(),
+      TaskTemplate: z.object({
+        ContainerSpec: z.object({ Image: z.string() }),
+        Placement: z.object({ Constraints: z.array(z.string()) }),
+        Resources: z.object({ Limits: z.object({ MemoryBytes: z.number().optional() }) }),
+      }),
+    }),
+  }),
+])
+
+describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
+  let lab: LabApp
+  let registry: PrivateRegistry
+  const repository = labRepository('store', () => lab)
+  beforeAll(async () => {
+    tryOn(1, 'docker', 'service', 'rm', 'store')
+    lab = await labApp()
+    const machines = findLab()
+    if ('missing' in machines) throw new Error(machines.missing)
+    registry = await privateRegistry(machines, dockerIn(machines), ['web:1.0'])
+  })
+  afterAll(async () => {
+    await registry?.close()
+    await lab?.close()
+    repository.remove()
+  })
+  const deploy = async (more: Partial<ActionOf<'app.deploy'>> = {}) =>
+    lab.ended(await repository.wish(more), 280_000)
+  const deployed = async (more: Partial<ActionOf<'app.deploy'>> = {}) => {
+    const done = await deploy(more)
+    expect(done.state, told(done)).toBe('converged')
+    return done
+  }
+  const specOf = () => spec.parse(JSON.parse(dockerOn(1, 'service', 'inspect', 'store')))[0].Spec
+  const containersOn = (node: number): string[] =>
+    dockerOn(node, 'ps', '-q', '--filter', 'label=com.docker.swarm.service.name=store')
+      .split('\n')
+      .filter((id) => id !== '')
+
+  it('a port that nobody listens on is found out, and the right one mends it without a build', async () => {
+    repository.commit('wrong port', { Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 8080\n' })
+    const done = await deploy()
+    expect(done.state, told(done)).toBe('failed')
+    expect(done.error).toMatchObject({
+      message: expect.stringContaining('Nothing listens on port 8080; the container listens on 80.'),
+      hint: 'Set its port to 80.',
+    })
+    const { connectionId, context } = lab
+    const [build] = await lab.app.handlers.apps.builds({ connectionId, app: 'store' }, context)
+    expect(build).toMatchObject({ state: 'failed', listensOn: 80 })
+    const mended = await lab.ended({ kind: 'app.settings', app: 'store', port: 80 })
+    expect(mended.state, told(mended)).toBe('converged')
+    expect(specOf()).toMatchObject({ EndpointSpec: { Ports: [{ TargetPort: 80 }] } })
+  })
+
+  it('a failed build says the line that failed first', async () => {
+    const run = 'RUN echo compiling && echo "main.ts:3 error: no such module" && echo giving up && exit 2'
+    repository.commit('broken', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${run}\n` })
+    const done = await deploy()
+    expect(done.error, told(done)).toMatchObject({
+      code: 'build.failed',
+      message: expect.stringContaining('failed with exit code 2: main.ts:3 error: no such module.'),
+    })
+  })
+
+  it('an app that ends at its start is quoted', async () => {
+    const start = 'CMD ["sh", "-c", "echo no such database >&2; exit 3"]'
+    repository.commit('ends', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${start}\n` })
+    const done = await deploy()
+    expect(done.error, told(done)).toMatchObject({ hint: 'Its last output: no such database' })
+  })
+
+  it('two at once wait for each other', async () => {
+    const others = ['one', 'two'].map((app) => labRepository(app, () => lab))
+    for (const each of others) each.write('x')
+    await Promise.all(others.map((each) => each.deploy({ replicas: 3 })))
+    for (const each of others) each.remove()
+    for (const app of ['one', 'two']) await lab.ended({ kind: 'app.remove', app })
+  })
+
+  it('an app reaches a service by name on the network that it joins, and no more once it has left', async () => {
+    const client = labRepository('client', () => lab)
+    tryOn(1, 'docker', 'network', 'create', '-d', 'overlay', 'shop_back')
+    // The lab has no virtual addresses.
+    const joined = ['--network', 'name=shop_back,alias=db', '--endpoint-mode', 'dnsrr']
+    dockerOn(1, 'service', 'create', '-q', '--name', 'shop_db', ...joined, 'registry.lab:5000/web:1.0')
+    const look = "busybox nslookup db | busybox sed -n 's/^Address: //p'"
+    const ask = `at=$(${look}); test "$at" && wget -q -O - http://$at/`
+    const answers = (): string[] =>
+      [1, 2, 3].flatMap((node) => {
+        const [id] = dockerOn(node, 'ps', '-q', '-f', 'label=com.docker.swarm.service.name=client').split(
+          '\n',
+        )
+        return id ? [dockerOn(node, 'exec', id, 'sh', '-c', `${ask} || echo none`)] : []
+      })
+    client.write('x')
+    const done = await client.deploy({ networks: ['shop_back'], before: ask, replicas: 1 })
+    expect(done.log.map(({ text }) => text)).toContain('web 1.0')
+    expect(answers()).toEqual(['web 1.0'])
+    const left = await lab.ended({ kind: 'app.settings', app: 'client', networks: [] })
+    expect(left.state, told(left)).toBe('converged')
+    await vi.waitFor(() => expect(answers()).toEqual(['none']), { timeout: 90_000, interval: 1000 })
+    client.remove()
+    await lab.ended({ kind: 'app.remove', app: 'client' })
+    dockerOn(1, 'service', 'rm', 'shop_db')
+  })
+
+  it('a private registry lends the base and takes the image, with the saved login; volumes, secrets and memory follow', async () => {
+    const { server, user: username, password } = registry
+    const files = {
+      Dockerfile: `FROM ${server}/web:1.0\nRUN --mount=type=secret,id=token wc -c </run/secrets/token >/www/size\nEXPOSE 80\n`,
+    }
+    repository.commit('private', files)
+    const wish = {
+      registry: `${server}/team`,
+      buildSecrets: { token: 'hush hush' },
+      volumes: [{ name: 'store_data', path: '/data' }],
+      memoryLimit: 64 * 2 ** 20,
+      healthCheck: '/size',
+    }
+    const refused = await deploy(wish)
+    expect(refused.state, told(refused)).toBe('failed')
+    const { connectionId } = lab
+    await lab.app.handlers.registries.logIn({ connectionId, server, username, password }, lab.context)
+    await deployed(wish)
+    const { TaskTemplate: template } = specOf()
+    expect(template.ContainerSpec.Image).toMatch(new RegExp(`^${server}/team/store:[0-9a-f]{12}@sha256:`))
+    expect(template.Resources.Limits.MemoryBytes).toBe(wish.memoryLimit)
+    const { Constraints: constraints } = template.Placement
+    expect(constraints).toEqual([expect.stringMatching(/^node\.hostname==node\d$/)])
+    const node = Number(constraints[0]?.slice(-1))
+    const [container = ''] = containersOn(node)
+    expect(dockerOn(node, 'exec', container, 'sh', '-c', 'echo kept >/data/file; cat /www/size')).toBe('9')
+    expect(lab.wroteDown('hush hush')).toBe(false)
+
+    // The next one is deployed without anybody who could type them.
+    repository.commit('next', { ...files, page: 'next' })
+    await deployed()
+    const [next = ''] = containersOn(node)
+    expect(dockerOn(node, 'exec', next, 'sh', '-c', 'cat /data/file /www/size')).toBe('kept\n9')
+  })
+
+  it('a full disk and a node that goes down during the transfer leave a node out; no task goes there', async () => {
+    repository.commit('larger', {
+      Dockerfile:
+        'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\n',
+    })
+    const small = '/var/lib/docker/tmp'
+    labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', small)
+    const wish = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
+    const begun = await lab.run(await repository.wish(wish))
+    await lab.until(begun, ({ detail }) => detail.startsWith('Sending what is missing'), 200_000)
+    labScript('kill', 'node3')
+    try {
+      const done = await lab.until(begun, ({ state }) => state !== 'running', 120_000)
+      expect(done.state, told(done)).toBe('converged')
+      expect(told(done)).toContain(
+        '1 of 3 nodes have it; left out: node2 (its disk is full) and node3 (it cannot be reached)',
+      )
+    } finally {
+      labScript('exec', 'node2', 'umount', small)
+      labScript('start', 'node3')
+    }
+    const where = dockerOn(
+      1,
+      'service',
+      'ps',
+      '-f',
+      'desired-state=running',
+      '--format',
+      '{{.Node}}',
+      'store',
+    )
+    expect(where.split('\n')).toEqual(['node1', 'node1', 'node1', 'node1'])
+  })
+
+  it('nodes without the image, as one that joined later, get it with the next version, and tasks', async () => {
+    await vi.waitFor(
+      () => expect(dockerOn(1, 'node', 'ls', '--format', '{{.Status}}')).not.toContain('Down'),
+      {
+        timeout: 60_000,
+        interval: 1000,
+      },
+    )
+    repository.commit('later', { Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\n' })
+    expect(told(await deployed({ replicas: 4 }))).toContain('3 of 3 nodes have it')
+    expect([1, 2, 3].map((node) => containersOn(node).length)).not.toContain(0)
+  })
+
+  it('takes the volumes that are named when it is removed', async () => {
+    const volumes = [1, 2, 3].flatMap((node) =>
+      dockerOn(node, 'volume', 'ls', '-q', '-f', 'name=store_data') === '' ? [] : [node],
+    )
+    const node = dockerOn(1, 'node', 'inspect', '-f', '{{.ID}}', `node${volumes[0]}`)
+    const done = await lab.ended({
+      kind: 'app.remove',
+      app: 'store',
+      volumes: [{ node, name: 'store_data' }],
+    })
+    expect(done.state, told(done)).toBe('converged')
+    expect(dockerOn(volumes[0] ?? 0, 'volume', 'ls', '-q', '-f', 'name=store_data')).toBe('')
+  })
+})

@@ -1,0 +1,146 @@
+// What kind of app a folder holds, and the Dockerfile for it. Pure: it sees the paths, and reads a few small files.
+import { AppError } from '../../../shared/errors.ts'
+import type { AppPlan, AppType, AppWishes } from '../../../shared/model/app.ts'
+import { dataIn } from './types/appData.ts'
+import { deno } from './types/deno.ts'
+import { exampleNames, type AppFolder, type Detect } from './types/detect.ts'
+import { dotnet } from './types/dotnet.ts'
+import { go } from './types/go.ts'
+import { java } from './types/java.ts'
+import { nodejs } from './types/nodejs.ts'
+import { php } from './types/php.ts'
+import { python } from './types/python.ts'
+import { ruby } from './types/ruby.ts'
+import { rust } from './types/rust.ts'
+import { staticSite } from './types/staticSite.ts'
+
+const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
+
+/** The port that a Dockerfile names for the web: of several not that of SSH, DNS, mail or https. */
+function exposedIn(text: string): number | undefined {
+  const values = new Map(
+    [...text.matchAll(/^\s*(?:ARG|ENV)\s+(\w+)[= ]"?(\d+)"?\s*$/gim)].map(([, name, value]) => [name, value]),
+  )
+  const ports = [...text.matchAll(/^\s*EXPOSE\s+(.+)$/gim)]
+    .flatMap(([, rest = '']) => rest.trim().split(/\s+/))
+    .filter((port) => !port.endsWith('/udp'))
+    .map((port) => Number(values.get(/^\$\{?(\w+)/.exec(port)?.[1]) ?? port.replace(/\/tcp$/, '')))
+    .filter((port) => port > 0)
+  return ports.find((port) => ![22, 25, 53, 443].includes(port)) ?? ports[0]
+}
+
+/** Of what the last stage begins from. */
+const usualPort = (text: string): number =>
+  /^FROM\s.*\b(?:nginx|httpd|caddy|apache)\b(?!-unprivileged)/i.test(
+    text.match(/^FROM\s.*$/gim)?.at(-1) ?? '',
+  )
+    ? 80
+    : 8080
+
+const dockerfile: Detect = async ({ read }, wishes) => {
+  const text = await read('Dockerfile')
+  if (text === null) return null
+  const exposed = exposedIn(text)
+  return {
+    title: 'Dockerfile',
+    version: '',
+    port: wishes.port ?? exposed ?? usualPort(text),
+    build: '',
+    start: '',
+    takes: [],
+    dockerfile: text,
+    because: exposed === undefined ? 'Dockerfile' : `Dockerfile with EXPOSE ${exposed}`,
+  }
+}
+
+/** A Dockerfile wins. Node.js is asked late, because repositories of other languages often hold a package.json, too. */
+const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
+  ['dockerfile', dockerfile],
+  ['php', php],
+  ['ruby', ruby],
+  ['go', go],
+  ['java', java],
+  ['dotnet', dotnet],
+  ['rust', rust],
+  ['python', python],
+  ['deno', deno],
+  ['nodejs', nodejs],
+  ['static', staticSite],
+]
+
+/** Errors: `input.invalid` at `type` where the folder is none that is known, or not of the type that is wished for. */
+export async function detectApp(folder: AppFolder, wishes: AppWishes = {}): Promise<AppPlan> {
+  const web = await webProcess(folder)
+  // A file that one type refuses may be a side matter in an app of another. An index.html alone does not show that.
+  const refusals: AppError[] = []
+  for (const [type, detect] of detectors) {
+    if (type === 'static' && refusals.length > 0) break
+    if (wishes.type !== undefined && type !== wishes.type) continue
+    // Those of other languages start what only Heroku has.
+    const isNamed = type === 'nodejs' || type === 'python' || type === 'ruby'
+    const found = await detect(folder, {
+      ...wishes,
+      start: wishes.start || (isNamed ? web : undefined),
+    }).catch((error: unknown) => {
+      if (!(error instanceof AppError)) throw error
+      refusals.push(error)
+      return null
+    })
+    if (found === null) continue
+    const { needs = [], ...plan } = found
+    const data = await dataIn(folder, { type, ...plan })
+    return {
+      type,
+      ...plan,
+      variables: await variablesIn(folder, needs),
+      ...(type === 'nodejs' && folder.workspace !== undefined ? { inWorkspace: true } : {}),
+      ...(data === null ? {} : { data }),
+    }
+  }
+  if (refusals[0] !== undefined) throw refusals[0]
+  const compose = composeNames.find((name) => folder.paths.has(name))
+  if (wishes.type === undefined && compose !== undefined)
+    throw new AppError(
+      'input.invalid',
+      `This folder holds ${compose}: several services, which are a stack.`,
+      {
+        field: 'type',
+        hint: 'Open it as a stack, or name the folder of one app in the repository.',
+        details: { compose },
+      },
+    )
+  throw new AppError(
+    'input.invalid',
+    wishes.type === undefined
+      ? 'This folder holds no app that is recognized: no Dockerfile, no index.html, and no server in Node.js, Deno, Python, Ruby, PHP, Go, Rust, Java or .NET.'
+      : `This folder holds no ${wishes.type} app.`,
+    { field: 'type', hint: 'Name the folder of the app in the repository, or add a Dockerfile.' },
+  )
+}
+
+/** What a Procfile starts for the web. */
+const webProcess = async ({ read }: AppFolder): Promise<string | undefined> =>
+  /^web:\s*(.+?)\s*$/m.exec((await read('Procfile')) ?? '')?.[1]
+
+/** By its name, or as a password in an address. */
+const maybeSecret = (name: string, value: string): boolean =>
+  /secret|passw|pass$|pwd|token|credential|private|salt|(?:^|_)(?:key|dsn|auth)(?:$|_)/i.test(name) ||
+  /:\/\/[^/\s]*:[^/\s]*@/.test(value)
+
+async function variablesIn(
+  { paths, read }: AppFolder,
+  needs: readonly string[],
+): Promise<AppPlan['variables']> {
+  const file = exampleNames.find((name) => paths.has(name))
+  const text = file === undefined ? '' : ((await read(file)) ?? '')
+  const found = new Map(needs.map((name) => [name, '']))
+  for (const [, name = '', rest = ''] of text.matchAll(
+    /^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=[ \t]*(.*?)[ \t]*$/gm,
+  )) {
+    const [, quoted] = /^(?:"([^"]*)"|'([^']*)')/.exec(rest)?.filter((each) => each !== undefined) ?? []
+    const value = quoted ?? rest.replace(/(?:^|[ \t]+)#.*$/, '')
+    // The app gets its port and address from its image.
+    if (!['PORT', 'HOST', 'HOSTNAME'].includes(name)) found.set(name, maybeSecret(name, value) ? '' : value)
+  }
+  return [...found].slice(0, 200).map(([name, value]) => ({ name, value }))
+}

@@ -1,0 +1,125 @@
+// The Traefik that routes domains to services of this swarm, with the options that it runs with.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { isTraefik, settingsIn } from '../../../shared/apps/proxyService.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { execIn } from '../../core/docker/execIn.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { proxyOf, type Proxy } from './proxy.ts'
+import {
+  filesOf,
+  optionsOfArgs,
+  optionsOfFile,
+  optionsOfVariables,
+  type TraefikOptions,
+} from './traefikOptions.ts'
+
+const textList = z
+  .array(z.string())
+  .nullish()
+  .transform((list) => list ?? [])
+const mounted = z.array(z.looseObject({})).nullish()
+const started = z.object({
+  Args: textList,
+  Command: textList,
+  Env: textList,
+  Mounts: mounted,
+  Configs: mounted,
+  Secrets: mounted,
+})
+
+type FindTools = Pick<ActionTools, 'nodeHost'>
+type Around = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
+
+/**
+ * Null where there is no Traefik, or none that looks for services of a swarm.
+ * Errors: `engine.failed` where its options are in a file that cannot be read.
+ */
+export async function findProxy(
+  engine: Engine,
+  state: Around,
+  tools: FindTools,
+  signal: AbortSignal,
+): Promise<Proxy | null> {
+  for (const service of state.services.values()) {
+    if (!isTraefik(service.image)) continue
+    const read = await readService(engine, service.id, signal).catch((error: unknown) => {
+      // It was removed a moment ago.
+      if (error instanceof AppError && error.code === 'engine.notFound') return null
+      throw error
+    })
+    if (read === null) continue
+    const { Spec: spec } = read
+    const container = started.parse(spec.TaskTemplate.ContainerSpec ?? {})
+    const isOurs = settingsIn(service.labels) !== null
+    const options = isOurs
+      ? optionsOfArgs(container.Args)
+      : await optionsOf(service, container, state, tools, signal)
+    const found = proxyOf(options, service.image)
+    if (found === null) continue
+    // Without a network among its options, it reaches what is in one of its own.
+    const own = service.networks.map((id) => state.networks.get(id)).find((each) => each?.ingress === false)
+    return {
+      ...found,
+      network: found.network || (own?.name ?? ''),
+      // Its redirection comes first, and can be turned on and off without a change of the apps.
+      plainEntryPoint: isOurs ? 'web' : null,
+    }
+  }
+  return null
+}
+
+/** A file comes before arguments, and those before variables. */
+async function optionsOf(
+  service: Service,
+  { Args, Command, Env, ...mounts }: z.infer<typeof started>,
+  state: Around,
+  tools: FindTools,
+  signal: AbortSignal,
+): Promise<TraefikOptions> {
+  const args = [...Command, ...Args]
+  const given = optionsOfArgs(args)
+  const variables = optionsOfVariables(Env)
+  const hasMounts = Object.values(mounts).some((each) => (each ?? []).some(isForFile))
+  const hasFile = hasMounts || given.has('configfile') || variables.has('configfile')
+  if (hasFile || (given.size === 0 && variables.size === 0)) {
+    const file = await readFile(service, filesOf(args, Env), state, tools, signal)
+    if (file !== null) return file
+  }
+  return given.size > 0 ? given : variables
+}
+
+/** Neither the socket nor the certificates are a reason to look for a file. */
+const isForFile = (mount: unknown): boolean =>
+  /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))
+
+const script = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
+
+/** From its container: however the file got there. Null where it has none. */
+async function readFile(
+  { id, name }: Service,
+  paths: readonly string[],
+  { tasks, nodes }: Around,
+  { nodeHost }: FindTools,
+  signal: AbortSignal,
+): Promise<TraefikOptions | null> {
+  const task = [...tasks.values()].find(({ serviceId, phase }) => serviceId === id && phase === 'running')
+  const node = nodes.get(task?.nodeId ?? '')
+  try {
+    if (!task?.nodeId || !task.containerId) throw new Error('it does not run')
+    const engine = await (await nodeHost(task.nodeId, signal)).engine(signal)
+    const command = ['/bin/sh', '-c', script, 'sh', ...paths]
+    const said = (await execIn(engine, task.containerId, command, { signal })).stdout.toString('utf8')
+    const end = said.indexOf('\n')
+    return end === -1 ? null : optionsOfFile(said.slice(0, end), said.slice(end + 1))
+  } catch (error) {
+    signal.throwIfAborted()
+    const why = error instanceof Error ? error.message.replace(/\.$/, '') : String(error)
+    throw new AppError('engine.failed', `The settings of ${name} cannot be read: ${why}.`, {
+      hint: `Traefik has them in a file in its container${node === undefined ? '' : ` on ${node.hostname}`}. Connect that node, or leave the domain empty and write the labels for Traefik by hand.`,
+    })
+  }
+}

@@ -1,0 +1,138 @@
+// A new version that does not start: it listens on another port than the one that requests go to, or fails its health check.
+import { afterEach, expect, it, vi } from 'vitest'
+import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { runBeside } from './beside.ts'
+import { followVersion } from './followVersion.ts'
+
+let standIn: EngineStandIn | undefined
+afterEach(async () => {
+  vi.useRealTimers()
+  await standIn?.close()
+})
+
+const at = '2026-12-01T10:00:00.000Z'
+const version = { image: 'shop@sha256:2', commit: 'b09e3d4a7f15', at, subject: '', by: '' }
+const source = { url: 'https://git.example/shop', ref: '', path: '' }
+const live = {
+  Name: 'shop',
+  Labels: { 'traefik.enable': 'true', ...recordLabel({ source, type: 'nodejs', port: 8080, versions: [] }) },
+  TaskTemplate: { ContainerSpec: { Image: 'shop@sha256:1' } },
+  Mode: { Replicated: { Replicas: 1 } },
+}
+/** Runs, and is not healthy yet: nothing answers where its check asks. */
+const task = {
+  ID: 't1',
+  ServiceID: 'next',
+  Slot: 1,
+  NodeID: 'n1',
+  DesiredState: 'running',
+  CreatedAt: at,
+  Spec: { ContainerSpec: { Image: version.image } },
+  Status: { Timestamp: at, State: 'starting', ContainerStatus: { ContainerID: 'c1' } },
+}
+/** As the kernel tells that somebody listens on port 80 of all addresses. */
+const listening = '  0: 00000000:0050 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 1'
+
+/** Lets the clock run. */
+async function until(isSo: () => boolean): Promise<void> {
+  while (!isSo()) {
+    await vi.advanceTimersByTimeAsync(250)
+    // The engine's answers travel through a real socket.
+    await new Promise(setImmediate)
+  }
+}
+
+it('is removed, and the error names both ports', async () => {
+  let created: unknown = null
+  const own = await standInEngine(({ method, path, body }) => {
+    if (path === '/services/shop') return { body: { ID: 'live', Version: { Index: 1 }, Spec: live } }
+    if (path === '/services/create') {
+      created = body
+      return { body: { ID: 'next' } }
+    }
+    if (path === '/services/next' && method === 'DELETE') return { body: {} }
+    if (path === '/services/next') return { body: { ID: 'next', Version: { Index: 1 }, Spec: created } }
+    if (path === '/tasks') return { body: [task] }
+    return path === '/containers/c1/json' ? { body: { State: { Pid: 7 } } } : undefined
+  })
+  standIn = own
+  const around: StepTools = {
+    engine: async () => own.engine,
+    state: () => emptyClusterState({ state: 'idle' }),
+  }
+  const host = fakeHost({ engine: own.engine, run: () => ({ stdout: listening }) })
+  const wish = {
+    app: 'shop',
+    version,
+    wanted: () => live,
+    registryAuth: undefined,
+    check: { port: 8080, healthCheck: undefined },
+  }
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
+  const steps = runBeside(
+    around,
+    toolsWith({ nodeHost: async () => host }),
+    wish,
+    new AbortController().signal,
+  )
+  const hasEnded = new AbortController()
+  const starting = (async () => {
+    let next = await steps.next()
+    while (next.done !== true) next = await steps.next()
+    return next.value
+  })().finally(() => hasEnded.abort())
+  await until(() => hasEnded.signal.aborted)
+  expect(await starting).toMatchObject({
+    state: 'failed',
+    finding: { instead: 80 },
+    error: {
+      message: 'Nothing listens on port 8080; the container listens on 80.',
+      hint: 'Set its port to 80.',
+    },
+  })
+  expect(own.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })
+})
+
+it('tells while it starts that its health check fails, from the second time on', async () => {
+  const failed = { ExitCode: 1, Output: '404' }
+  let log = [failed]
+  const own = await standInEngine(({ path }) => {
+    if (path === '/services/next') return { body: { ID: 'next', Version: { Index: 1 }, Spec: live } }
+    if (path === '/tasks') return { body: [task] }
+    return path === '/containers/c1/json'
+      ? { body: { State: { Pid: 7, Health: { Status: 'starting', Log: log } } } }
+      : undefined
+  })
+  standIn = own
+  const host = fakeHost({ engine: own.engine, run: () => ({ stdout: listening }) })
+  const ending = new AbortController()
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
+  const glimpses = followVersion(
+    {
+      service: { id: 'next', name: 'shop' },
+      image: version.image,
+      check: { port: 80, healthCheck: '/healthz' },
+      isNew: true,
+    },
+    { engine: async () => own.engine, state: () => emptyClusterState({ state: 'idle' }) },
+    toolsWith({ nodeHost: async () => host }),
+    ending.signal,
+  )
+  let detail = ''
+  const following = (async () => {
+    for await (const glimpse of glimpses) ({ detail } = glimpse)
+  })()
+  const looks = () => own.requests.filter(({ path }) => path === '/containers/c1/json').length
+  await until(() => looks() > 3)
+  expect(detail).toBe('0 of 1 run')
+  log = [failed, failed]
+  await until(() => detail !== '0 of 1 run')
+  expect(detail).toBe('0 of 1 run. GET /healthz on port 80 gets no good answer yet')
+  ending.abort()
+  await following
+})

@@ -1,0 +1,185 @@
+// Apps from Git: what is known of their commits and builds, and what is done for them while nobody looks.
+import { buildDemoVersion, demoApps, keepRepository } from '../../../demo/apps.ts'
+import { isAutomatic, previewSettingsIn } from '../../../shared/apps/appPreviews.ts'
+import { appsOf, isApp, nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
+import type { ActionTools, RunAction } from '../../core/actions/accepted.ts'
+import type { BuildContext } from '../images/buildContext.ts'
+import type { Held } from '../images/held.ts'
+import type { Core } from '../../core/core.ts'
+import { newestCommit, newestCommits, type GitDeps } from '../../core/git/cloneGit.ts'
+import { appBook, type AppBook } from '../../core/store/appBook.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import { buildVersion } from './buildVersion.ts'
+import { keptBuildSecrets, type BuildSecrets } from './buildSecrets.ts'
+import { checkSite } from './checkSite.ts'
+import { deployNewest } from './deployNewest.ts'
+import { errorLines } from './errorLines.ts'
+import { appsHandlers } from './handlers.ts'
+import { openPreviews } from './previews/open.ts'
+import { registryLogin } from './registry/useRegistry.ts'
+import { saveDockerfile } from './saveDockerfile.ts'
+import { CertificateWatch } from './tendCertificates.ts'
+import { tendImages } from './tendImages.ts'
+import { inTurns, tendVersions } from './tendVersions.ts'
+import { CommitWatch, type CommitWatchParts, type WatchedApp } from './watchCommits.ts'
+import { openWebhooks } from './webhooks/open.ts'
+
+declare module '../../core/actions/accepted.ts' {
+  interface ActionTools {
+    readonly appBook: Pick<AppBook, 'addBuild' | 'builds' | 'commits' | 'forget'>
+    readonly buildSecrets: BuildSecrets
+    /** Makes the image of a commit and brings it to the nodes. */
+    readonly buildVersion: typeof buildVersion
+    /** Commits a Dockerfile on the branch of an app's repository and pushes it. Errors: `git.*`, `input.invalid`. */
+    saveDockerfile(
+      file: { readonly source: AppSource; readonly commit: string; readonly text: string },
+      signal: AbortSignal,
+    ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
+  }
+}
+
+interface Parts {
+  readonly git: GitDeps
+  /** Of the registries outside of swarms. */
+  readonly logins: ActionTools['logins']
+  readonly contexts: Held<BuildContext>
+  readonly run: RunAction
+  readonly followed: CommitWatchParts['followed']
+  /** Whether an operation on a service of this name is under way. */
+  readonly isChanging: (connectionId: string, name: string) => boolean
+  readonly previewTools: (connection: ActionTools['connection']) => ActionTools
+}
+
+/** For one question to a cluster in the background; milliseconds. */
+const patienceMs = 60_000
+
+/** Snapshots are immutable, so their labels are parsed once. */
+const unattendedCounts = new WeakMap<ReadonlyMap<string, Service>, number>()
+
+const isUnattended = ({ labels }: Service): boolean =>
+  isApp(labels)
+    ? recordIn(labels)?.autoDeploy === true || isAutomatic(previewSettingsIn(labels))
+    : nextIn(labels) !== null
+
+export function openApps(
+  core: Core,
+  { git, logins, contexts, run: runAction, followed, isChanging, previewTools }: Parts,
+) {
+  const { deps, store, clusters, nodeLinks, self } = core
+  const { log } = deps
+  const book = appBook(store.database)
+  const run = (...of: [connectionId: string, wish: Parameters<RunAction>[1]]) => runAction(...of, self)
+  const connected = (): WatchedApp[] =>
+    clusters.all().flatMap(({ id, readOnly }) => {
+      const state = clusters.picture(id)
+      if (!state?.synced || state.link.state !== 'connected') return []
+      return appsOf(state.services.values(), state.nodes.values()).flatMap((app) => {
+        const service = state.services.get(app.serviceId)
+        if (service === undefined) return []
+        const beside = state.services.get(app.next?.serviceId ?? '')
+        if (beside !== undefined && clusters.completePicture(id) === null) return []
+        const tasksOf = (id: string) => [...state.tasks.values()].filter(({ serviceId }) => serviceId === id)
+        const next = beside === undefined ? undefined : { health: beside.health, tasks: tasksOf(beside.id) }
+        return [{ connectionId: id, app, service, next, readOnly, isChanging: isChanging(id, app.name) }]
+      })
+    })
+  const previews = openPreviews(core, { git, contexts, book, run, isChanging })
+  const webhooks = openWebhooks(core, { followed: () => watch.repositories(), onPush: () => watch.hurry() })
+  const watch: CommitWatch = new CommitWatch({
+    book,
+    // The demo's repositories are made up.
+    apps: () => connected().filter(({ connectionId }) => !clusters.connection(connectionId).demo),
+    newest: ({ source }, signal) => newestCommit(source, git, signal),
+    recent: ({ source }, signal) => newestCommits(source, git, signal),
+    deploy: (connectionId, app, signal) =>
+      deployNewest(app, { git, contexts, run: (wish) => run(connectionId, wish) }, signal),
+    followed: () => [...previews.followed(), ...followed()],
+    pushedAt: webhooks.pushedAt,
+    log,
+  })
+  const real = appsHandlers({ clusters, nodeLinks, contexts, git, book, watch, secrets: store.secrets })
+  const demo = demoApps(real.list, (id) =>
+    [...(clusters.picture(id)?.nodes.values() ?? [])].map(({ address }) => address),
+  )
+  const of = ({ connectionId }: { readonly connectionId: string }) =>
+    clusters.connection(connectionId).demo ? demo : real
+  return {
+    book,
+    receiveWebhook: webhooks.receive,
+    /** Apps that deploy new commits or previews automatically, and canaries that are being watched. */
+    countUnattended: (connectionId: string): number => {
+      const services = clusters.picture(connectionId)?.services
+      if (services === undefined || clusters.connection(connectionId).readOnly) return 0
+      const count = unattendedCounts.get(services) ?? [...services.values()].filter(isUnattended).length
+      unattendedCounts.set(services, count)
+      return count
+    },
+    tools: ({ id, name }: ActionTools['connection']) => ({
+      ...previews.tools(id),
+      buildVersion: clusters.connection(id).demo ? buildDemoVersion : buildVersion,
+      appBook: book,
+      logins: (image: string) =>
+        isInSwarmRegistry(image)
+          ? registryLogin(previewTools({ id, name }), AbortSignal.timeout(2 * patienceMs))
+          : logins(image),
+      buildSecrets: keptBuildSecrets(store.secrets, id),
+      saveDockerfile: clusters.connection(id).demo
+        ? keepRepository
+        : (...[file, signal]: Parameters<ActionTools['saveDockerfile']>) => saveDockerfile(file, git, signal),
+    }),
+    handlers: {
+      previews: previews.handlers,
+      webhooks: webhooks.handlers,
+      apps: {
+        ...real,
+        commits: (ask, context) => of(ask).commits(ask, context),
+        lookUp: (ask, context) => of(ask).lookUp(ask, context),
+        offers: (ask, context) => of(ask).offers(ask, context),
+        builds: (ask, context) => of(ask).builds(ask, context),
+        buildLog: (ask, context) => of(ask).buildLog(ask, context),
+        ask: (ask, context) => of(ask).ask(ask, context),
+        dns: (ask, context) => of(ask).dns(ask, context),
+      } satisfies Handlers['apps'],
+    },
+    background: (lease: Lease) => {
+      const isOurs = (): boolean => lease.held
+      const certificates = new CertificateWatch({
+        visit: async (id, app, domain) => {
+          const engine = (signal: AbortSignal) => clusters.engine(id, signal)
+          const host = (node: string, signal: AbortSignal) => nodeLinks.hostUnlessRefused(id, node, signal)
+          const limit = AbortSignal.timeout(patienceMs)
+          return checkSite(app, domain, await clusters.get(id).feed.synced(limit), { engine, host }, limit)
+        },
+        run,
+      })
+      const withApps = () => {
+        const ids = new Set(connected().map(({ connectionId }) => connectionId))
+        return [...ids].map((id) => clusters.connection(id)).filter(({ demo }) => !demo)
+      }
+      const stops = [
+        watch.start(isOurs),
+        inTurns({ isOurs, log, every: 60_000, all: connected }, (app) => certificates.tend(app)),
+        inTurns({ isOurs, log, every: 3 * 60_000, all: withApps }, (connection, signal) => {
+          const engine = (until: AbortSignal) => clusters.engine(connection.id, until)
+          const { readOnly } = connection
+          return tendImages({ readOnly, tools: previewTools(connection), engine }, log, signal)
+        }),
+        tendVersions(
+          {
+            apps: connected,
+            errors: (id, service) =>
+              errorLines((signal) => clusters.engine(id, signal), service, AbortSignal.timeout(patienceMs)),
+            run,
+            log,
+          },
+          isOurs,
+        ),
+      ]
+      return () => stops.forEach((stop) => stop())
+    },
+  }
+}

@@ -1,0 +1,166 @@
+// What a new app would do, told before anything is built.
+import { afterEach, expect, test } from 'vitest'
+import { action } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { proxySettings } from '../../../shared/model/proxy.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { proxyLabels } from '../../../shared/apps/proxyService.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { engineAt, standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { contextOfFiles } from '../images/buildContext.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/sceneFixture.ts'
+import { withUnread } from './buildVersion.ts'
+import { withStage } from './planDeploy.ts'
+import { previewDeploy } from './previewDeploy.ts'
+
+const wish = (part: Readonly<Record<string, unknown>>) => {
+  const read = action.parse({
+    kind: 'app.deploy',
+    app: 'returns',
+    source: { url: 'https://git.lab/returns.git', ref: 'main' },
+    context: 'held',
+    commit: 'a'.repeat(40),
+    type: 'nodejs',
+    dockerfile: 'FROM node\n',
+    port: 3000,
+    autoDeploy: true,
+    env: { GREETING: 'hello' },
+    address: { domains: ['returns.lab'] },
+    ...part,
+  })
+  if (read.kind !== 'app.deploy') throw new Error('another action was read')
+  return read
+}
+function preview(
+  part: Readonly<Record<string, unknown>> = {},
+  engine = engineAt('/nowhere'),
+  services: Service[] = [],
+  unreached: string[] = [],
+) {
+  const state = {
+    ...emptyClusterState({ state: 'idle' }),
+    nodes: byId([manager('node1'), nodeOf('node2')]),
+    services: byId(services),
+  }
+  const tools = toolsWith({
+    picture: async () => state,
+    context: () => contextOfFiles([{ path: 'server.js', text: '', encoding: 'utf8' }]),
+    logins: async () => null,
+    unreached: () => new Set(unreached),
+  })
+  return previewDeploy(engine, wish(part), tools, new AbortController().signal)
+}
+
+let stand: EngineStandIn | undefined
+afterEach(() => stand?.close())
+
+test('a domain needs a Traefik, which comes first where its settings are given', async () => {
+  await expect(preview()).rejects.toThrow('Nothing routes returns.lab')
+  const { consequences, commands } = await preview({
+    proxy: { node: 'node1', email: 'ops@lab.example' },
+    saveDockerfile: true,
+  })
+  expect(consequences.map(({ text }) => text)).toEqual([
+    'The Dockerfile is committed on main.',
+    'Traefik starts on node1 and takes ports 80 and 443.',
+    expect.stringContaining('builds the image from 2 files'),
+    '2 nodes get the image through SSH.',
+    'returns starts 2 tasks.',
+    'Traefik routes returns.lab to it.',
+    'New commits on main follow.',
+  ])
+  const create = commands?.at(-1)
+  expect(create).toMatch(/^docker service create --name returns .*--network traefik /)
+  expect(create).toContain('Host(`returns.lab`)')
+  expect(create).not.toContain('hello')
+})
+
+test('says what the build reads and which stage runs; a failure does, too', async () => {
+  const dockerfile = 'FROM x AS production\nARG GREETING\nFROM production AS dev\n'
+  const { consequences, commands } = await preview({
+    type: 'dockerfile',
+    dockerfile,
+    address: { domains: [] },
+  })
+  expect(consequences).toContainEqual(expect.objectContaining({ text: 'The build reads GREETING.' }))
+  expect(consequences[0]?.detail).toContain('The stage production')
+  expect(commands?.[1]).toContain('--target production --build-arg GREETING')
+  const plan = { action: { ...wish({}), type: 'dockerfile', dockerfile }, target: '' } as const
+  expect(withStage(new AppError('engine.failed', 'Nothing listens on port 80.'), plan)).toMatchObject({
+    message: 'Nothing listens on port 80. The stage dev of the Dockerfile runs.',
+    hint: expect.stringContaining('(production)'),
+  })
+})
+
+test('a port that is chosen is refused where another service has it, before anything is built', async () => {
+  const part = { address: { domains: [] }, publishedPort: 8080 }
+  const { consequences, commands } = await preview(part)
+  expect(consequences.map(({ text }) => text)).toContain('Every node answers for it on port 8080.')
+  expect(commands?.at(-1)).toContain('--publish 8080:3000')
+  const ports: Service['ports'] = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }]
+  await expect(preview(part, undefined, [serviceOf('web', { ports })])).rejects.toMatchObject({
+    field: 'publishedPort',
+    message: 'Port 8080/tcp is published by web already.',
+  })
+})
+
+test('a build that fails for want of a variable says how it gets it', () => {
+  const failure = new AppError('build.failed', 'Step 5/6 failed: Invalid environment variables.', {
+    hint: 'Its last output: DATABASE_URL: Required',
+  })
+  expect(withUnread(failure, ['HOST', 'DATABASE_URL'])).toMatchObject({
+    hint: expect.stringMatching(/^The build is not given DATABASE_URL\..*“ARG DATABASE_URL”/),
+  })
+  expect(withUnread(failure, ['API_URL'])).toBe(failure)
+})
+
+test('only nodes that can be reached get the image', async () => {
+  const { consequences } = await preview({ address: { domains: [] } }, undefined, [], ['id-node2'])
+  expect(consequences.map(({ text }) => text)).toEqual(
+    expect.arrayContaining(['1 node has the image.', 'No task starts on node2.']),
+  )
+})
+
+test('where nothing else is said, a new app gets a domain beneath that of Traefik', async () => {
+  const settings = { node: 'node1', email: 'ops@lab.example', domain: 'apps.lab' }
+  const labels = proxyLabels(proxySettings.parse(settings))
+  const traefik = serviceOf('traefik', { image: 'traefik:v3.7.9', labels })
+  const ContainerSpec = { Image: traefik.image, Args: ['--providers.swarm.network=traefik'] }
+  const body = {
+    ID: traefik.id,
+    Version: { Index: 1 },
+    Spec: { Name: 'traefik', Mode: {}, TaskTemplate: { ContainerSpec } },
+  }
+  stand = await standInEngine(({ path }) => (path === `/services/${traefik.id}` ? { body } : undefined))
+  const told = async (part: object) =>
+    (await preview({ address: undefined, ...part }, stand?.engine, [traefik])).consequences.map(
+      ({ text }) => text,
+    )
+  expect(await told({})).toContain('Traefik routes returns.apps.lab to it.')
+  expect(await told({ domain: '' })).toContain('Every node answers for it on a published port.')
+})
+
+test('an app joins overlay networks of the swarm, and no others', async () => {
+  const swarm = { Scope: 'swarm', Driver: 'overlay' }
+  const body = [
+    { Id: 'n1', Name: 'shop_backend', ...swarm },
+    { Id: 'n2', Name: 'ingress', Ingress: true, ...swarm },
+    { Id: 'n3', Name: 'bridge', Scope: 'local', Driver: 'bridge' },
+  ]
+  stand = await standInEngine(({ path }) => (path === '/networks' ? { body } : undefined))
+  const { engine } = stand
+  const on = (...networks: string[]) => preview({ address: { domains: [] }, networks }, engine)
+  const { consequences, commands } = await on('shop_backend')
+  expect(consequences.map(({ text }) => text)).toContain('returns joins shop_backend.')
+  expect(commands?.at(-1)).toContain('--network shop_backend')
+  for (const [name, why] of [
+    ['gone', 'There is no network gone in this swarm.'],
+    ['ingress', 'ingress only carries published ports'],
+    ['bridge', 'bridge is a network of a single machine.'],
+  ] as const)
+    await expect(on('shop_backend', name)).rejects.toMatchObject({
+      field: 'networks',
+      message: expect.stringContaining(why),
+    })
+})

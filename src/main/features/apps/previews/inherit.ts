@@ -1,0 +1,194 @@
+// What a preview gets of its app, and what the two have in common. Pure.
+import { z } from 'zod'
+import { loginKey, networkOfProxy, routerOf } from '../../../../shared/apps/appAddress.ts'
+import {
+  dataVariables,
+  markLabel,
+  sharedVariables,
+  type PreviewNames,
+} from '../../../../shared/apps/appPreviews.ts'
+import { recordIn } from '../../../../shared/apps/appRecord.ts'
+import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/appPreview.ts'
+import type { Consequence } from '../../../../shared/model/operation.ts'
+import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
+import { consequence, listed } from '../../../core/actions/consequence.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { labelsOf, variablesOf } from '../appSpec.ts'
+import { withoutRoute } from '../proxy.ts'
+
+/** Named as `app.deploy` names it. */
+export interface Environment {
+  readonly env: Record<string, string>
+  /** Names of the variables that lead to a database. */
+  readonly data: readonly string[]
+  readonly secrets: string[]
+  readonly networks: string[]
+  readonly volumes: Array<{ readonly name: string; readonly path: string }>
+  readonly memoryLimit: number
+  readonly before: string
+}
+
+const list = <Item extends z.ZodType>(item: Item) => z.array(item).catch([])
+const template = z.object({
+  ContainerSpec: z.object({
+    Secrets: list(z.object({ SecretName: z.string() })),
+    Mounts: list(
+      z.object({ Type: z.string().catch('volume'), Source: z.string().catch(''), Target: z.string() }),
+    ),
+  }),
+  Networks: list(z.object({ Target: z.string() })),
+  Resources: z
+    .object({ Limits: z.object({ MemoryBytes: z.number() }) })
+    .nullable()
+    .catch(null),
+})
+
+export function environmentOf(
+  spec: RawSpec,
+  { networks, services }: Pick<ClusterState, 'networks' | 'services'>,
+): Environment {
+  const { ContainerSpec: container, Networks, Resources } = template.parse(spec.TaskTemplate)
+  const labels = labelsOf(spec)
+  const record = recordIn(labels)
+  const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
+  // Each app gets its own.
+  const isGiven = ([name, value]: [string, string]): boolean =>
+    name !== 'PORT' || value !== String(record?.port)
+  const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isGiven))
+  return {
+    env,
+    data: dataVariables(spec.Name, env, services.values()),
+    secrets: container.Secrets.map(({ SecretName }) => SecretName),
+    networks: Networks.map(({ Target }) => names.get(Target) ?? Target).filter(
+      (name) => name !== networkOfProxy(labels),
+    ),
+    volumes: container.Mounts.flatMap(({ Type, Source: name, Target: path }) =>
+      Type === 'volume' && name !== '' ? [{ name, path }] : [],
+    ),
+    memoryLimit: Resources?.Limits.MemoryBytes ?? 0,
+    before: record?.before ?? '',
+  }
+}
+
+export function inherited(
+  app: Environment,
+  settings: PreviewSettings,
+  { name, domain, branch, isFork }: PreviewNames & Pick<PreviewMark, 'branch' | 'isFork'>,
+): Environment {
+  const shared = new Set(isFork ? [] : sharedVariables(settings))
+  const own: Readonly<Record<string, string>> = { name, domain, branch }
+  const filled = (value: string): string =>
+    value.replaceAll(/\{(name|domain|branch)\}/g, (_, word: string) => own[word] ?? '')
+  return {
+    env: Object.fromEntries([
+      ...Object.entries(app.env).filter(([variable]) => shared.has(variable)),
+      ...Object.entries(settings.env).map(([variable, value]): [string, string] => [variable, filled(value)]),
+    ]),
+    data: [],
+    secrets: isFork ? [] : settings.secrets,
+    networks: isFork ? [] : settings.networks,
+    volumes: volumesFor(
+      name,
+      app.volumes.map(({ path }) => path),
+    ),
+    memoryLimit: app.memoryLimit,
+    before: settings.before,
+  }
+}
+
+/** The labels that a preview's service begins with: its mark, and what guards the address of its app. @param labels of the app */
+export function inheritedLabels(
+  name: string,
+  mark: PreviewMark,
+  labels: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const login = labels[loginKey(mark.of)]
+  const { others } = withoutRoute(mark.of, labels)
+  return {
+    ...markLabel(mark),
+    ...(login === undefined ? {} : { [loginKey(name)]: login }),
+    ...(others.length === 0 ? {} : { [`${routerOf(name)}.middlewares`]: others.join(',') }),
+  }
+}
+
+/** @param buildSecrets names of the app's that the preview's builds read */
+export function sharesOf(app: Environment, preview: Environment, buildSecrets: string[]): PreviewShares {
+  const both = (ours: readonly string[], theirs: readonly string[]) =>
+    ours.filter((each) => theirs.includes(each))
+  const only = (ours: readonly string[], theirs: readonly string[]) =>
+    ours.filter((each) => !theirs.includes(each))
+  const volumesOf = ({ volumes }: Environment): string[] => volumes.map(({ name }) => name)
+  const names = Object.keys(preview.env)
+  const variables = names.filter((name) => preview.env[name] === app.env[name])
+  return {
+    variables,
+    dataVariables: both(variables, app.data),
+    ownVariables: only(names, variables),
+    secrets: both(preview.secrets, app.secrets),
+    buildSecrets,
+    networks: both(preview.networks, app.networks),
+    volumes: both(volumesOf(preview), volumesOf(app)),
+    before: preview.before === app.before ? app.before : '',
+    lacks: {
+      variables: only(Object.keys(app.env), names),
+      secrets: only(app.secrets, preview.secrets),
+      networks: only(app.networks, preview.networks),
+      before: preview.before === app.before ? '' : app.before,
+    },
+  }
+}
+
+/** Every name is told: what is left out here would be the surprise. */
+export function sharesInWords(app: string, shares: PreviewShares, preview: Environment): Consequence[] {
+  const all = (names: readonly string[]): string => listed(names, Infinity)
+  const named = (kind: string, names: readonly string[]): string[] =>
+    names.length === 0 ? [] : [`the ${kind}${names.length === 1 ? '' : 's'} ${all(names)}`]
+  const say = (tone: Consequence['tone'], begin: string, parts: readonly string[], detail = '') =>
+    parts.length === 0 ? [] : [consequence(tone, `${begin} ${parts.join('; ')}.`, detail)]
+  const { lacks, dataVariables: data } = shares
+  const plain = shares.variables.filter((name) => !data.includes(name))
+  const reaching = [...named('secret', shares.secrets), ...named('network', shares.networks)]
+  const shared = [
+    ...say('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
+    ...say('warn', 'Shares', reaching, `A preview reaches what ${app} reaches with them.`),
+    ...say('ok', 'Shares', [...named('variable', plain), ...named('build secret', shares.buildSecrets)]),
+  ]
+  return [
+    ...(shared.length === 0
+      ? [
+          consequence(
+            'ok',
+            `Shares no variable, secret or network with ${app}.`,
+            'Behind Traefik, both are on its network.',
+          ),
+        ]
+      : shared),
+    ...say('ok', 'Has its own value for', shares.ownVariables.length === 0 ? [] : [all(shares.ownVariables)]),
+    ...say(
+      'idle',
+      'Does not get',
+      [
+        ...named('variable', lacks.variables),
+        ...named('secret', lacks.secrets),
+        ...named('network', lacks.networks),
+        ...named('command', lacks.before === '' ? [] : [`“${lacks.before}”`]),
+      ],
+      'Previews get only what you choose in their settings.',
+    ),
+    ...(preview.before === ''
+      ? []
+      : [
+          consequence(
+            data.length + reaching.length > 0 ? 'warn' : 'busy',
+            `“${preview.before}” runs before each version.`,
+            shares.before === '' ? '' : `It is the command of ${app}, run with the code of the branch.`,
+          ),
+        ]),
+    ...say(
+      'ok',
+      'Gets an empty volume of its own at',
+      preview.volumes.length === 0 ? [] : [all(preview.volumes.map(({ path }) => path))],
+    ),
+  ]
+}

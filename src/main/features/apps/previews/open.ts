@@ -1,0 +1,99 @@
+// Previews of apps: what their actions use, what their pages ask for, and the repositories that are watched for them.
+import { demoCommit, demoRepositories } from '../../../../demo/previews.ts'
+import { markIn } from '../../../../shared/apps/appPreviews.ts'
+import type { Action } from '../../../../shared/actions/index.ts'
+import type { Handlers } from '../../../../shared/contract/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { isLive } from '../../../../shared/model/connection.ts'
+import { contextOfFiles, type BuildContext } from '../../images/buildContext.ts'
+import type { Held } from '../../images/held.ts'
+import type { Core } from '../../../core/core.ts'
+import { readService } from '../../../core/state/read/rawService.ts'
+import type { GitDeps } from '../../../core/git/cloneGit.ts'
+import type { AppBook } from '../../../core/store/appBook.ts'
+import { labelsOf } from '../appSpec.ts'
+import { planOf } from '../lookAtSource.ts'
+import { environmentOf, sharesOf } from './inherit.ts'
+import { previewedApp } from './makePreview.ts'
+import { repositories, type Repositories } from './repositories.ts'
+import { PreviewTending } from './tendPreviews.ts'
+
+declare module '../../../core/actions/accepted.ts' {
+  interface ActionTools {
+    readonly repositories: Repositories
+    /** Holds files for a build. @returns what `context` finds them by */
+    keepContext(context: BuildContext): string
+    /** Whether an operation on a service of this name is under way in this program. */
+    isChanging(name: string): boolean
+  }
+}
+
+interface Parts {
+  readonly git: GitDeps
+  readonly contexts: Held<BuildContext>
+  readonly book: AppBook
+  readonly run: (connectionId: string, wish: Action) => Promise<unknown>
+  readonly isChanging: (connectionId: string, name: string) => boolean
+}
+
+const madeUp: Repositories = {
+  ...demoRepositories,
+  look: async ({ ref }, wishes) => {
+    const { files, ...commit } = demoCommit(ref)
+    const context = contextOfFiles(files)
+    return { ...commit, context, plan: await planOf(context, wishes) }
+  },
+}
+
+export function openPreviews({ clusters }: Core, { git, contexts, book, run, isChanging }: Parts) {
+  const real = repositories(git)
+  const tending = new PreviewTending(book)
+  const tools = (id: string) => ({
+    repositories: clusters.connection(id).demo ? madeUp : real,
+    keepContext: (context: BuildContext) => contexts.keep(context),
+    isChanging: (name: string) => isChanging(id, name),
+  })
+  const handlers: Handlers['previews'] = {
+    offers: async ({ connectionId, app }, { signal }) => {
+      const { record } = await previewedApp(await clusters.engine(connectionId, signal), app, signal)
+      const { url, ref } = record.source
+      const asked = tools(connectionId).repositories
+      const [{ head, commits }, requests] = await Promise.all([
+        asked.branches(url, signal),
+        asked.pullRequests(url, 0, signal).then(
+          (open) => ({ pullRequests: [...open], problem: null }),
+          (error: unknown) => {
+            if (!(error instanceof AppError)) throw error
+            return { pullRequests: [], problem: `${error.message} ${error.hint}` }
+          },
+        ),
+      ])
+      return { branches: [...commits.keys()].filter((branch) => branch !== (ref || head)), ...requests }
+    },
+    report: async ({ connectionId, app }) => tending.report(connectionId, app),
+    shares: async ({ connectionId, app }, { signal }) => {
+      const engine = await clusters.engine(connectionId, signal)
+      const { Spec: own } = await readService(engine, app, signal)
+      const mark = markIn(labelsOf(own))
+      if (mark === null) throw new AppError('engine.notFound', `${app} is no preview.`)
+      const { spec, record } = await previewedApp(engine, mark.of, signal)
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      const buildSecrets = mark.isFork ? [] : record.buildSecrets
+      return sharesOf(environmentOf(spec, state), environmentOf(own, state), buildSecrets)
+    },
+  }
+  return {
+    tools,
+    handlers,
+    followed: () =>
+      clusters.all().flatMap(({ id, readOnly }) => {
+        if (readOnly || !isLive(clusters.picture(id))) return []
+        const services = () => {
+          const state = clusters.picture(id)
+          // Without a picture, every app would seem to be gone.
+          return isLive(state) ? [...state.services.values()] : []
+        }
+        return tending.followed({ id, services, ...tools(id), run: (wish) => run(id, wish) })
+      }),
+  }
+}

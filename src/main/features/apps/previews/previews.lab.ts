@@ -1,0 +1,241 @@
+// Previews on the lab: they come, answer, follow commits that a webhook tells of, and go. With GITEA_PATH, a real Gitea has the
+// repository, its pull requests and forks, and sends the webhooks.
+import { createHmac } from 'node:crypto'
+import { basename } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import type { ActionInput } from '../../../../shared/actions/index.ts'
+import type { WebHost } from '../../../server/webHost.ts'
+import { startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import { keychain } from '../../../../testing/appFixture.ts'
+import { hasLab, tryOn } from '../../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../../testing/lab/labRepository.ts'
+import { startGitea, type Gitea } from '../../../../testing/apps/giteaFixture.ts'
+
+const giteaPath = process.env['GITEA_PATH'] ?? ''
+const nodes = [1, 2, 3]
+
+describe.skipIf(!hasLab)('previews, on the lab', { timeout: 600_000 }, () => {
+  let lab: LabApp
+  let host: WebHost
+  let hook = { url: '', secret: '' }
+  beforeAll(async () => {
+    lab = await labApp(nodes, true, { secrets: keychain })
+    host = await startTestHost(lab.app.handlers, { receiveWebhook: lab.app.receiveWebhook })
+    for (const name of services()) tryOn(1, 'docker', 'service', 'rm', name)
+    const { secret } = await lab.app.handlers.webhooks.renew(on(), lab.context)
+    hook = { secret, url: new URL((await webhook()).path, host.address).href }
+  })
+  afterAll(async () => {
+    await host?.close()
+    await lab?.close()
+  })
+
+  const on = () => ({ connectionId: lab.connectionId })
+  const webhook = () => lab.app.handlers.webhooks.get(on(), lab.context)
+  const lines = (text: string): string[] => text.split('\n').filter((line) => line !== '')
+  const services = (): string[] => lines(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}')).sort()
+  const onNodes = (...words: string[]): string => nodes.map((node) => dockerOn(node, ...words)).join('\n')
+  /** What a command prints in each task of a service. */
+  const inTasks = (service: string, command: string): string[] =>
+    nodes.flatMap((node) =>
+      lines(dockerOn(node, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${service}`)).map(
+        (id) => dockerOn(node, 'exec', id, 'sh', '-c', command),
+      ),
+    )
+  const soon = (check: () => unknown) => vi.waitFor(check, { timeout: 240_000, interval: 2000 })
+  const succeeds = async (action: ActionInput): Promise<void> => {
+    const done = await lab.ended(action, 300_000)
+    expect(done.state, told(done)).toBe('converged')
+  }
+  /** Its deploy has ended, and its one task answers with this page. */
+  const answers = (app: string, page: string) =>
+    soon(async () => {
+      const [build] = await lab.app.handlers.apps.builds({ ...on(), app }, lab.context)
+      expect(build).toMatchObject({ subject: page, state: 'deployed' })
+      expect(inTasks(app, 'wget -qO- http://127.0.0.1/page.txt')).toEqual([page])
+    })
+  const leavesNothing = (name: string) =>
+    soon(() => {
+      const left = [
+        ...services(),
+        onNodes('images', '--digests'),
+        onNodes('volume', 'ls'),
+        dockerOn(1, 'node', 'inspect', '-f', '{{.Spec.Labels}}', 'node1', 'node2', 'node3'),
+      ]
+      expect(left.join('\n')).not.toContain(name)
+    })
+
+  describe('of branches', () => {
+    const { folder, git, commit, write, deploy, remove } = labRepository('shop', () => lab)
+    afterAll(remove)
+    const search = 'shop-preview-feature-search'
+    async function tellOfPush(): Promise<void> {
+      const body = JSON.stringify({ repository: { full_name: basename(folder) } })
+      const signature = createHmac('sha256', hook.secret).update(body).digest('hex')
+      const headers = { 'x-github-event': 'push', 'x-hub-signature-256': `sha256=${signature}` }
+      expect((await fetch(hook.url, { method: 'POST', headers, body })).status).toBe(202)
+    }
+    function writeOn(branch: string, page: string): void {
+      git('checkout', '-qB', branch)
+      write(page)
+      git('checkout', '-q', 'main')
+    }
+
+    it('comes for a branch that fits, with a port and a volume of its own and no way to the database', async () => {
+      write('live')
+      const env = { THEME: 'dark', DATABASE_URL: 'postgres://db/shop' }
+      await deploy({ env, volumes: [{ name: 'shop-data', path: '/data' }], before: 'touch /data/migrated' })
+      await succeeds({
+        kind: 'app.previews',
+        app: 'shop',
+        branches: ['feature/*'],
+        shared: ['THEME'],
+        env: { OWN: 'hush-{name}' },
+      })
+      writeOn('feature/search', 'search')
+      await tellOfPush()
+      await answers(search, 'search')
+      expect(inTasks(search, 'echo $THEME,$DATABASE_URL,$OWN,$(ls /data)')).toEqual([`dark,,hush-${search},`])
+      expect(inTasks('shop', 'ls /data')).toEqual(['migrated'])
+      const [app, preview] = await lab.app.handlers.apps.list(on(), lab.context)
+      expect(preview?.url).toMatch(/^http:\/\/[\d.]+:\d+$/)
+      expect(preview?.url).not.toBe(app?.url)
+      expect(await lab.app.handlers.previews.shares({ ...on(), app: search }, lab.context)).toMatchObject({
+        variables: ['THEME'],
+        volumes: [],
+        lacks: { variables: ['DATABASE_URL'] },
+      })
+      expect([lab.wroteDown('hush-'), lab.wroteDown(hook.secret)]).toEqual([false, false])
+    })
+
+    it('follows a commit that a signed webhook tells of, and its app is looked up, too', async () => {
+      writeOn('feature/search', 'better search')
+      const before = new Date().toISOString()
+      await tellOfPush()
+      expect((await webhook()).last).toMatchObject({
+        state: 'accepted',
+        result: expect.stringContaining(search),
+      })
+      await answers(search, 'better search')
+      // Without a webhook, an app that does not deploy by itself is looked up every ten minutes.
+      const commits = await lab.app.handlers.apps.commits(on(), lab.context)
+      expect(commits.filter(({ app, readAt }) => app === 'shop' && (readAt ?? '') >= before)).toHaveLength(1)
+      expect(inTasks('shop', 'cat /www/page.txt')).toEqual(['live'])
+    })
+
+    it('goes with its branch, and takes its images and its volume along', async () => {
+      expect(onNodes('volume', 'ls')).toContain(`${search}-data`)
+      expect(onNodes('images')).toContain(search)
+      git('branch', '-D', 'feature/search')
+      await tellOfPush()
+      await leavesNothing(search)
+      expect(inTasks('shop', 'ls /data')).toEqual(['migrated'])
+    })
+
+    it('is made by hand for any branch, and goes with its app', async () => {
+      writeOn('try', 'try')
+      await succeeds({ kind: 'app.preview', app: 'shop', branch: 'try' })
+      await answers('shop-preview-try', 'try')
+      await succeeds({ kind: 'app.remove', app: 'shop' })
+      await leavesNothing('shop-preview-try')
+      expect(onNodes('volume', 'ls')).toContain('shop-data')
+      for (const node of nodes) tryOn(node, 'docker', 'volume', 'rm', 'shop-data')
+    })
+
+    it('shares the webhook with a stack that follows its branch', async () => {
+      const { stacks, automation } = lab.app.handlers
+      const stack = 'wiki'
+      const update = (tag: string) =>
+        commit(tag, { 'compose.yml': `services:\n  web:\n    image: registry.lab:5000/web:${tag}\n` })
+      update('1.0')
+      const source = await stacks.readGit({ url: folder, ref: '', path: '' }, lab.context)
+      const plan = await stacks.plan(
+        { ...on(), stack, source, prune: true, resolveImage: 'always' },
+        lab.context,
+      )
+      await succeeds({ kind: 'stack.deploy', stack, plan: plan.id })
+      const actions = [{ kind: 'stack.deployNewest', stack } as const]
+      await automation.add(
+        { ...on(), name: 'Follow', on: true, when: { kind: 'commit' }, actions, overlap: 'skip' },
+        lab.context,
+      )
+      update('2.0')
+      await tellOfPush()
+      expect((await webhook()).last?.result).toContain('for stack wiki')
+      await soon(() => expect(inTasks('wiki_web', 'cat /www/index.html').join()).toContain('2.0'))
+      await succeeds({ kind: 'stack.remove', stack })
+    })
+  })
+
+  describe.skipIf(giteaPath === '')('of pull requests in Gitea', () => {
+    const { git, write, deploy, remove } = labRepository('blog', () => lab)
+    let gitea: Gitea
+    beforeAll(async () => {
+      gitea = await startGitea(giteaPath, ['ada', 'eve'])
+    }, 300_000)
+    afterAll(async () => {
+      await gitea?.close()
+      remove()
+    })
+    const repository = '/repos/ada/blog'
+    function push(user: string, branch: string, page: string): void {
+      write(page)
+      git('push', '-q', gitea.addressFor(user, 'blog'), `HEAD:refs/heads/${branch}`)
+    }
+    const open = (user: string, head: string) =>
+      soon(() => gitea.ask(user, 'POST', `${repository}/pulls`, { head, base: 'main', title: head }))
+
+    it('comes when one is opened in a private repository, and follows its commits', async () => {
+      await gitea.ask('ada', 'POST', '/user/repos', { name: 'blog', private: true })
+      await gitea.ask('ada', 'POST', `${repository}/hooks`, {
+        type: 'gitea',
+        active: true,
+        events: ['push', 'delete', 'pull_request'],
+        config: { ...hook, content_type: 'json' },
+      })
+      push('ada', 'main', 'live')
+      const url = `${gitea.origin}/ada/blog.git`
+      await lab.app.handlers.apps.saveLogin({ url, username: 'ada', token: gitea.password }, lab.context)
+      await deploy({ source: { url, ref: '', path: '' }, replicas: 1, env: { THEME: 'dark' } })
+      await succeeds({ kind: 'app.previews', app: 'blog', pullRequests: true })
+      push('ada', 'comments', 'comments')
+      await open('ada', 'comments')
+      await answers('blog-pr-1', 'comments')
+      push('ada', 'comments', 'threads')
+      await answers('blog-pr-1', 'threads')
+      expect((await webhook()).last).toMatchObject({ server: 'Gitea', state: 'accepted' })
+    })
+
+    it('goes when it is closed, though its branch stays; none comes for a fork', async () => {
+      await gitea.ask('ada', 'PUT', `${repository}/collaborators/eve`, { permission: 'read' })
+      await gitea.ask('eve', 'POST', `${repository}/forks`, {})
+      push('eve', 'comments', 'from a fork')
+      await open('eve', 'eve:comments')
+      await gitea.ask('ada', 'PATCH', `${repository}/pulls/1`, { state: 'closed' })
+      await leavesNothing('blog-pr-1')
+      expect(await lab.app.handlers.previews.report({ ...on(), app: 'blog' }, lab.context)).toEqual({
+        problems: [],
+        missing: [],
+      })
+      expect(services()).toEqual(['blog'])
+    })
+
+    it('runs one from a fork by hand, without the variables of its app and without following it', async () => {
+      await succeeds({ kind: 'app.preview', app: 'blog', pullRequest: 2 })
+      await answers('blog-pr-2', 'from a fork')
+      expect(inTasks('blog-pr-2', 'echo ,$THEME')).toEqual([','])
+      await expect(lab.run({ kind: 'app.settings', app: 'blog-pr-2', autoDeploy: true })).rejects.toThrow(
+        'never built',
+      )
+      push('eve', 'comments', 'unread')
+      await soon(async () => {
+        const { recent } = await lab.app.handlers.apps.lookUp({ ...on(), app: 'blog-pr-2' }, lab.context)
+        expect(recent[0]?.subject).toBe('unread')
+      })
+      await gitea.ask('ada', 'PATCH', `${repository}/pulls/2`, { state: 'closed' })
+      await leavesNothing('blog-pr-2')
+      await succeeds({ kind: 'app.remove', app: 'blog' })
+    })
+  })
+})

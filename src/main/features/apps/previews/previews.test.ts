@@ -1,0 +1,167 @@
+// Previews and the webhook in the whole application, on the demo swarm and over real HTTP.
+import { createHmac } from 'node:crypto'
+import { request } from 'node:http'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { ActionInput } from '../../../../shared/actions/index.ts'
+import { contract, type Client } from '../../../../shared/contract/index.ts'
+import { localClient } from '../../../../shared/rpc/localClient.ts'
+import type { WebHost } from '../../../server/webHost.ts'
+import { startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+
+let app: TestApp
+let host: WebHost
+let client: Client
+let connectionId = ''
+
+beforeAll(async () => {
+  app = await testApp()
+  host = await startTestHost(app.handlers, { receiveWebhook: app.receiveWebhook })
+  client = localClient(contract, app.handlers, app.context.caller)
+  ;({ id: connectionId } = await client.connections.openDemo(undefined))
+})
+afterAll(async () => {
+  await host.close()
+  await app.close()
+})
+
+const run = (action: ActionInput) => client.actions.run({ connectionId, action })
+const told = async (action: ActionInput): Promise<string[]> =>
+  (await client.actions.preview({ connectionId, action })).consequences.map(
+    ({ tone, text }) => `${tone} ${text}`,
+  )
+
+describe('a preview', () => {
+  const ofBranch = { kind: 'app.preview', app: 'shop_web', branch: 'feature/search' } as const
+  beforeAll(async () => {
+    const env = {
+      THEME: 'dark',
+      DATABASE_URL: 'postgres://db/shop',
+      URL: 'https://shop.example',
+      DBPASS: 'x',
+      TZ: 'UTC',
+    }
+    await run({ kind: 'app.settings', app: 'shop_web', env, secrets: [], networks: [], before: 'migrate' })
+  })
+
+  it('gets no variable, and runs no command, until the settings say so', async () => {
+    const before = await told(ofBranch)
+    expect(before).toEqual(
+      expect.arrayContaining([
+        'ok Shares no variable, secret or network with shop_web.',
+        'idle Does not get the variables THEME, DATABASE_URL, URL, DBPASS and TZ; the command “migrate”.',
+      ]),
+    )
+    expect(before.join()).not.toContain('runs before')
+    const settings = {
+      env: { URL: 'https://{domain}' },
+      shared: ['THEME', 'TZ'],
+      withheld: ['THEME'],
+      sharedData: ['DATABASE_URL'],
+      before: 'migrate',
+    }
+    await run({ kind: 'app.previews', app: 'shop_web', ...settings })
+    expect(await told(ofBranch)).toEqual(
+      expect.arrayContaining([
+        'warn Shares the variable DATABASE_URL.',
+        'ok Has its own value for URL.',
+        'ok Shares the variable TZ.',
+        'idle Does not get the variables THEME and DBPASS.',
+        'warn “migrate” runs before each version.',
+      ]),
+    )
+  })
+
+  it('of a fork shares nothing, and is built by hand only, at the commit that was read', async () => {
+    const ofFork = { kind: 'app.preview', app: 'shop_web', pullRequest: 218 } as const
+    expect(await told(ofFork)).toContain('ok Shares no variable, secret or network with shop_web.')
+    await expect(run({ ...ofFork, automatic: true })).rejects.toThrow('only built by hand')
+    await expect(run({ ...ofFork, commit: '0000000' })).rejects.toThrow('has a newer commit')
+  })
+
+  it('is refused at its field where there is no such branch', async () => {
+    await expect(run({ ...ofBranch, branch: 'refs/pull/218/head' })).rejects.toMatchObject({
+      field: 'branch',
+    })
+  })
+})
+
+describe('the webhook', () => {
+  const body = JSON.stringify({ repository: { full_name: 'Team/Other' } })
+  let secret = ''
+  const hex = (text: string): string => createHmac('sha256', secret).update(text).digest('hex')
+  const gitHub = (text = body) => ({ 'x-github-event': 'push', 'x-hub-signature-256': `sha256=${hex(text)}` })
+  /** By a public name, as a reverse proxy passes it on. */
+  const send = (headers: Record<string, string>, text = body, path = `/hooks/${connectionId}`) =>
+    new Promise<number | undefined>((done, fail) => {
+      const options = { method: 'POST', headers: { host: 'deploy.example.com', ...headers } }
+      request(new URL(path, host.address), options, (answer) => done(answer.resume().statusCode))
+        .on('error', fail)
+        .end(text)
+    })
+  const last = async () => (await client.webhooks.get({ connectionId })).last
+
+  it('refuses everything while it is off', async () => {
+    expect(await send(gitHub())).toBe(401)
+    expect(await last()).toBeNull()
+  })
+
+  it('takes the signatures of GitHub, GitLab and Gitea', async () => {
+    ;({ secret } = await client.webhooks.renew({ connectionId }))
+    const form = new URLSearchParams({ payload: body }).toString()
+    const ofGitLab = JSON.stringify({ project: { path_with_namespace: 'Team/Other' } })
+    const signed = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'))
+      .update(`id.1.${ofGitLab}`)
+      .digest('base64')
+    const gitLab = { 'x-gitlab-event': 'Push Hook' }
+    for (const [server, headers, text] of [
+      ['GitHub', gitHub(), body],
+      ['GitLab', { ...gitLab, 'x-gitlab-token': secret }, ofGitLab],
+      ['GitHub', gitHub(form), form],
+      [
+        'GitLab',
+        {
+          ...gitLab,
+          'webhook-id': 'id',
+          'webhook-timestamp': '1',
+          'webhook-signature': `v1,old v1,${signed}`,
+        },
+        ofGitLab,
+      ],
+      ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, body],
+      // Gitea signs the JSON inside a form, not the form.
+      ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, form],
+    ] as const) {
+      expect(await send(headers, text)).toBe(202)
+      expect(await last()).toMatchObject({
+        server,
+        state: 'ignored',
+        result: 'No app or stack follows Team/Other.',
+      })
+    }
+  })
+
+  it('refuses a changed body, no signature, a page, and too much', async () => {
+    expect(await send(gitHub(), `${body} `)).toBe(401)
+    expect(await last()).toMatchObject({
+      state: 'refused',
+      result: expect.stringContaining('Wrong signature'),
+    })
+    expect(await send({ 'x-github-event': 'push' })).toBe(401)
+    expect(await send({ ...gitHub(), origin: 'https://deploy.example.com' })).toBe(403)
+    const large = ' '.repeat(5 * 1024 * 1024 + 1)
+    expect(await send(gitHub(large), large)).toBe(413)
+  })
+
+  it('opens nothing else under its public name', async () => {
+    for (const path of ['/', '/api/apps', '/hooks/../api/apps'])
+      expect(await send(gitHub(), body, path)).toBe(403)
+  })
+
+  it('refuses the old secret once it is renewed', async () => {
+    const renewed = await client.webhooks.renew({ connectionId })
+    expect(await send(gitHub())).toBe(401)
+    ;({ secret } = renewed)
+    expect(await send(gitHub())).toBe(202)
+  })
+})

@@ -1,0 +1,202 @@
+// Pull requests, from the API of GitHub, GitLab or Gitea: Git itself does not tell which are open, nor which come from forks.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { PullRequest } from '../../../../shared/model/appPreview.ts'
+import { jsonOf } from '../../../core/platform/jsonOf.ts'
+import type { GitDeps } from '../../../core/git/cloneGit.ts'
+import { repositoryAt, shown } from '../../../core/git/gitAddress.ts'
+
+/** A page links to it. */
+const link = z
+  .string()
+  .regex(/^https?:\/\//i)
+  .catch('')
+const side = z.object({ ref: z.string(), sha: z.string(), repo: z.object({ id: z.number() }).nullish() })
+
+/** Gitea answers as GitHub does. */
+const ofGitHub = z
+  .object({
+    number: z.number().int(),
+    title: z.string(),
+    html_url: link,
+    state: z.enum(['open', 'closed']),
+    user: z.object({ login: z.string() }).nullish(),
+    head: side,
+    base: side,
+  })
+  .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
+    const ref = `refs/pull/${number}/head`
+    // A fork that was deleted has no repository. Gitea takes pull requests without a branch from whoever may read.
+    const isFork = !head.repo || head.repo.id !== base.repo?.id || head.ref === ref
+    const by = user?.login ?? ''
+    return {
+      number,
+      title,
+      url,
+      by,
+      branch: head.ref,
+      commit: head.sha,
+      ref,
+      isFork,
+      isOpen: state === 'open',
+    }
+  })
+
+const ofGitLab = z
+  .object({
+    iid: z.number().int(),
+    title: z.string(),
+    web_url: link,
+    state: z.string(),
+    author: z.object({ username: z.string() }).nullish(),
+    source_branch: z.string(),
+    sha: z.string().nullish(),
+    source_project_id: z.number().nullish(),
+    target_project_id: z.number(),
+  })
+  .transform((found): PullRequest => ({
+    number: found.iid,
+    title: found.title,
+    url: found.web_url,
+    by: found.author?.username ?? '',
+    branch: found.source_branch,
+    commit: found.sha ?? '',
+    ref: `refs/merge-requests/${found.iid}/head`,
+    isFork: found.source_project_id !== found.target_project_id,
+    isOpen: found.state !== 'closed' && found.state !== 'merged',
+  }))
+
+interface Api {
+  /** Of the list; each pull request is beneath it, by its number. */
+  readonly url: string
+  /** The query for the newest open ones. */
+  readonly open: string
+  readonly item: z.ZodType<PullRequest>
+  readonly authorization: string | null
+}
+
+/** Those that a repository's server may have. The login goes to that server only. */
+function apisOf(url: string, { gitLogin }: GitDeps): Api[] {
+  const { origin, path, login: inAddress } = repositoryAt(url)
+  if (origin === null) return []
+  const login = inAddress ?? gitLogin?.(origin) ?? null
+  const bearer = login && `Bearer ${login.slice(login.indexOf(':') + 1)}`
+  const gitHub = (base: string): Api => ({
+    url: `${base}/repos/${path}/pulls`,
+    open: 'state=open&per_page=100',
+    item: ofGitHub,
+    authorization: bearer,
+  })
+  const gitLab = {
+    url: `${origin}/api/v4/projects/${encodeURIComponent(path)}/merge_requests`,
+    open: 'state=opened&per_page=100',
+    item: ofGitLab,
+    authorization: bearer,
+  }
+  if (origin === 'https://github.com') return [gitHub('https://api.github.com')]
+  if (origin === 'https://gitlab.com') return [gitLab]
+  // Gitea may be served beneath a path.
+  const parts = path.split('/')
+  const gitea = {
+    url: [origin, ...parts.slice(0, -2), 'api/v1/repos', ...parts.slice(-2), 'pulls'].join('/'),
+    open: 'state=open&limit=50',
+    item: ofGitHub,
+    authorization: login && `Basic ${Buffer.from(login).toString('base64')}`,
+  }
+  return [gitea, gitLab, gitHub(`${origin}/api/v3`)]
+}
+
+const patienceMs = 20_000
+const MIN_RATE_LIMIT_WAIT_MS = 60_000
+const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
+/** By server and token, because a limit covers all repositories. GitHub may ban clients that ignore it. */
+const rateLimitedUntil = new Map<string, number>()
+
+/** Errors: `git.failed`. */
+async function ask<T>(
+  url: string,
+  git: GitDeps,
+  question: (api: Api) => readonly [address: string, answer: z.ZodType<T>],
+  signal: AbortSignal,
+): Promise<T> {
+  const failed = (why: string, hint: string): AppError =>
+    new AppError('git.failed', `Pull requests of ${shown(url)} could not be read: ${why}.`, { hint })
+  const apis = apisOf(url, git)
+  if (apis.length === 0) throw failed('it is on no Git server', 'Preview its branches instead.')
+  const statuses: number[] = []
+  for (const api of apis) {
+    const [address, schema] = question(api)
+    const { origin } = new URL(address)
+    const request = async (authorization: string | null) => {
+      const key = `${origin} ${authorization}`
+      const refuseIfLimited = (): void => {
+        const until = rateLimitedUntil.get(key) ?? 0
+        if (until <= Date.now()) return void rateLimitedUntil.delete(key)
+        const time = new Date(until).toISOString().slice(11, 16)
+        throw failed(
+          `the rate limit of ${origin} is used up until ${time} UTC`,
+          authorization === null
+            ? 'Save a login for this server: a token has a higher limit.'
+            : 'Swarmdeck tries again then.',
+        )
+      }
+      refuseIfLimited()
+      const response = await get(address, authorization, git, signal).catch(() => {
+        signal.throwIfAborted()
+        throw failed(`${origin} does not answer`, 'Check the network between here and the server.')
+      })
+      rateLimitedUntil.set(key, rateLimitEnd(response))
+      refuseIfLimited()
+      return response
+    }
+    const first = await request(api.authorization)
+    // A GitLab deploy token can clone, but the API refuses it, even for a public project.
+    const { status, text } = first.status === 401 && api.authorization !== null ? await request(null) : first
+    const found = status === 200 ? schema.safeParse(jsonOf(text)) : null
+    if (found?.success === true) return found.data
+    statuses.push(first.status)
+  }
+  const status = statuses.find((each) => each !== 404) ?? 404
+  throw failed(
+    status === 200 ? 'the server is no GitHub, GitLab or Gitea' : `the server answers with ${status}`,
+    'A private repository needs a saved login whose token may read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
+  )
+}
+
+/** When the next request is allowed; 0 if the response is not about a rate limit. */
+function rateLimitEnd({ status, headers, text }: Awaited<ReturnType<typeof get>>): number {
+  if (status !== 403 && status !== 429) return 0
+  const now = Date.now()
+  const retryAfterMs = Number(headers.get('retry-after')) * 1000
+  const resetMs =
+    headers.get('x-ratelimit-remaining') === '0' ? Number(headers.get('x-ratelimit-reset')) * 1000 : 0
+  if (status === 403 && !retryAfterMs && !resetMs && !/rate limit/i.test(text)) return 0
+  const waitMs = retryAfterMs || resetMs - now || 0
+  return now + Math.min(Math.max(waitMs, MIN_RATE_LIMIT_WAIT_MS), MAX_RATE_LIMIT_WAIT_MS)
+}
+
+async function get(address: string, authorization: string | null, git: GitDeps, signal: AbortSignal) {
+  const response = await (git.fetch ?? fetch)(address, {
+    headers: { accept: 'application/json', ...(authorization ? { authorization } : {}) },
+    signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
+  })
+  return { status: response.status, headers: response.headers, text: await response.text() }
+}
+
+/** Newest first; a folder of this machine has none. Errors: `git.failed`. */
+export const openPullRequests = async (
+  url: string,
+  git: GitDeps,
+  signal: AbortSignal,
+): Promise<PullRequest[]> =>
+  repositoryAt(url).origin === null
+    ? []
+    : ask(url, git, (api) => [`${api.url}?${api.open}`, z.array(api.item)], signal)
+
+/** Errors: `git.failed`, also where there is none of this number. */
+export const onePullRequest = (
+  url: string,
+  number: number,
+  git: GitDeps,
+  signal: AbortSignal,
+): Promise<PullRequest> => ask(url, git, (api) => [`${api.url}/${number}`, api.item], signal)

@@ -1,0 +1,53 @@
+// What removing a preview does beyond removing an app: its own volumes go, and it stays away until its next commit.
+import {
+  dismissedLabel,
+  fitsAny,
+  isOwnVolume,
+  markIn,
+  previewSettingsIn,
+} from '../../../../shared/apps/appPreviews.ts'
+import { claimIn, recordIn } from '../../../../shared/apps/appRecord.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { Step } from '../../../core/actions/steps.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
+import { changeService } from '../../services/changeService.ts'
+import { labelsOf } from '../appSpec.ts'
+
+/** Those that were made for a preview, on the nodes where it ran; none for an app that is no preview. */
+export function ownVolumes(
+  { id, name: preview, labels, data }: Service,
+  { nodes, tasks }: Pick<ClusterState, 'nodes' | 'tasks'>,
+): Array<{ readonly node: string; readonly name: string }> {
+  if (markIn(labels) === null) return []
+  const pinnedTo = recordIn(labels)?.pinnedTo
+  const ranOn = new Set(
+    [...tasks.values()].flatMap(({ serviceId, nodeId }) => (serviceId === id ? [nodeId] : [])),
+  )
+  const places = [...nodes.values()].filter((node) => node.hostname === pinnedTo || ranOn.has(node.id))
+  return data.localVolumes
+    .filter((name) => isOwnVolume(preview, name))
+    .flatMap((name) => places.map((node) => ({ node: node.id, name })))
+}
+
+/** Notes with its app that a preview is not wanted; null where it would not come back by itself. */
+export function dismissing({ labels }: Service, { services }: Pick<ClusterState, 'services'>): Step | null {
+  const mark = markIn(labels)
+  const app = [...services.values()].find(({ name }) => name === mark?.of)
+  const commit = claimIn(labels)?.commit ?? recordIn(labels)?.versions[0]?.commit
+  if (mark === null || mark.isFork || app === undefined || commit === undefined) return null
+  const { branches, pullRequests } = previewSettingsIn(app.labels)
+  if (!pullRequests && !fitsAny(branches, mark.branch)) return null
+  const apply = ({ Spec: spec }: RawService): RawSpec => ({
+    ...spec,
+    Labels: { ...labelsOf(spec), ...dismissedLabel(labelsOf(spec), mark.branch, commit) },
+  })
+  return {
+    title: `Skip commit ${commit.slice(0, 7)} of ${mark.branch}`,
+    async *take(around, ending) {
+      yield { detail: '' }
+      await changeService(await around.engine(ending), app.id, { apply }, ending)
+      return { state: 'done', detail: 'Its next commit gets a preview again' }
+    },
+  }
+}

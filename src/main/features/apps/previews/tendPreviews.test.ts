@@ -1,0 +1,168 @@
+// Which previews come and go by themselves, with a real repository.
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { Action } from '../../../../shared/actions/index.ts'
+import { dismissedLabel, markLabel, previewSettingsLabel } from '../../../../shared/apps/appPreviews.ts'
+import { recordLabel } from '../../../../shared/apps/appRecord.ts'
+import type { AppBuild } from '../../../../shared/model/app.ts'
+import {
+  previewSettings,
+  type PreviewSettings,
+  type PullRequest,
+} from '../../../../shared/model/appPreview.ts'
+import { repositories } from './repositories.ts'
+import { PreviewTending } from './tendPreviews.ts'
+
+let folder = ''
+let url = ''
+let services: Array<{ name: string; labels: Record<string, string> }>
+let requests: PullRequest[] | Error
+let builds: AppBuild[]
+let changing: string[]
+let tending: PreviewTending
+
+const git = (...words: string[]): string =>
+  execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', '-C', url, ...words], {
+    encoding: 'utf8',
+  }).trim()
+const record = () =>
+  recordLabel({ source: { url, ref: '', path: '' }, type: 'static', port: 80, versions: [] })
+const shop = (settings: Partial<PreviewSettings> = {}, labels = {}) => ({
+  name: 'shop',
+  labels: { ...record(), ...previewSettingsLabel(previewSettings.parse(settings)), ...labels },
+})
+const preview = (branch: string, number?: number) => ({
+  name: `shop-preview-${branch}`,
+  labels: {
+    ...record(),
+    ...markLabel({
+      of: 'shop',
+      branch,
+      pullRequest: number ? { number, title: '', url: '' } : null,
+      isFork: false,
+    }),
+  },
+})
+const request = (number: number, branch: string, more: Partial<PullRequest> = {}): PullRequest => ({
+  number,
+  branch,
+  title: '',
+  url: '',
+  by: '',
+  commit: '',
+  ref: '',
+  isFork: false,
+  isOpen: true,
+  ...more,
+})
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'previews-'))
+  url = folder
+  git('init', '-q', '-b', 'main', 'shop')
+  url = join(folder, 'shop')
+  git('commit', '-q', '--allow-empty', '-m', 'first')
+  for (const branch of ['a', 'b', 'c']) git('branch', branch)
+  requests = []
+  builds = []
+  changing = []
+  tending = new PreviewTending({
+    builds: (_, app) => builds.filter((each) => each.app === app),
+    forget: () => {},
+  })
+})
+afterEach(() => rmSync(folder, { recursive: true }))
+
+/** @returns what one look did */
+async function tend(): Promise<Action[]> {
+  const ran: Action[] = []
+  const known = async (): Promise<PullRequest[]> =>
+    requests instanceof Error ? Promise.reject(requests) : requests
+  const followed = tending.followed({
+    id: 'lab',
+    services: () => services,
+    repositories: {
+      ...repositories({ env: process.env }),
+      pullRequests: async () => (await known()).filter(({ isOpen }) => isOpen),
+      pullRequest: async (_, number) =>
+        (await known()).find((each) => each.number === number) ?? Promise.reject(new Error('404')),
+    },
+    isChanging: (name) => changing.includes(name),
+    run: async (wish) => void ran.push(wish),
+  })
+  for (const { look } of followed) await look(new AbortController().signal, false)
+  return ran
+}
+const missing = (): string[] =>
+  tending.report('lab', 'shop').missing.map(({ branch, state }) => `${branch} ${state}`)
+
+it('makes previews of branches that fit, one at a time and up to the limit, but none of the app’s own', async () => {
+  services = [shop({ branches: ['*'], most: 2 })]
+  expect(await tend()).toEqual([{ kind: 'app.preview', app: 'shop', branch: 'a', automatic: true }])
+  changing = ['shop-preview-a']
+  expect(await tend()).toEqual([])
+  changing = []
+  services.push(preview('a'))
+  expect(await tend()).toMatchObject([{ branch: 'b' }])
+  services.push(preview('b'))
+  expect(await tend()).toEqual([])
+  expect(missing()).toEqual(['c waiting'])
+})
+
+it('tries a commit that failed, or whose preview was removed, no more', async () => {
+  const commit = git('rev-parse', 'main').slice(0, 12)
+  services = [shop({ branches: ['a', 'b'] }, dismissedLabel({}, 'b', commit))]
+  const about = { id: 1, subject: '', by: '', at: '', seconds: 1, node: '', listensOn: null }
+  builds = [{ ...about, app: 'shop-preview-a', commit, state: 'failed', detail: 'npm ci failed' }]
+  expect(await tend()).toEqual([])
+  expect(missing()).toEqual(['a failed', 'b removed'])
+  git('commit', '-q', '--allow-empty', '-m', 'second')
+  git('branch', '-f', 'b')
+  expect(await tend()).toMatchObject([{ branch: 'b' }])
+})
+
+it('removes a preview whose branch is gone, but none while the repository is out of reach or empty', async () => {
+  services = [shop(), preview('a'), preview('b')]
+  git('branch', '-D', 'a')
+  renameSync(url, `${url}.away`)
+  expect(await tend()).toEqual([])
+  expect(tending.report('lab', 'shop').problems).toEqual([expect.stringContaining('could not be read')])
+  execFileSync('git', ['init', '-q', url])
+  expect(await tend()).toEqual([])
+  rmSync(url, { recursive: true })
+  renameSync(`${url}.away`, url)
+  expect(await tend()).toMatchObject([
+    { kind: 'app.remove', app: 'shop-preview-a', because: 'the branch a is gone' },
+  ])
+})
+
+it('keeps a preview whose branch lies beyond the end of a long list', async () => {
+  const commit = git('rev-parse', 'main')
+  const names = Array.from(
+    { length: 1500 },
+    (_, at) => `${commit} refs/heads/d/${String(at).padStart(100, '0')}\n`,
+  )
+  execFileSync('sh', ['-c', 'cat > .git/packed-refs'], { cwd: url, input: names.join('') })
+  git('branch', 'z')
+  services = [shop(), preview('z')]
+  expect(await tend()).toEqual([])
+})
+
+it('previews open pull requests, never those from forks, and removes one only when it is said to be closed', async () => {
+  services = [shop({ pullRequests: true })]
+  requests = [request(2, 'b', { isFork: true }), request(1, 'a')]
+  expect(await tend()).toMatchObject([{ kind: 'app.preview', pullRequest: 1 }])
+  services.push(preview('a', 1))
+  expect(await tend()).toEqual([])
+  for (requests of [new Error('The server does not answer.'), []]) expect(await tend()).toEqual([])
+  requests = [request(1, 'a', { isOpen: false })]
+  expect(await tend()).toMatchObject([{ kind: 'app.remove', because: 'pull request #1 is closed' }])
+})
+
+it('removes previews whose app was removed by other means', async () => {
+  services = [preview('a')]
+  expect(await tend()).toMatchObject([{ kind: 'app.remove', app: 'shop-preview-a' }])
+})

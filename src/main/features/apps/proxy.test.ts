@@ -1,0 +1,113 @@
+import { expect, test } from 'vitest'
+import { addressIn } from '../../../shared/apps/appAddress.ts'
+import { proxyArgs, proxyImage } from '../../../shared/apps/proxyService.ts'
+import { proxyOf, retriesOf, routeLabels } from './proxy.ts'
+import { optionsOfArgs, optionsOfFile, optionsOfVariables } from './traefikOptions.ts'
+import { triedLabels } from '../../../testing/apps/triedLabels.ts'
+
+const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
+
+const open = { domains: ['shop.example.com'], path: '', user: '', headers: {} }
+
+test('an address is read from its labels as it was written, with its password kept', () => {
+  const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
+  const address = {
+    domains: ['shop.example.com', 'www.shop.example.com'],
+    path: '/admin',
+    user: 'mia',
+    headers: { 'X-Frame-Options': 'DENY' },
+  }
+  const labels = proxy ? routeLabels('shop', { address, login: 'mia:$2b$10$x', port: 80 }, proxy) : {}
+  expect(labels).toMatchObject({
+    'traefik.http.routers.shop.rule':
+      '(Host(`shop.example.com`) || Host(`www.shop.example.com`)) && PathPrefix(`/admin`)',
+    'traefik.http.routers.shop.middlewares': 'shop-login,shop-headers,shop-retry',
+    'traefik.http.middlewares.shop-login.basicauth.users': 'mia:$2b$10$x',
+    'traefik.http.middlewares.shop-headers.headers.customresponseheaders.X-Frame-Options': 'DENY',
+  })
+  expect(addressIn('shop', labels)).toEqual(address)
+  expect(addressIn('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' })).toBeNull()
+})
+
+test('an app gets the labels that were tried with a real Traefik', () => {
+  const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
+  if (proxy === null) throw new Error('no Traefik was read')
+  const route = { address: open, login: '', port: 80 }
+  expect(routeLabels('shop', route, { ...proxy, plainEntryPoint: 'web' })).toEqual(triedLabels)
+})
+
+test('reads the Traefik that Swarmdeck sets up', () => {
+  expect(proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)).toEqual({
+    provider: 'swarm',
+    network: 'traefik',
+    entryPoint: 'websecure',
+    plainEntryPoint: null,
+    certificates: 'letsencrypt',
+    constraints: {},
+    retries: 'unanswered',
+  })
+})
+
+test('reads a Traefik 2 without https, and names its network as version 2 does', () => {
+  const found = proxyOf(
+    optionsOfArgs([
+      '--providers.docker.swarmMode=true',
+      '--providers.docker.network=public',
+      '--entrypoints.http.address=:80',
+    ]),
+    'traefik:v3.7.1',
+  )
+  expect(found).toMatchObject({ provider: 'docker', entryPoint: 'http', certificates: null })
+  expect(found && routeLabels('shop', { address: open, login: '', port: 3000 }, found)).toEqual({
+    'traefik.enable': 'true',
+    'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)',
+    'traefik.http.routers.shop.entrypoints': 'http',
+    'traefik.http.services.shop.loadbalancer.server.port': '3000',
+    'traefik.docker.network': 'public',
+  })
+})
+
+test('a Traefik that does not look for services is none', () => {
+  expect(
+    proxyOf(optionsOfArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80'])),
+  ).toBeNull()
+})
+
+test('reads a Traefik that is set up by variables or by a file as one that is set up by arguments', () => {
+  const expected = {
+    provider: 'swarm',
+    network: 'public',
+    entryPoint: 'https',
+    certificates: 'le',
+    constraints: { 'traefik.constraint-label': 'traefik-public' },
+  }
+  const constraint = 'Label(`traefik.constraint-label`, `traefik-public`) && !Label(`off`, `1`)'
+  const variables = [
+    'TZ=Europe/Zurich',
+    'TRAEFIK_PROVIDERS_SWARM_NETWORK=public',
+    `TRAEFIK_PROVIDERS_SWARM_CONSTRAINTS=${constraint}`,
+    'TRAEFIK_ENTRYPOINTS_HTTPS_ADDRESS=:443',
+    'TRAEFIK_CERTIFICATESRESOLVERS_LE_ACME_EMAIL=ops@example.com',
+  ]
+  expect(proxyOf(optionsOfVariables(variables))).toMatchObject(expected)
+  const yaml = `
+providers: { swarm: { network: public, constraints: "${constraint}" } }
+entryPoints: { https: { address: ":443/tcp" } }
+certificatesResolvers: { le: { acme: { email: ops@example.com } } }`
+  expect(proxyOf(optionsOfFile('/etc/traefik/traefik.yml', yaml))).toMatchObject(expected)
+  const toml = `
+[providers.swarm]
+network = "public"
+constraints = "${constraint}"
+[entryPoints.https]
+address = ":443"
+[certificatesResolvers.le.acme]
+email = "ops@example.com"`
+  expect(proxyOf(optionsOfFile('/traefik.toml', toml))).toMatchObject(expected)
+  expect(proxyOf(optionsOfFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe('swarm')
+})
+
+test('asks a Traefik for no more retries than it does well', () => {
+  const images = ['traefik:v2.11', 'traefik:v3.6.4', 'traefik:v3.7.2', 'traefik:v3.7.9', 'traefik:v3']
+  expect(images.map(retriesOf)).toEqual(['untaken', 'untaken', 'none', 'unanswered', 'untaken'])
+})

@@ -1,0 +1,153 @@
+// A swarm's own registry on the lab. Its two images are made of Debian's docker-registry and nginx.
+import { existsSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import {
+  registryPort,
+  registryStack,
+  storeService,
+  swarmRegistry,
+} from '../../../../shared/apps/swarmRegistry.ts'
+import {
+  addressOfNode,
+  hasLab,
+  lab as labFolder,
+  labInput,
+  labScript,
+  tryOn,
+} from '../../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../../testing/lab/labRepository.ts'
+import { passwordFile, relayImage, storeFolder, storeImage } from './registryFiles.ts'
+
+/** $1 the program, $2 its name in the image, $3 the image, $4 its command. */
+const makeImage = `set -e
+root=$(mktemp -d); cd "$root"; mkdir -p bin etc tmp run var/log/nginx var/lib/nginx
+cp "$(command -v "$1")" "bin/$2"; cp /bin/busybox bin/
+for library in $(ldd "bin/$2" | grep -o '/[^ ]*'); do cp --parents -L "$library" .; done
+for applet in $(busybox --list); do [ -e "bin/$applet" ] || ln -s busybox "bin/$applet"; done
+grep -E '^(root|nobody):' /etc/passwd >etc/passwd; grep -E '^(root|nogroup):' /etc/group >etc/group
+tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
+
+/** In place of Docker Hub. */
+function giveImages(node: number): void {
+  const make = (...words: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImage, 'sh', ...words)
+  make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
+  make('nginx', 'nginx', relayImage, '["nginx"]')
+}
+
+/** Other tests count on three hosts. */
+function removeNode4(): void {
+  const folder = join(labFolder, 'node4')
+  if (!existsSync(folder)) return
+  labScript('kill', 'node4')
+  rmSync(folder, { recursive: true })
+  tryOn(1, 'docker', 'node', 'rm', '-f', 'node4')
+}
+
+const soon = (check: () => void) => vi.waitFor(check, { timeout: 180_000, interval: 1000 })
+const containerOf = (node: number, service: string): string =>
+  dockerOn(node, 'ps', '-ql', '-f', 'status=running', '-f', `label=com.docker.swarm.service.name=${service}`)
+const inStore = (script: string): string =>
+  dockerOn(2, 'exec', containerOf(2, storeService), 'sh', '-c', script)
+const keptMiB = (): number => Math.round(parseInt(inStore(`du -sk ${storeFolder}`), 10) / 1024)
+const versions = (): number =>
+  Number(inStore(`find ${storeFolder} -path '*/_manifests/revisions/*' -name link | wc -l`))
+const imageOfShop = (): string =>
+  dockerOn(1, 'service', 'inspect', '-f', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'shop')
+
+describe.skipIf(!hasLab)('a swarm’s own registry, on the lab', { timeout: 900_000 }, () => {
+  let lab: LabApp
+  const shop = labRepository('shop', () => lab)
+  /** Each version has 4 MiB of its own. */
+  const deploy = (page: string) => {
+    const own = `RUN echo ${page} >/www/page.txt && head -c 4194304 /dev/urandom >/www/big`
+    shop.commit(page, { Dockerfile: `FROM registry.lab:5000/web:1.0\n${own}\nEXPOSE 80\n` })
+    return shop.deploy({ replicas: 1 })
+  }
+  beforeAll(async () => {
+    tryOn(1, 'docker', 'service', 'rm', 'shop')
+    for (const node of [1, 2, 3]) giveImages(node)
+    lab = await labApp()
+  })
+  afterAll(async () => {
+    await lab?.close()
+    shop.remove()
+    removeNode4()
+    tryOn(1, 'docker', 'service', 'rm', 'shop')
+    tryOn(1, 'docker', 'stack', 'rm', registryStack)
+  })
+
+  it('starts by one action, answers only on each node itself, and only with the login', async () => {
+    await deploy('copied')
+    const wish = { kind: 'app.registry', node: 'node2' } as const
+    const preview = JSON.stringify(await lab.preview(wish))
+    expect(preview).toContain('1 app moves there with the next deploy')
+    expect(preview).toMatch(new RegExp(`IPv6.*${registryPort}`))
+    const done = await lab.ended(wish, 400_000)
+    expect(done.state, told(done)).toBe('converged')
+    expect(done.undo).toMatchObject({ kind: 'stack.remove', stack: registryStack })
+    const ask = `busybox wget -O - http://${swarmRegistry}/v2/ 2>&1 || true`
+    await soon(() => expect(labScript('exec', 'node3', 'sh', '-c', ask)).toContain('401'))
+    expect(await fetch(`http://${addressOfNode(3)}:${registryPort}/v2/`)).toMatchObject({ status: 403 })
+    expect(lab.wroteDown(inStore(`cat ${passwordFile}`))).toBe(false)
+    await expect(lab.preview(wish)).rejects.toMatchObject({ code: 'engine.conflict' })
+  })
+
+  it('takes the next version from another Swarmdeck, and a node that joins runs it while none is open', async () => {
+    await lab.close()
+    lab = await labApp()
+    await deploy('pushed')
+    expect(imageOfShop()).toMatch(`${swarmRegistry}/shop:`)
+    await lab.close()
+
+    labScript('add', 'node4')
+    // The lab's engines do without docker-proxy. This one has Docker's own settings.
+    const usual = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
+      until docker info; do sleep 1; done`
+    labInput(usual, 'exec', 'node4', 'timeout', '120', 'sh')
+    giveImages(4)
+    const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
+    dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
+    // Until it is ready it gets no task, and Swarm moves none to it later.
+    await soon(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
+    dockerOn(1, 'service', 'scale', '-d', 'shop=4')
+    await soon(() =>
+      expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed'),
+    )
+    removeNode4()
+    lab = await labApp()
+  })
+
+  it('frees the versions that the app no longer keeps, and the others can still be pulled', async () => {
+    const images: string[] = []
+    const sizes: number[] = []
+    for (const page of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) {
+      expect(told(await deploy(page))).not.toContain('Not on')
+      images.push(imageOfShop())
+      sizes.push(keptMiB())
+    }
+    // Five, and one more that a rollback of the service would list again.
+    expect(versions()).toBeLessThanOrEqual(6)
+    expect((sizes.at(-1) ?? 0) - (sizes.at(-3) ?? 0)).toBeLessThan(2)
+    const image = images.at(-5) ?? ''
+    for (const node of [1, 2, 3]) tryOn(node, 'docker', 'rmi', '-f', image, image.split('@')[0] ?? '')
+    const back = await lab.ended({ kind: 'app.switch', app: 'shop', image })
+    expect(back.state, told(back)).toBe('converged')
+  })
+
+  it('forgets a removed app', async () => {
+    const done = await lab.ended({ kind: 'app.remove', app: 'shop' })
+    expect(done.state, told(done)).toBe('converged')
+    expect([versions(), keptMiB()]).toEqual([0, 0])
+  })
+
+  it('warns before it is removed, and apps are then copied to the nodes again', async () => {
+    await deploy('last')
+    const undo = { kind: 'stack.remove', stack: registryStack } as const
+    expect(JSON.stringify(await lab.preview(undo))).toContain('shop cannot start on a node')
+    const done = await lab.ended(undo)
+    expect(done.state, told(done)).toBe('converged')
+    expect(told(await deploy('copied again'))).toContain('3 of 3 nodes have it')
+  })
+})

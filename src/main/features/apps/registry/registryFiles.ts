@@ -1,0 +1,143 @@
+// The stack of a swarm's own registry: a store with its volume on one node, and a relay on every node.
+import { randomBytes } from 'node:crypto'
+import { hash } from 'bcryptjs'
+import { pinnedImage } from '../../../../shared/imageTags.ts'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import { registryPort } from '../../../../shared/apps/swarmRegistry.ts'
+
+export const storeImage = pinnedImage('registry')
+export const relayImage = pinnedImage('nginx')
+export const registryUser = 'swarm'
+/** In the containers of both services. */
+export const passwordFile = '/run/secrets/password'
+/** The default path of registry 2. Newer stores use it too, so that one cleanup script works for both. */
+export const storeConfig = '/etc/docker/registry/config.yml'
+export const storeFolder = '/var/lib/registry'
+
+const compose = (node: string): string => `services:
+  store:
+    image: ${storeImage}
+    # The registry is paused while unused layers are deleted, which process 1 cannot be.
+    init: true
+    entrypoint: ['registry', 'serve', '${storeConfig}']
+    environment:
+      # Otherwise the registry keeps trying to send traces to localhost.
+      OTEL_TRACES_EXPORTER: none
+    configs:
+      - source: store
+        target: ${storeConfig}
+    secrets: [htpasswd, password]
+    volumes:
+      - images:${storeFolder}
+    deploy:
+      endpoint_mode: dnsrr
+      labels:
+        # Each image can be built again from its commit.
+        swarmdeck.backup: 'false'
+      placement:
+        constraints: [${JSON.stringify(`node.hostname == ${node}`.replaceAll('$', '$$$$'))}]
+
+  relay:
+    image: ${relayImage}
+    entrypoint: ['sh', '/relay.sh']
+    configs:
+      - source: relay
+        target: /relay.sh
+    # Any Swarmdeck that manages this swarm reads the login from here.
+    secrets: [password]
+    ports:
+      - target: 5000
+        published: ${registryPort}
+        mode: host
+    deploy:
+      mode: global
+      endpoint_mode: dnsrr
+      placement:
+        constraints: [node.platform.os == linux]
+
+configs:
+  store:
+    file: ./store.yml
+  relay:
+    file: ./relay.sh
+
+secrets:
+  htpasswd:
+    file: ./htpasswd
+  password:
+    file: ./password.txt
+
+volumes:
+  images: {}
+`
+
+// Without a cache: it would go on listing layers that were deleted.
+const store = `version: 0.1
+log:
+  level: warn
+  accesslog:
+    disabled: true
+storage:
+  filesystem:
+    rootdirectory: ${storeFolder}
+auth:
+  htpasswd:
+    realm: swarm
+    path: /run/secrets/htpasswd
+http:
+  addr: :5000
+  relativeurls: true
+`
+
+const relay = `# Swarm publishes a port on all addresses of a node. Requests to 127.0.0.1 arrive from the container's gateway: others are refused.
+# IPv6 requests also arrive from the gateway, through Docker's proxy, so only the login protects against those.
+set -e
+gateway=$(ip route | awk '$1 == "default" { print $3; exit }')
+cat >/tmp/nginx.conf <<END
+daemon off;
+error_log stderr warn;
+events {}
+http {
+  access_log off;
+  server_tokens off;
+  resolver 127.0.0.11 valid=2s ipv6=off;
+  server {
+    listen 5000;
+    allow $gateway;
+    deny all;
+    client_max_body_size 0;
+    location / {
+      set \\$store store;
+      proxy_pass http://\\$store:5000;
+      proxy_http_version 1.1;
+      proxy_buffering off;
+      proxy_request_buffering off;
+      proxy_connect_timeout 5s;
+      proxy_read_timeout 15m;
+      proxy_send_timeout 15m;
+    }
+  }
+}
+END
+exec nginx -c /tmp/nginx.conf
+`
+
+/** With a new password. @param node host name of the one that keeps the images */
+export async function registryFiles(node: string): Promise<StackSource> {
+  const password = randomBytes(24).toString('hex')
+  // The registry checks the hash at each request. A password of 192 bits needs no slow one.
+  const htpasswd = `${registryUser}:${await hash(password, 4)}\n`
+  const texts = {
+    'docker-compose.yml': compose(node),
+    'store.yml': store,
+    'relay.sh': relay,
+    htpasswd,
+    'password.txt': password,
+  }
+  return {
+    files: Object.entries(texts).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+    compose: ['docker-compose.yml'],
+    env: {},
+    profiles: [],
+  }
+}

@@ -1,0 +1,90 @@
+// Starts a swarm's own registry, as a stack like any other.
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { recordIn } from '../../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { registryPort, registryStack, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import { consequence, counted } from '../../../core/actions/consequence.ts'
+import { defineAction } from '../../../core/actions/define.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { deployHeld } from '../../stacks/deployStack.ts'
+import { planSource } from '../../stacks/planSource.ts'
+import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
+
+/** Errors: `input.invalid` at `node`, `engine.conflict` naming what is in the way. */
+function refuseObstacles({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
+  const services = [...state.services.values()]
+  if (services.some(({ stack }) => stack === registryStack))
+    throw new AppError('engine.conflict', 'This swarm has its own registry already.', {
+      hint: `Change or remove it on the page of the stack ${registryStack}.`,
+    })
+  const node = [...state.nodes.values()].find((each) => each.hostname === hostname)
+  if (node === undefined)
+    throw new AppError('input.invalid', `There is no node ${hostname} in this swarm.`, { field: 'node' })
+  if (node.state !== 'ready' || node.availability !== 'active')
+    throw new AppError('input.invalid', `${hostname} takes no tasks now.`, {
+      field: 'node',
+      hint: 'Choose another node, or activate it.',
+    })
+  const holder = services.find(({ ports }) => ports.some(({ published }) => published === registryPort))
+  if (holder !== undefined)
+    throw new AppError('engine.conflict', `Service ${holder.name} uses port ${registryPort}.`, {
+      hint: 'The registry needs that port on every node. Free it first.',
+    })
+}
+
+export const setUpRegistry = defineAction<'app.registry'>({
+  async preview(wish, { tools, signal }) {
+    const state = await tools.picture(signal)
+    refuseObstacles(wish, state)
+    const apps = [...state.services.values()].filter(({ labels }) => recordIn(labels)?.registry === '').length
+    return {
+      title: 'Set up a registry in this swarm?',
+      intro: '',
+      consequences: [
+        consequence(
+          'busy',
+          `The registry starts on ${wish.node}, and a small relay on every node.`,
+          `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings stay as they are.`,
+        ),
+        consequence(
+          'ok',
+          'Nodes that join later pull app images without Swarmdeck.',
+          apps === 0
+            ? 'New apps push there.'
+            : `${counted(apps, 'app')} ${apps === 1 ? 'moves' : 'move'} there with the next deploy. Nothing restarts now.`,
+        ),
+        consequence(
+          'ok',
+          `Each node uses it at ${swarmRegistry}, with a login.`,
+          'The password is generated and kept as a secret.',
+        ),
+        consequence(
+          'warn',
+          `Other machines can reach its login over IPv6, in plain HTTP. Block port ${registryPort}/tcp in your firewall.`,
+          'Requests from other machines over IPv4 are refused.',
+        ),
+        consequence('idle', 'Each deploy deletes the versions that its app no longer keeps.'),
+      ],
+      confirm: 'Set up registry',
+      destructive: false,
+      typedName: null,
+      note: 'Can be undone with Remove.',
+    }
+  },
+  async run(wish, { engine, tools, signal }) {
+    const state = await tools.picture(signal)
+    refuseObstacles(wish, state)
+    const held = await planSource(
+      { engine, state, logins: tools.logins, stacks: tools.stacks },
+      {
+        connectionId: tools.connection.id,
+        stack: registryStack,
+        source: await registryFiles(wish.node),
+        prune: false,
+        resolveImage: 'always',
+      },
+      signal,
+    )
+    return deployHeld(engine, held, wish, tools, signal)
+  },
+})

@@ -1,0 +1,141 @@
+// What apps do with a swarm's own registry: choose it, read its login, and delete old versions.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import { relayService, storeIn, storeService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import type { ActionTools } from '../../../core/actions/accepted.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { execIn } from '../../../core/docker/execIn.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { encodedLogin } from '../../registries/registryLogin.ts'
+import { passwordFile, registryUser, storeConfig, storeFolder } from './registryFiles.ts'
+
+type Tools = Pick<ActionTools, 'picture' | 'nodeHost'>
+
+/** Why a build cannot go to the swarm's registry; null where it can. */
+export function whyNotPushed(
+  store: Pick<Service, 'running'>,
+  builder: Pick<SwarmNode, 'hostname' | 'availability'>,
+): string | null {
+  if (store.running === 0) return 'The swarm’s registry is not running.'
+  return builder.availability === 'drain'
+    ? `${builder.hostname} is drained, so it has no relay to the swarm’s registry.`
+    : null
+}
+
+/** Where an app that names no registry is pushed; empty: its image is copied to the nodes. */
+export function usualRegistry(services: Iterable<Service>, builder: SwarmNode): string {
+  const store = storeIn(services)
+  return store === undefined || whyNotPushed(store, builder) !== null ? '' : swarmRegistry
+}
+
+/** For one node; milliseconds. */
+const readingMs = 15_000
+const mostAsked = 5
+
+/** X-Registry-Auth, read from a container that has the secret: no engine gives a secret back. Null where none answers. */
+export async function registryLogin(tools: Tools, signal: AbortSignal): Promise<string | null> {
+  const state = await tools.picture(signal)
+  const isConnected = ({ node }: Place): number => Number(node === state.info?.nodeId)
+  const places = [...placesOf(storeService, state), ...placesOf(relayService, state)]
+  for (const place of places.toSorted((a, b) => isConnected(b) - isConnected(a)).slice(0, mostAsked)) {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(readingMs)])
+    const password = await runIn(place, ['cat', passwordFile], tools, limit).catch(() => null)
+    if (password !== null)
+      return encodedLogin({ username: registryUser, password, serveraddress: swarmRegistry })
+  }
+  return null
+}
+
+/**
+ * $1 the app; then the digests that stay. It works on the files, since the registry's API lists no version without a tag.
+ * An index keeps the manifests that it names. What came after the newest kept version may be a deploy that is under way.
+ * The registry is paused for the sweep, so that no version arrives between the marking of layers and their deletion.
+ */
+const tidy = `set -e
+root=${storeFolder}/docker/registry/v2
+repository=$root/repositories/$1; shift
+[ -d "$repository" ] || exit 0
+revisions=$repository/_manifests/revisions/sha256
+kept=$* newest='' deleted=''
+for digest; do
+  link=$revisions/$digest/link
+  [ -e "$link" ] || continue
+  [ -n "$newest" ] && [ "$newest" -nt "$link" ] || newest=$link
+  kept="$kept $(cat "$root/blobs/sha256/$(echo "$digest" | head -c 2)/$digest/data")"
+done
+if [ $# = 0 ]; then rm -r "$repository"; deleted=1; fi
+for link in "$revisions"/*/link; do
+  [ -e "$link" ] || continue
+  digest=$(cat "$link"); digest=\${digest#sha256:}
+  case $kept in *"$digest"*) continue ;; esac
+  [ -z "$newest" ] || [ "$newest" -nt "$link" ] || continue
+  for tag in "$repository"/_manifests/tags/*; do
+    [ "$(cat "$tag/current/link" 2>/dev/null)" != "sha256:$digest" ] || rm -r "$tag"
+  done
+  rm -r "$revisions/$digest"; deleted=1
+done
+[ -n "$deleted" ] || exit 0
+until mkdir /tmp/sweeping 2>/dev/null; do sleep 1; done
+server=$(pidof registry || true)
+trap 'kill -CONT $server; rmdir /tmp/sweeping' EXIT
+kill -STOP $server
+registry garbage-collect ${storeConfig} >/dev/null
+`
+
+/**
+ * Deletes the other versions of an app, and frees their layers.
+ * @param images those that stay, by their digests
+ * @returns the host name of the registry's node where that failed
+ */
+export async function tidyRegistry(
+  tools: Tools,
+  { app, images }: { readonly app: string; readonly images: Iterable<string> },
+  signal: AbortSignal,
+): Promise<string[]> {
+  const state = await tools.picture(signal)
+  const [place] = placesOf(storeService, state)
+  if (place === undefined) return []
+  const digests = [...images].flatMap((image) => image.split('@sha256:')[1] ?? [])
+  try {
+    await runIn(place, ['sh', '-c', tidy, 'tidy', app, ...digests], tools, signal)
+    return []
+  } catch {
+    signal.throwIfAborted()
+    return [state.nodes.get(place.node)?.hostname ?? place.node]
+  }
+}
+
+interface Place {
+  readonly service: string
+  /** Its id. */
+  readonly node: string
+}
+
+function placesOf(service: string, { services, tasks }: ClusterState): Place[] {
+  const id = [...services.values()].find(({ name }) => name === service)?.id
+  if (id === undefined) return []
+  return [...tasks.values()].flatMap(({ serviceId, phase, nodeId }) =>
+    serviceId === id && phase === 'running' && nodeId !== null ? [{ service, node: nodeId }] : [],
+  )
+}
+
+const containers = z.array(z.looseObject({ Id: z.string() }))
+
+/** @returns its output */
+async function runIn(
+  { service, node }: Place,
+  command: readonly string[],
+  tools: Tools,
+  signal: AbortSignal,
+): Promise<string> {
+  const engine = await (await tools.nodeHost(node, signal)).engine(signal)
+  const query = { filters: JSON.stringify({ label: [`com.docker.swarm.service.name=${service}`] }) }
+  const request = { method: 'GET', path: '/containers/json', query, about: 'the containers' } as const
+  const [container] = containers.parse(await engineRequest(engine, request, signal))
+  if (container === undefined) throw new AppError('engine.notFound', `${service} has no container there.`)
+  const { code, stdout, stderr } = await execIn(engine, container.Id, command, { signal })
+  if (code !== 0) throw new AppError('engine.failed', `${service}: ${stderr.trim()}`)
+  return stdout.toString()
+}

@@ -1,0 +1,293 @@
+// Runs Traefik in front of apps, or changes the settings of the one that runs.
+import { z } from 'zod'
+import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
+import { createNetwork as createNetworkDescription } from '../../../shared/actions/networks.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { proxySettings } from '../../../shared/model/proxy.ts'
+import {
+  changedArgs,
+  isTraefik,
+  oldestEngine,
+  placedOn,
+  proxyDraft,
+  proxyLabels,
+  proxyName,
+  proxyNetwork,
+  proxyPorts,
+  proxyVersion,
+  settingsIn,
+} from '../../../shared/apps/proxyService.ts'
+import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { consequence, listed } from '../../core/actions/consequence.ts'
+import type { PreviewBody } from '../../core/actions/define.ts'
+import { followService } from '../../core/actions/followService.ts'
+import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { createNetwork } from '../networks/networkActions.ts'
+import { changeService } from '../services/changeService.ts'
+import { createService } from '../services/create.ts'
+import { lookAtNodes } from '../stacks/lookAtNodes.ts'
+
+type SetUpProxy = ActionOf<'app.proxy'>
+
+const createNetworkAction = createNetworkDescription.schema.parse(proxyNetwork)
+
+interface Scene {
+  readonly node: SwarmNode
+  /** The one that this action set up before. */
+  readonly existing: Service | null
+  readonly hasNetwork: boolean
+}
+
+/** Errors: `input.invalid` at `node`, `engine.conflict` where something is in the way. */
+function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: ClusterState): Scene {
+  const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
+  if (node === undefined)
+    throw new AppError('input.invalid', `There is no manager ${hostname} in this swarm.`, {
+      field: 'node',
+      hint: 'Traefik reads the swarm’s services, which only managers know.',
+    })
+  if (node.state !== 'ready' || node.availability !== 'active')
+    throw new AppError('input.invalid', `${hostname} takes no tasks now.`, {
+      field: 'node',
+      hint: 'Choose another manager, or activate it.',
+    })
+  if (isOlder(node.engineVersion, oldestEngine))
+    throw new AppError(
+      'input.invalid',
+      `${proxyVersion} needs Docker Engine ${oldestEngine} or newer; ${hostname} has ${node.engineVersion}.`,
+      { field: 'node', hint: 'Choose another manager, or upgrade its engine.' },
+    )
+  const existing = [...services.values()].find(({ labels }) => settingsIn(labels) !== null) ?? null
+  const other = [...services.values()].find(({ name, image }) => name === proxyName || isTraefik(image))
+  if (existing === null && other !== undefined)
+    throw new AppError(
+      'engine.conflict',
+      isTraefik(other.image)
+        ? `${other.name} is a Traefik already.`
+        : `There is a service named ${proxyName} already.`,
+      { hint: isTraefik(other.image) ? 'Apps use it as it is.' : 'Rename or remove it first.' },
+    )
+  const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
+  return { node, existing, hasNetwork }
+}
+
+/** As in `20.10.24` and `19.03`; an engine that tells none is taken as new enough. */
+export function isOlder(version: string, than: string): boolean {
+  const [major = NaN, minor = 0] = version.split('.').map((part) => parseInt(part, 10))
+  const [leastMajor = 0, leastMinor = 0] = than.split('.').map(Number)
+  return major < leastMajor || (major === leastMajor && minor < leastMinor)
+}
+
+/** Errors: `engine.conflict` naming what has ports 80 or 443 on the node. */
+async function refuseTakenPorts(
+  { node, existing }: Scene,
+  state: ClusterState,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<void> {
+  const meshed = [...state.services.values()].flatMap(({ id, name, ports }) =>
+    ports
+      .filter(({ mode, protocol }) => mode === 'ingress' && protocol === 'tcp' && id !== existing?.id)
+      .map(({ published }) => ({ port: `${published}/tcp`, holder: `Service ${name}` })),
+  )
+  const ports = new Set(proxyPorts.map((port) => `${port}/tcp`))
+  const only = { ...state, nodes: new Map([[node.id, node]]) }
+  const wish = { volumes: new Set<string>(), ports }
+  const seen = await lookAtNodes(only, '', wish, (id, ending) => tools.nodeHost(id, ending), signal)
+  const there = (seen.holders.get(node.id) ?? [])
+    .filter(({ service }) => existing === null || service !== existing.name)
+    .map(({ port, service, container }) => ({
+      port,
+      holder: service === null ? `Container ${container}` : `Service ${service}`,
+    }))
+  const taken = [...meshed, ...there].filter(({ port }) => ports.has(port))
+  if (taken.length === 0) return
+  const holders = Map.groupBy(taken, ({ holder }) => holder)
+  const said = [...holders].map(([holder, held]) => {
+    const numbers = [...new Set(held.map(({ port }) => port.replace('/tcp', '')))]
+    return `${holder} uses port ${listed(numbers)} on ${node.hostname}.`
+  })
+  throw new AppError('engine.conflict', said.join(' '), {
+    hint: 'Free the port first, or choose another manager.',
+  })
+}
+
+/** Errors: as `setUpProxy`. */
+export async function previewProxy(
+  wish: SetUpProxy,
+  engine: Engine,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const state = await tools.picture(signal)
+  const scene = sceneOf(wish, state)
+  const { node, existing, hasNetwork } = scene
+  await refuseTakenPorts(scene, state, tools, signal)
+  const moved = existing !== null && settingsIn(existing.labels)?.node !== wish.node
+  const isSame = existing !== null && hasSettings(existing.labels, wish)
+  return {
+    title:
+      existing === null
+        ? 'Set up Traefik?'
+        : isSame
+          ? 'Update Traefik’s options?'
+          : 'Change Traefik’s settings?',
+    intro: '',
+    consequences: [
+      existing === null
+        ? consequence(
+            'busy',
+            `${proxyVersion} starts on ${node.hostname} and takes ports 80 and 443.`,
+            `Point your domains at ${node.address}, or at the public address that leads there.`,
+          )
+        : consequence('busy', 'Traefik restarts: domains do not answer for some seconds.'),
+      ...(moved
+        ? [consequence('warn', `Certificates stay on the earlier node.`, `${node.hostname} gets new ones.`)]
+        : []),
+      wish.staging
+        ? consequence('warn', 'Certificates are for testing: browsers do not trust them.')
+        : consequence(
+            'ok',
+            'Let’s Encrypt issues a certificate for each domain.',
+            'Port 80 must be reachable from the internet.',
+          ),
+      ...(existing === null
+        ? [
+            consequence(
+              'hold',
+              'Traefik gets the Docker socket, mounted read-only.',
+              'That does not limit the API: whoever takes over Traefik controls the swarm.',
+            ),
+          ]
+        : []),
+    ],
+    confirm: existing === null ? 'Set up Traefik' : isSame ? 'Update options' : 'Change settings',
+    destructive: false,
+    typedName: null,
+    note: existing === null ? 'Can be undone with Remove.' : isSame ? '' : 'Can be undone.',
+    commands:
+      existing === null
+        ? [
+            ...(hasNetwork ? [] : commandLine(createNetworkAction)),
+            ...commandLine({ kind: 'service.create', draft: proxyDraft(wish) }),
+          ]
+        : updateCommands(wish, (await readService(engine, existing.id, signal)).Spec),
+  }
+}
+
+/** Then only options change that are no settings: they are those of this version. */
+const hasSettings = (labels: Readonly<Record<string, string>>, wish: SetUpProxy): boolean =>
+  JSON.stringify(settingsIn(labels)) === JSON.stringify(proxySettings.parse(wish))
+
+const container = z.looseObject({ Args: z.array(z.string()).nullish() }).nullish()
+const argsOf = (spec: RawSpec): readonly string[] =>
+  container.parse(spec.TaskTemplate.ContainerSpec)?.Args ?? []
+const textMap = z.record(z.string(), z.string()).catch({})
+const isPlacement = (constraint: string): boolean => constraint.startsWith(placedOn(''))
+
+function changedSpec(wish: SetUpProxy, spec: RawSpec): RawSpec {
+  const { TaskTemplate: template } = spec
+  const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(each))
+  return {
+    ...spec,
+    Labels: { ...textMap.parse(spec['Labels']), ...proxyLabels(wish) },
+    TaskTemplate: {
+      ...template,
+      ContainerSpec: { ...template.ContainerSpec, Args: changedArgs(argsOf(spec), wish) },
+      Placement: { ...template.Placement, Constraints: [...others, placedOn(wish.node)] },
+    },
+  }
+}
+
+function updateCommands(wish: SetUpProxy, spec: RawSpec): string[] {
+  const before = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(isPlacement)
+  const after = placedOn(wish.node)
+  const isMoved = !before.includes(after)
+  return [
+    shellLine([
+      'docker',
+      'service',
+      'update',
+      ...Object.entries(proxyLabels(wish)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
+      ...(isMoved ? before.flatMap((each) => ['--constraint-rm', each]) : []),
+      ...(isMoved ? ['--constraint-add', after] : []),
+      '--args',
+      shlexJoin(changedArgs(argsOf(spec), wish)),
+      spec.Name,
+    ]),
+  ]
+}
+
+/** Errors: `input.invalid` at `node`, `engine.conflict` naming what is in the way. */
+export async function setUpProxy(
+  engine: Engine,
+  wish: SetUpProxy,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const state = await tools.picture(signal)
+  const scene = sceneOf(wish, state)
+  await refuseTakenPorts(scene, state, tools, signal)
+  const { existing, hasNetwork } = scene
+  if (existing !== null) {
+    const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(wish, spec)
+    const { before, warnings } = await changeService(engine, existing.id, { apply }, signal)
+    const labels = textMap.parse(before.Spec['Labels'])
+    const earlier = hasSettings(labels, wish) ? null : settingsIn(labels)
+    return {
+      target: { kind: 'service', id: existing.id, name: existing.name },
+      follow: { kind: 'serviceConverges', serviceId: existing.id, rollback: false },
+      warnings,
+      undo: earlier === null ? null : { kind: 'app.proxy', ...earlier },
+      action: wish,
+      commands: updateCommands(wish, before.Spec),
+    }
+  }
+  const network: Step = {
+    title: `Create the network ${proxyNetwork.name}`,
+    async *take(around, ending) {
+      yield { detail: '' }
+      if (hasNetwork) return { state: 'skipped', detail: 'It is there already' }
+      await createNetwork(await around.engine(ending), createNetworkAction, ending)
+      return { state: 'done', detail: 'Created' }
+    },
+  }
+  const service: Step = {
+    title: `Start ${proxyVersion} on ${wish.node}`,
+    async *take(around, ending) {
+      const draft = proxyDraft(wish)
+      const create = { kind: 'service.create', draft } as const
+      const { follow } = await createService(await around.engine(ending), create, tools.logins, ending)
+      if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
+      const ended = yield* watch(around, ending, followService(follow.serviceId, false))
+      if (ended === null) return { state: 'stopped' }
+      if (ended.state !== 'converged') throw new AppError('engine.failed', `Traefik: ${ended.detail}.`)
+      return { state: 'done', detail: `Running on ${wish.node}` }
+    },
+  }
+  return {
+    target: { kind: 'service', id: null, name: proxyName },
+    follow: {
+      kind: 'steps',
+      run: (around, ending) =>
+        takeSteps(
+          [network, service],
+          {
+            done: () => `Traefik is running on ${wish.node}`,
+            standing: () => 'Traefik may be there without running',
+          },
+          around,
+          ending,
+        ),
+    },
+    warnings: [],
+    undo: { kind: 'service.remove', service: proxyName },
+    action: wish,
+  }
+}

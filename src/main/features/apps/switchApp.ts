@@ -1,0 +1,106 @@
+// Runs another version of an app that was built before.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { PreviewBody } from '../../core/actions/define.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { changeService } from '../services/changeService.ts'
+import { replacing, switched, versionLabels } from './appSpec.ts'
+import { besideIn, builtVersion, twoRun } from './beside.ts'
+import { shippedName } from './shipImage.ts'
+import { autoDeployWaits, newestBeside, withSkipped } from './skipNewest.ts'
+
+/** Going back must take seconds: a node that does not answer by then is believed to have what its label says; milliseconds. */
+const patienceMs = 4000
+
+/** Errors: `input.invalid` at `image` where the app has no such version, `image.unresolved` where no node has its image any more. */
+export async function switchApp(
+  engine: Engine,
+  action: ActionOf<'app.switch'>,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const { app, image } = action
+  const { spec, id, version } = await builtVersion(engine, app, image, signal)
+  const state = await tools.picture(signal)
+  if (besideIn(state, app)) throw twoRun(app)
+  const labelled = [...state.nodes.values()].filter(
+    ({ state: condition, labels }) =>
+      condition === 'ready' && labels[versionLabels(app, version.commit)] !== undefined,
+  )
+  if (image.startsWith(shippedName(app)) && !(await isOnAny(labelled, image, tools, signal)))
+    throw new AppError(
+      'image.unresolved',
+      `No node has the image of ${version.commit.slice(0, 7)} any more.`,
+      {
+        hint: 'Build this version again.',
+        details: { commit: version.commit },
+      },
+    )
+  const was = spec.TaskTemplate.ContainerSpec?.Image ?? ''
+  const change = {
+    apply: (service: { readonly Spec: typeof spec }) =>
+      withSkipped(switched(service.Spec, app, version), newestBeside(tools, app, version.commit)),
+    registryAuth: (await tools.logins(image)) ?? undefined,
+  }
+  const { warnings } = await changeService(engine, id, change, signal)
+  return {
+    target: { kind: 'service', id, name: app },
+    follow: { kind: 'serviceConverges', serviceId: id, rollback: false },
+    warnings,
+    undo: { kind: 'app.switch', app, image: was },
+    action,
+  }
+}
+
+/** Errors: as `switchApp`, as far as they can be told before. */
+export async function previewSwitch(
+  { app, image }: ActionOf<'app.switch'>,
+  engine: Engine,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const { record, version, spec } = await builtVersion(engine, app, image, signal)
+  if (besideIn(await tools.picture(signal), app)) throw twoRun(app)
+  return {
+    title: `Switch ${app} to another version?`,
+    intro: '',
+    consequences: [
+      consequence(
+        'busy',
+        `${app} runs ${version.commit.slice(0, 7)} within seconds.`,
+        `Its image is there already. ${replacing(spec)}`,
+      ),
+      ...autoDeployWaits(record.autoDeploy, newestBeside(tools, app, version.commit)),
+    ],
+    confirm: `Switch ${app}`,
+    destructive: false,
+    typedName: null,
+    note: 'Can be undone by switching back.',
+  }
+}
+
+async function isOnAny(
+  nodes: readonly SwarmNode[],
+  image: string,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
+  const found = await Promise.all(
+    nodes.map(async ({ id }) => {
+      try {
+        await engineRequest(await (await tools.nodeHost(id, limit)).engine(limit), request, limit)
+        return true
+      } catch (error) {
+        signal.throwIfAborted()
+        return !(error instanceof AppError && error.code === 'engine.notFound')
+      }
+    }),
+  )
+  return found.includes(true)
+}

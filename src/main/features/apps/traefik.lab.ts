@@ -1,0 +1,366 @@
+// An app behind a real Traefik: the program that TRAEFIK_PATH names, in the service that Swarmdeck sets up.
+import { execFileSync } from 'node:child_process'
+import type dns from 'node:dns'
+import type { LookupAddress } from 'node:dns'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import http, { type IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as pause } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { proxyDraft } from '../../../shared/apps/proxyService.ts'
+import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../testing/lab/labRepository.ts'
+import { triedLabels } from '../../../testing/apps/triedLabels.ts'
+
+const traefik = process.env['TRAEFIK_PATH'] ?? ''
+/** Issues certificates as Let's Encrypt does. */
+const pebble = process.env['PEBBLE_PATH'] ?? ''
+const shop = 'shop.example.com'
+const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as const
+
+// The lab has no DNS: every name leads to node1.
+vi.mock('node:dns', async (load) => ({
+  ...(await load<typeof dns>()),
+  lookup: (_: string, done: (error: null, found: LookupAddress) => void) =>
+    done(null, { address: addressOfNode(1), family: 4 }),
+}))
+
+describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', () => {
+  let lab: LabApp
+  const { git, commit, write, deploy, remove } = labRepository('shop', () => lab)
+  beforeAll(async () => {
+    makeTraefikImage(traefik, pebble === '' ? null : startAuthorities(pebble))
+    lab = await labApp()
+    tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
+    // New authorities do not know the accounts of an earlier run.
+    tryOn(1, 'timeout', '60', 'sh', '-c', 'until docker volume rm -f traefik-certificates; do sleep 1; done')
+  })
+  afterAll(async () => {
+    await lab?.close()
+    remove()
+  })
+  const visit = (domain: string) =>
+    lab.app.handlers.apps.ask({ connectionId: lab.connectionId, app: 'shop', domain }, lab.context)
+  const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 90_000, interval: 1000 })
+  const showsPage = (port: 80 | 443, page: string) =>
+    vi.waitFor(async () => expect(await ask(port, shop)).toMatchObject({ status: 200, text: page }), {
+      timeout: 60_000,
+      interval: 1000,
+    })
+
+  it('answers at its domain', async () => {
+    const started = await lab.ended(settings)
+    expect(started.state, told(started)).toBe('converged')
+    write('first')
+    await deploy({ port: 80, domain: shop })
+    await showsPage(443, 'first')
+    const labels = JSON.parse(dockerOn(1, 'service', 'inspect', '-f', '{{json .Spec.Labels}}', 'shop'))
+    expect(labels).toMatchObject(triedLabels)
+    expect(await ask(443, 'other.example.com')).toMatchObject({ status: 404 })
+    expect(await ask(80, shop)).toMatchObject({ status: 301, location: `https://${shop}/page.txt` })
+
+    const changed = await lab.ended({ ...settings, redirect: false })
+    expect(changed.state, told(changed)).toBe('converged')
+    await showsPage(80, 'first')
+  })
+
+  it('has a preview beneath its domain, behind the same password', { timeout: 600_000 }, async () => {
+    const succeeds = async (input: ActionInput): Promise<void> => {
+      const done = await lab.ended(input, 300_000)
+      expect(done.state, told(done)).toBe('converged')
+    }
+    const answers = (answer: object) =>
+      soon(async () => expect(await ask(443, `search.${shop}`)).toMatchObject(answer))
+    const preview = { kind: 'app.preview', app: 'shop', branch: 'search' } as const
+    git('checkout', '-qb', 'search')
+    write('search')
+    git('checkout', '-q', 'main')
+    await succeeds({
+      kind: 'app.settings',
+      app: 'shop',
+      address: { domains: [shop], user: 'ada', password: 'sesame' },
+    })
+    await succeeds(preview)
+    await answers({ status: 401 })
+    await succeeds({ kind: 'app.settings', app: 'shop', address: { domains: [shop] } })
+    await succeeds(preview)
+    await answers({ status: 200, text: 'search' })
+    await showsPage(443, 'first')
+    await succeeds({ kind: 'app.remove', app: 'shop-preview-search' })
+    await answers({ status: 404 })
+  })
+
+  it.skipIf(pebble === '')('gets certificates: for trying out first, then those that stay', async () => {
+    await soon(async () =>
+      expect(await visit(shop)).toMatchObject({
+        text: 'Staging certificate',
+        certificate: { issuer: expect.stringMatching('Pebble'), staging: true },
+      }),
+    )
+    const changed = await lab.ended({ ...settings, redirect: false, staging: false })
+    expect(changed.state, told(changed)).toBe('converged')
+    await soon(async () => expect((await visit(shop)).certificate).toMatchObject({ staging: false }))
+
+    // Node2 knows no such name.
+    const nowhere = 'nowhere.example.com'
+    const address = { domains: [shop, nowhere] }
+    const added = await lab.ended({ kind: 'app.settings', app: 'shop', address })
+    expect(added.state, told(added)).toBe('converged')
+    await soon(async () =>
+      expect(await visit(nowhere)).toMatchObject({
+        text: 'No certificate yet',
+        hint: expect.stringMatching(/^Let’s Encrypt: .*nowhere/),
+      }),
+    )
+    // Its DNS record comes after the app.
+    labInput(`${addressOfNode(1)} ${nowhere}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
+    const asked = await lab.ended({ kind: 'app.settings', app: 'shop', asksCertificates: true })
+    expect(asked).toMatchObject({ state: 'converged', detail: 'No task restarts' })
+    await soon(async () => expect((await visit(nowhere)).certificate).toMatchObject({ staging: false }))
+  })
+
+  it('loses no request while tasks come and go', { timeout: 600_000 }, async () => {
+    // It ends at once when it is told to, whatever it is doing.
+    const serve = `trap 'kill $!; exit' TERM; busybox httpd -f -p 80 -h /www & wait`
+    const Dockerfile = `FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nCMD ["sh", "-c", "${serve}"]\n`
+    commit('abrupt', { 'page.txt': 'abrupt', Dockerfile })
+    await deploy({ port: 80, replicas: 3 })
+    const abrupt = JSON.parse(dockerOn(1, 'service', 'inspect', '-f', '{{json .Spec}}', 'shop'))
+    await showsPage(80, 'abrupt')
+    const asking = askAllTheWhile()
+    const settled = async (input: ActionInput): Promise<void> => {
+      const done = await lab.ended(input)
+      expect(done.state, told(done)).toBe('converged')
+      // The last tasks are still stopping.
+      await pause(8000)
+      expect(asking.failed, input.kind).toEqual([])
+    }
+    commit('newer', { 'page.txt': 'newer' })
+    await deploy({ port: 80 })
+    await settled({ kind: 'app.switch', app: 'shop', image: abrupt.TaskTemplate.ContainerSpec.Image })
+    await settled({ kind: 'service.scale', service: 'shop', replicas: 2 })
+    await settled({ kind: 'service.scale', service: 'shop', replicas: 3 })
+    await settled({ kind: 'node.availability', node: 'node2', availability: 'drain' })
+    await settled({ kind: 'node.availability', node: 'node2', availability: 'active' })
+    await settled({ kind: 'service.restart', service: 'shop' })
+    expect(await asking.stop()).toBeGreaterThan(500)
+  })
+
+  it('shares requests between two versions, and drops none', async () => {
+    // It listens elsewhere than the first one, which goes on.
+    const serve = 'CMD ["busybox", "httpd", "-f", "-p", "8080", "-h", "/www"]'
+    const Dockerfile = `FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 8080\n${serve}\n`
+    commit('second', { 'page.txt': 'second', Dockerfile })
+    await deploy({ port: 8080, blueGreen: true })
+    const { heard, failed, stop } = askAllTheWhile()
+    const hears = (...pages: string[]) =>
+      vi.waitFor(
+        async () => {
+          heard.clear()
+          await pause(1000)
+          expect([...heard].toSorted()).toEqual(pages)
+        },
+        { timeout: 60_000 },
+      )
+    await hears('abrupt')
+    await lab.ended({ kind: 'app.share', app: 'shop', percent: 50 })
+    await hears('abrupt', 'second')
+    await lab.ended({ kind: 'app.share', app: 'shop', percent: 100 })
+    await hears('second')
+    const settled = await lab.ended({ kind: 'app.settle', app: 'shop', keep: 'next' })
+    expect(settled.state, told(settled)).toBe('converged')
+    await stop()
+    expect(failed).toEqual([])
+  })
+
+  it('says on which port the app listens instead', async () => {
+    const label = 'traefik.http.services.shop.loadbalancer.server.port=9090'
+    dockerOn(1, 'service', 'update', '-d', '--label-add', label, 'shop')
+    await soon(async () =>
+      expect(await visit(shop)).toMatchObject({
+        text: 'shop does not answer on port 9090',
+        hint: expect.stringMatching('It listens on port 8080.'),
+      }),
+    )
+  })
+
+  const constraint = 'Label(`traefik.constraint-label`, `public`)'
+  const edgeFile = `
+providers: { swarm: { network: traefik, exposedByDefault: false, constraints: "${constraint}" } }
+entryPoints: { plain: { address: ":80" } }`
+  it.each([
+    {
+      by: 'variables',
+      options: [
+        'PROVIDERS_SWARM_EXPOSEDBYDEFAULT=false',
+        'PROVIDERS_SWARM_NETWORK=traefik',
+        'ENTRYPOINTS_PLAIN_ADDRESS=:80',
+      ].flatMap((each) => ['--env', `TRAEFIK_${each}`]),
+    },
+    {
+      by: 'a file, with constraints',
+      options: ['--config', 'source=edge,target=/etc/traefik/traefik.yml'],
+    },
+  ])('answers behind a Traefik that somebody else set up by $by', async ({ options }) => {
+    tryOn(1, 'docker', 'service', 'rm', 'traefik', 'edge')
+    tryOn(1, 'docker', 'config', 'rm', 'edge')
+    labInput(edgeFile, 'exec', 'node1', 'docker', 'config', 'create', 'edge', '-')
+    const image = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' }).image
+    const socket = 'type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock'
+    const place = ['--network', 'traefik', '--constraint', 'node.hostname==node1', '--mount', socket]
+    const port = ['--publish', 'mode=host,published=80,target=80']
+    const how = ['--no-resolve-image', '--entrypoint', '/traefik', ...place, ...port, ...options]
+    dockerOn(1, 'service', 'create', '--name', 'edge', ...how, image)
+    const address = { domains: [shop] }
+    await vi.waitFor(() => lab.preview({ kind: 'app.settings', app: 'shop', address }), { timeout: 60_000 })
+    const led = await lab.ended({ kind: 'app.settings', app: 'shop', address })
+    expect(led.state, told(led)).toBe('converged')
+    await vi.waitFor(async () => expect(await ask(80, shop)).toMatchObject({ status: 200 }), {
+      timeout: 60_000,
+      interval: 1000,
+    })
+  })
+})
+
+/** Some visitors who ask for the page again and again. */
+function askAllTheWhile() {
+  const heard = new Set<string>()
+  const failed: unknown[] = []
+  const enough = new AbortController()
+  let count = 0
+  const visitor = async (): Promise<void> => {
+    while (!enough.signal.aborted) {
+      count += 1
+      const began = Date.now()
+      const { status, text: page } = await ask(80, shop).catch((error: unknown) => ({
+        status: String(error),
+        text: '',
+      }))
+      const seconds = (Date.now() - began) / 1000
+      if (status !== 200 || seconds > 10) failed.push({ status, seconds, at: new Date().toISOString() })
+      else heard.add(page)
+    }
+  }
+  const visitors = Array.from({ length: 4 }, visitor)
+  return {
+    heard,
+    failed,
+    /** @returns how often they asked */
+    stop: async (): Promise<number> => {
+      enough.abort()
+      await Promise.all(visitors)
+      return count
+    },
+  }
+}
+
+/** Where certificates are asked for. */
+interface Authorities {
+  readonly staging: string
+  readonly trusted: string
+  /** Signed their own https. */
+  readonly certificate: string
+}
+
+/** Two on node2, which knows the shop's domain from its hosts file. */
+function startAuthorities(program: string): Authorities {
+  const address = addressOfNode(2)
+  const on = (...words: string[]): string => labScript('exec', 'node2', ...words)
+  // A lab that stands for long may have those of an earlier run.
+  on('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
+  labInput(readFileSync(program), 'exec', 'node2', 'sh', '-c', 'cat >/pebble')
+  labInput(`${addressOfNode(1)} ${shop}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
+  on('chmod', '+x', '/pebble')
+  const names = `-subj /CN=pebble -addext subjectAltName=IP:${address}`
+  const files = '-keyout /pebble.key -out /pebble.pem'
+  on('sh', '-c', `openssl req -x509 -nodes -newkey rsa:2048 -days 2 ${names} ${files}`)
+  const [staging = '', trusted = ''] = [14_000, 14_100].map((port) => {
+    const pebble = {
+      listenAddress: `0.0.0.0:${port}`,
+      managementListenAddress: `0.0.0.0:${port + 1}`,
+      certificate: '/pebble.pem',
+      privateKey: '/pebble.key',
+      httpPort: 80,
+      tlsPort: 443,
+    }
+    labInput(JSON.stringify({ pebble }), 'exec', 'node2', 'tee', `/pebble-${port}.json`)
+    on(
+      'sh',
+      '-c',
+      `PEBBLE_VA_NOSLEEP=1 /pebble -config /pebble-${port}.json >/pebble-${port}.log 2>&1 & echo $! >/pebble-${port}.pid`,
+    )
+    return `https://${address}:${port}/dir`
+  })
+  return { staging, trusted, certificate: on('cat', '/pebble.pem') }
+}
+
+/** Makes the image that would be pulled. Without authorities, certificates are asked for at an address that refuses at once. */
+function makeTraefikImage(program: string, authorities: Authorities | null): void {
+  const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
+  const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
+  copyFileSync(program, join(folder, 'traefik'))
+  const nowhere = 'https://127.0.0.1:1/directory'
+  const { staging, trusted, certificate } = authorities ?? {
+    staging: nowhere,
+    trusted: nowhere,
+    certificate: '',
+  }
+  writeFileSync(join(folder, 'authorities.pem'), certificate)
+  const resolver = '--certificatesResolvers.letsencrypt.acme'
+  writeFileSync(
+    join(folder, 'start'),
+    `server=${trusted}
+for arg; do
+  shift
+  case $arg in *caServer=*) server=${staging} ;; *) set -- "$@" "$arg" ;; esac
+done
+${authorities === null ? '' : `set -- "$@" ${resolver}.caCertificates=/authorities.pem`}
+exec /traefik "$@" ${resolver}.caServer=$server
+`,
+  )
+  writeFileSync(
+    join(folder, 'Dockerfile'),
+    'FROM registry.lab:5000/web:1.0\nCOPY root /\nCOPY traefik start authorities.pem /\nENTRYPOINT ["sh", "/start"]\n',
+  )
+  // A program that is linked dynamically needs its loader at least.
+  const loader = '/lib64/ld-linux-x86-64.so.2'
+  mkdirSync(join(folder, 'root', 'lib64'), { recursive: true })
+  if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
+  const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
+  rmSync(folder, { recursive: true })
+  labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
+  // Nobody asks Docker Hub for another one.
+  const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
+  labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
+}
+
+/** GET over http at port 80, over https at 443, as if `host` led to node1. */
+async function ask(port: 80 | 443, host: string) {
+  const { get } = port === 443 ? https : http
+  const request = get({
+    host: addressOfNode(1),
+    port,
+    path: '/page.txt',
+    headers: { host },
+    servername: host,
+    rejectUnauthorized: false,
+    agent: false,
+  })
+  const answer = await new Promise<IncomingMessage>((done, fail) => {
+    request.on('response', done).on('error', fail)
+  })
+  return { status: answer.statusCode, location: answer.headers.location, text: await text(answer) }
+}

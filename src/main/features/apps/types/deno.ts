@@ -1,0 +1,194 @@
+// Deno apps: with a server of their own, or a build that results in static pages.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { jsoncOf } from '../../../core/platform/jsonOf.ts'
+import {
+  lines,
+  pinnedIn,
+  portIn,
+  run,
+  startWith,
+  unreadable,
+  type AppFolder,
+  type Detect,
+  type Detected,
+} from './detect.ts'
+import { served } from './staticSite.ts'
+
+/** Its images have no tags for a major or minor release. */
+const latest = '2.8.0'
+
+/** Completes a short version, which has no image. */
+function fullVersion(version: string): string {
+  if (!/^\d+(?:\.\d+)?$/.test(version)) return version
+  if (latest.startsWith(`${version}.`)) return latest
+  if (version.includes('.')) return `${version}.0`
+  throw new AppError('input.invalid', `Deno has no image for version ${version}.`, {
+    field: 'version',
+    hint: `Enter all three numbers, as in ${latest}.`,
+  })
+}
+
+const task = z.union([
+  z.string(),
+  z.object({ command: z.string().default('') }).transform(({ command }) => command),
+])
+const config = z.object({
+  tasks: z.record(z.string(), task).default({}),
+  /** Of a package.json, which Deno runs as tasks, too. */
+  scripts: z.record(z.string(), z.string()).default({}),
+  importMap: z.string().optional(),
+})
+
+const frameworks = [
+  [/\$fresh\/|@fresh\/core/, 'Fresh'],
+  [/"lume\//, 'Lume'],
+  [/@oak\/oak|\/x\/oak\b/, 'Oak'],
+  [/\bhono\b/, 'Hono'],
+] as const
+
+/** Commands that serve an app while it is written. */
+const forDevelopers = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
+const entries = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
+const serves = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
+
+export const deno: Detect = async (folder, wishes) => {
+  const { paths, read } = folder
+  const file = ['deno.json', 'deno.jsonc'].find((name) => paths.has(name))
+  const text = file === undefined ? '{}' : ((await read(file)) ?? '')
+  const own = config.safeParse(jsoncOf(text.trim() || '{}')).data
+  const packageText = (await read('package.json')) ?? ''
+  const tasks = { ...config.safeParse(jsoncOf(packageText)).data?.scripts, ...own?.tasks }
+  const entry = await entryOf(folder)
+  // Projects for Node.js have Deno's files, too: to publish on JSR, or for the functions of a host.
+  const isDeno = [...paths].some((path) =>
+    /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
+  )
+    ? /\bdeno (?:run|serve)\b/.test(tasks['start'] ?? '')
+    : file !== undefined ||
+      paths.has('deno.lock') ||
+      (packageText === '' && /\bDeno\./.test(entry?.text ?? ''))
+  if (!isDeno && wishes.type === undefined) return null
+  if (own === undefined) throw unreadable(file ?? 'deno.json')
+
+  const importMap = own.importMap?.replace(/^\.\//, '') ?? ''
+  const named = [text, packageText, await read(importMap), entry?.text].join('\n')
+  const title = frameworks.find(([test]) => test.test(named))?.[1] ?? 'Deno'
+  const version = fullVersion(
+    wishes.version ?? (await pinnedIn(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
+  )
+  const build = wishes.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
+  // Members of a workspace are needed to install anything. Deno 1 installs only what a program imports.
+  const needsAll = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
+  const first = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
+    paths.has(name),
+  )
+  const installs = first.length > 0 && !version.startsWith('1.')
+  const isEarly = installs && !needsAll && first.every((name) => /^[\w.-]+$/.test(name))
+  const built = [
+    'WORKDIR /app',
+    isEarly ? `COPY ${first.join(' ')} ./` : 'COPY . .',
+    installs && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
+    isEarly && 'COPY . .',
+    build !== '' && run(build),
+  ]
+  const source = file ?? (paths.has('deno.lock') ? 'deno.lock' : '')
+  const server = title === 'Lume' ? null : await serverOf(folder, tasks, entry)
+  const pages = title === 'Lume' ? '_site' : /\bvite build\b/.test(tasks['build'] ?? '') ? 'dist' : null
+  const takes: Detected['takes'] = ['version', 'build', 'start']
+  const common = { title, version, build, takes }
+  if (server === null && !wishes.start) {
+    if (pages === null) return null
+    const port = wishes.port ?? 80
+    return {
+      ...common,
+      port,
+      start: '',
+      dockerfile: lines(
+        `FROM denoland/deno:${version} AS build`,
+        ...built,
+        ...served(`--from=build /app/${pages}`, port, title === 'Lume' ? 'pages' : 'app'),
+      ),
+      because: `${source || 'package.json'} that builds static pages into ${pages}`,
+    }
+  }
+  const start = wishes.start || (server?.start ?? '')
+  const command = tasks[/^deno task (\S+)$/.exec(start)?.[1] ?? ''] ?? start
+  const main = command
+    .split(' ')
+    .map((word) => word.replace(/^\.\//, ''))
+    .find((word) => /^\w[\w./-]*\.[jt]sx?$/.test(word) && paths.has(word))
+  const port =
+    wishes.port ?? portIn(command.replace(/--port[ =]/, 'port=')) ?? portIn(await read(main ?? '')) ?? 8000
+  return {
+    ...common,
+    port,
+    start,
+    dockerfile: lines(
+      `FROM denoland/deno:${version}`,
+      ...built,
+      // What it imports by address would be fetched at each start.
+      main !== undefined && `RUN deno cache ${main}`,
+      `ENV HOST=0.0.0.0 PORT=${port}`,
+      `EXPOSE ${port}`,
+      startWith(start),
+    ),
+    because: [source, server?.because].filter(Boolean).join(' with '),
+  }
+}
+
+interface Entry {
+  readonly path: string
+  readonly text: string
+}
+
+const isForServe = (text: string): boolean => /^export default\b/m.test(text) && !serves.test(text)
+
+/** The file that starts a server, the highest first. */
+async function entryOf({ paths, read }: AppFolder): Promise<Entry | undefined> {
+  const files = [...paths]
+    .filter((path) => entries.test(path))
+    .toSorted((a, b) => Number(a.includes('/')) - Number(b.includes('/')) || (a < b ? -1 : 1))
+  const all = await Promise.all(files.map(async (path) => ({ path, text: (await read(path)) ?? '' })))
+  return (
+    all.find(({ text }) => serves.test(text)) ??
+    all.find(
+      ({ text }) =>
+        isForServe(text) && /\bfetch\s*[(:]|\bHono\b/.test(text) && !/from ['"]p?react/.test(text),
+    )
+  )
+}
+
+/** What starts its server; null where it seems to have none. */
+async function serverOf(
+  folder: AppFolder,
+  tasks: Readonly<Record<string, string>>,
+  entry: Entry | undefined,
+): Promise<{ readonly start: string; readonly because: string } | null> {
+  const name = ['start:prod', 'prod', 'start', 'serve', 'preview'].find(
+    (each) => tasks[each] && !forDevelopers.test(tasks[each]),
+  )
+  if (name !== undefined) {
+    const command = tasks[name] ?? ''
+    // Without the task runner in between, the app itself gets the signal to stop.
+    const isDirect = /^deno (?:run|serve)(?: [\w./=:,-]+)+$/.test(command)
+    return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
+  }
+  if (entry === undefined) return null
+  const flags = /\bDeno\.openKv\b/.test(await denoSources(folder)) ? '-A --unstable-kv' : '-A'
+  return {
+    start: isForServe(entry.text)
+      ? `exec deno serve ${flags} --port $PORT ${entry.path}`
+      : `deno run ${flags} ${entry.path}`,
+    because: entry.path,
+  }
+}
+
+/** The program's files in the upper folders, as one text. */
+export async function denoSources({ paths, read }: AppFolder): Promise<string> {
+  const files = [...paths].filter(
+    (path) =>
+      /^(?:[\w-]+\/){0,2}[\w.-]+\.[jt]sx?$/.test(path) && !/test|^(?:static|public|vendor)\//.test(path),
+  )
+  return (await Promise.all(files.slice(0, 300).map(read))).join('\n')
+}

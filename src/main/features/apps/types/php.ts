@@ -1,0 +1,103 @@
+// PHP apps under Apache, with Composer's packages and the extensions that they name.
+import { jsonOf } from '../../../core/platform/jsonOf.ts'
+import { install, lines, newestIn, run, startWith, type Detect } from './detect.ts'
+
+const releases = ['8.4', '8.3', '8.2', '8.1', '8.0', '7.4'] as const
+
+/** Extensions that the image has not, with the Debian packages that they are built with. */
+const extensions: Readonly<Record<string, readonly string[]>> = {
+  bcmath: [],
+  calendar: [],
+  exif: [],
+  gd: ['libfreetype-dev', 'libjpeg62-turbo-dev', 'libpng-dev', 'libwebp-dev'],
+  gettext: [],
+  gmp: ['libgmp-dev'],
+  intl: ['libicu-dev'],
+  ldap: ['libldap-dev'],
+  mysqli: [],
+  opcache: [],
+  pcntl: [],
+  pdo_mysql: [],
+  pdo_pgsql: ['libpq-dev'],
+  pgsql: ['libpq-dev'],
+  soap: ['libxml2-dev'],
+  sockets: [],
+  xsl: ['libxslt1-dev'],
+  zip: ['libzip-dev'],
+}
+/** Those that PECL has. */
+const fromPecl = ['apcu', 'igbinary', 'mongodb', 'redis']
+
+export const php: Detect = async ({ paths, read }, wishes) => {
+  const text = await read('composer.json')
+  const root = ['public', 'web', 'webroot', 'htdocs'].find((each) => paths.has(`${each}/index.php`)) ?? ''
+  if (root === '' && !paths.has('index.php')) return null
+  const required = requiredIn(text)
+  const version = wishes.version ?? newestIn(required['php'], releases)
+  const isLaravel = paths.has('artisan')
+  const title = isLaravel
+    ? 'Laravel'
+    : 'symfony/framework-bundle' in required
+      ? 'Symfony'
+      : paths.has('wp-load.php') || 'roots/wordpress' in required
+        ? 'WordPress'
+        : 'slim/slim' in required
+          ? 'Slim'
+          : 'PHP'
+
+  const wanted = Object.keys(required).flatMap((name) => (name.startsWith('ext-') ? [name.slice(4)] : []))
+  const built = ['pdo_mysql', 'mysqli', ...wanted].filter((name) => name in extensions)
+  const pecl = wanted.filter((name) => fromPecl.includes(name))
+  const build = wishes.build ?? ''
+  const port = wishes.port ?? 80
+  const isPathed = /"type"\s*:\s*"(?:path|artifact)"/.test(text ?? '')
+  const composer = (words: string): string => run(`composer ${words}`, '/root/.composer/cache')
+  const once = [...new Set(built)]
+  return {
+    title,
+    version,
+    port,
+    build,
+    start: wishes.start ?? '',
+    takes: ['version', 'build', 'start'],
+    dockerfile: lines(
+      `FROM php:${version}-apache`,
+      install([
+        ...(text === null ? [] : ['git', 'unzip']),
+        ...once.flatMap((name) => extensions[name] ?? []),
+      ]),
+      once.includes('gd') && 'RUN docker-php-ext-configure gd --with-freetype --with-jpeg --with-webp',
+      `RUN docker-php-ext-install ${once.join(' ')}`,
+      pecl.length > 0 && `RUN pecl install ${pecl.join(' ')} && docker-php-ext-enable ${pecl.join(' ')}`,
+      'RUN a2enmod rewrite',
+      root !== '' &&
+        `RUN sed -i 's#/var/www/html#/var/www/html/${root}#' /etc/apache2/sites-available/*.conf`,
+      port !== 80 &&
+        `RUN sed -i 's/80/${port}/' /etc/apache2/ports.conf /etc/apache2/sites-available/000-default.conf`,
+      ...(text === null
+        ? ['COPY --chown=www-data:www-data . .']
+        : [
+            'COPY --from=composer:2 /usr/bin/composer /usr/local/bin/composer',
+            'ENV COMPOSER_ALLOW_SUPERUSER=1 COMPOSER_CACHE_DIR=/root/.composer/cache',
+            title === 'Symfony' && 'ENV APP_ENV=prod',
+            !isPathed && `COPY composer.json ${paths.has('composer.lock') ? 'composer.lock ' : ''}./`,
+            !isPathed && composer('install --no-dev --no-interaction --no-scripts --no-autoloader'),
+            'COPY --chown=www-data:www-data . .',
+            composer('install --no-dev --no-interaction --optimize-autoloader'),
+          ]),
+      build !== '' && run(build),
+      `EXPOSE ${port}`,
+      wishes.start ? startWith(wishes.start) : '',
+    ),
+    because: root === '' ? 'index.php' : `${root}/index.php`,
+  }
+}
+
+function requiredIn(text: string | null): Readonly<Record<string, string>> {
+  const parsed = jsonOf(text ?? '{}')
+  if (typeof parsed !== 'object' || parsed === null || !('require' in parsed)) return {}
+  const { require } = parsed
+  return typeof require === 'object' && require !== null
+    ? Object.fromEntries(Object.entries(require).map(([name, range]) => [name, String(range)]))
+    : {}
+}

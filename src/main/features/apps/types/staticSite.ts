@@ -1,0 +1,59 @@
+// Static pages, and the web server for those that a build makes.
+import { pinnedImage } from '../../../../shared/imageTags.ts'
+import { lines, type Detect } from './detect.ts'
+
+/**
+ * @param from the folder of the pages, as COPY takes it
+ * @param kind an app draws its pages in the browser: all addresses lead to index.html, unless its build made a page for unknown ones
+ */
+export function served(from: string, port: number, kind: 'app' | 'pages'): string[] {
+  const config = [
+    'server {',
+    `  listen ${port};`,
+    '  root /usr/share/nginx/html;',
+    '  absolute_redirect off;',
+    '  gzip on;',
+    '  gzip_types text/css text/javascript application/javascript application/json image/svg+xml;',
+    '  error_page 404 /404.html;',
+    // Such as .env and .git: nobody means to publish them.
+    '  location ~ /\\.(?!well-known/) { return 404; }',
+    `  location / { try_files $uri $uri.html $uri/ ${kind === 'app' ? '@other' : '=404'}; }`,
+    ...(kind === 'app'
+      ? [
+          '  location @other {',
+          '    if (-f $document_root/404.html) { return 404; }',
+          '    try_files /200.html /index.html =404;',
+          '  }',
+        ]
+      : []),
+    '}',
+  ]
+  return [
+    `FROM ${pinnedImage('nginx')}`,
+    `COPY ${from} /usr/share/nginx/html`,
+    [
+      "RUN printf '%s\\n' \\",
+      ...config.map((line) => `  '${line}' \\`),
+      '  > /etc/nginx/conf.d/default.conf',
+    ].join('\n'),
+    `EXPOSE ${port}`,
+  ]
+}
+
+export const staticSite: Detect = async ({ paths }, wishes) => {
+  const folder = ['', 'public/', 'dist/', 'docs/', 'www/', 'site/'].find((each) =>
+    paths.has(`${each}index.html`),
+  )
+  if (folder === undefined) return null
+  const port = wishes.port ?? 80
+  return {
+    title: 'Static pages',
+    version: '',
+    port,
+    build: '',
+    start: '',
+    takes: [],
+    dockerfile: lines(...served(folder === '' ? '.' : folder, port, 'pages')),
+    because: `${folder}index.html`,
+  }
+}

@@ -1,0 +1,93 @@
+// What an app's service becomes with a version that was built.
+import { recordIn, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { argsIn } from '../../../shared/apps/dockerfileParts.ts'
+import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { AppVersion } from '../../../shared/model/app.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { isPlacement, labelsOf, newSpec, updated, withHealthCheck } from './appSpec.ts'
+import type { BuiltVersion } from './buildVersion.ts'
+import type { DeployPlan } from './planDeploy.ts'
+
+export interface Deployed extends Pick<AppVersion, 'at' | 'by'> {
+  readonly plan: DeployPlan
+  /** Of its address, as `htpasswd` writes it; empty where none was typed. */
+  readonly login: string
+}
+
+/** @param before as it is by now: somebody may have changed settings during the build */
+export function recordWith(
+  { image }: BuiltVersion,
+  { plan, at, by }: Deployed,
+  before: AppRecord | null,
+): AppRecord {
+  const { action, builder, registry, target } = plan
+  const { buildSecrets } = action
+  const version = { image, commit: action.commit.slice(0, 12), at, subject: action.subject, by }
+  return {
+    source: action.source,
+    type: action.type,
+    port: action.port,
+    versions: withVersion(before?.versions ?? [], version),
+    autoDeploy: action.autoDeploy ?? before?.autoDeploy ?? false,
+    skipped: before?.skipped,
+    before: action.before ?? before?.before ?? '',
+    blueGreen: action.blueGreen ?? before?.blueGreen ?? false,
+    buildOn: action.buildOn ?? before?.buildOn ?? '',
+    builtOn: builder.node.id,
+    // The swarm's own is not noted: the app goes on without it once it is removed.
+    registry: registry === swarmRegistry ? '' : registry,
+    healthCheck: action.healthCheck ?? before?.healthCheck,
+    buildSecrets: buildSecrets === undefined ? (before?.buildSecrets ?? []) : Object.keys(buildSecrets),
+    target: target || undefined,
+    buildVariables: argsIn(action.dockerfile),
+    pinnedTo: before?.pinnedTo ?? '',
+    ...(action.keepsDockerfile ? { dockerfile: action.dockerfile } : {}),
+  }
+}
+
+/**
+ * @param present null: it is new
+ * Errors: `engine.conflict` where no node that may run it has the image: its tasks would wait for ever.
+ */
+export function specWith(built: BuiltVersion, deployed: Deployed, present: RawSpec | null): RawSpec {
+  const { plan, login } = deployed
+  const { action, around, builder, others, registry } = plan
+  const settings = { ...action, login, labels: plan.labels }
+  const record = recordWith(built, deployed, present === null ? null : recordIn(labelsOf(present)))
+  const spec =
+    present === null ? newSpec(settings, record, around) : updated(present, settings, record, around)
+  if (built.shipped !== null) refuseNowhere(spec, action.app, built.shipped, [builder.node, ...others])
+  const placed = registry === '' ? spec : onPlatform(spec, builder.node)
+  return withHealthCheck(placed, record, built.means, around.pace)
+}
+
+function refuseNowhere(
+  spec: RawSpec,
+  app: string,
+  { on, missing }: NonNullable<BuiltVersion['shipped']>,
+  nodes: readonly SwarmNode[],
+): void {
+  const constraints = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(
+    (each) => !isPlacement(app, each),
+  )
+  const having = nodes.filter(({ id }) => on.has(id))
+  if (fittingNodes(having, constraints).length > 0) return
+  throw new AppError('engine.conflict', `No node that may run ${app} has the image.`, {
+    hint:
+      missing.length === 0
+        ? `It may only run where ${listed(constraints)} holds.`
+        : `Left out: ${listed(missing)}. Deploy again once that is mended.`,
+  })
+}
+
+const onPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
+  ...spec,
+  TaskTemplate: {
+    ...spec.TaskTemplate,
+    Placement: { ...spec.TaskTemplate.Placement, Platforms: [{ Architecture: architecture, OS: os }] },
+  },
+})

@@ -1,0 +1,250 @@
+// Looks for new commits of all apps and of stacks that follow their branch, in one program at a time, and deploys those of apps that
+// ask for it. A repository that a webhook told of is asked without waiting.
+import { claimIn, newCommitOf } from '../../../shared/apps/appRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Log } from '../../core/deps.ts'
+import type { AppBook } from '../../core/store/appBook.ts'
+import { isCutOff } from './recordBuild.ts'
+
+export interface WatchedApp {
+  readonly connectionId: string
+  readonly app: App
+  readonly service: Pick<Service, 'labels' | 'update'>
+  /** Runs the next version; undefined where there is none. */
+  readonly next?: (Pick<Service, 'health'> & { readonly tasks: readonly Task[] }) | undefined
+  /** An operation on it is under way here: of two builds at once, the older one could end last. */
+  readonly isChanging?: boolean
+  /** Nothing may be deployed there. */
+  readonly readOnly: boolean
+}
+
+export interface FollowedRepository {
+  readonly connectionId: string
+  readonly url: string
+  /** What follows it, as in `shop` or `stack shop`. */
+  readonly follower: string
+}
+
+/** A branch that a stack follows, or those that get previews. */
+export interface FollowedBranch {
+  /** The same each time. */
+  readonly id: string
+  /** Left out where it is not known. */
+  readonly repository?: FollowedRepository | undefined
+  /** Asks for its commits, and sees to new ones. @param isPushed a webhook told of a change */
+  readonly look: (signal: AbortSignal, isPushed: boolean) => Promise<void>
+}
+
+export interface CommitWatchParts {
+  readonly book: Pick<AppBook, 'commits' | 'setCommits' | 'builds'>
+  /** Those of all clusters that are connected. */
+  readonly apps: () => readonly WatchedApp[]
+  /** The newest commit of an app's repository, in full. */
+  readonly newest: (app: App, signal: AbortSignal) => Promise<string>
+  /** That commit and those before it. */
+  readonly recent: (app: App, signal: AbortSignal) => Promise<RepositoryCommit[]>
+  /** Begins to deploy it. Resolves once that is accepted. */
+  readonly deploy: (connectionId: string, app: App, signal: AbortSignal) => Promise<void>
+  readonly followed: () => readonly FollowedBranch[]
+  /** When a webhook last told of a repository; 0 where none did. */
+  readonly pushedAt: (connectionId: string, url: string) => number
+  readonly log: Log
+}
+
+/** Milliseconds. */
+const turnMs = 10_000
+const everyMs = { autoDeploy: 60_000, other: 10 * 60_000 }
+/** What was refused before it was built, as by a node that is away, is tried again. */
+const againMs = 30 * 60_000
+const MAX_CONCURRENT_CHECKS = 4
+
+export class CommitWatch {
+  readonly #parts: CommitWatchParts
+  readonly #askedAt = new Map<string, number>()
+  /** Commits that could not be begun to deploy. */
+  readonly #refused = new Map<
+    string,
+    { readonly commit: string; readonly at: number; readonly why: string }
+  >()
+  readonly #ending = new AbortController()
+  /** The ids of the checks that are running or queued. */
+  readonly #inProgress = new Set<string>()
+  readonly #queue: Array<() => void> = []
+  #webhookCount = 0
+  #isOurs = (): boolean => false
+
+  constructor(parts: CommitWatchParts) {
+    this.#parts = parts
+  }
+
+  /** @returns how to stop @param isOurs whether this program is the one that looks */
+  start(isOurs: () => boolean): () => void {
+    this.#isOurs = isOurs
+    const timer = setInterval(() => this.#turn(), turnMs).unref()
+    return () => {
+      clearInterval(timer)
+      this.#ending.abort()
+    }
+  }
+
+  /** Checks now. A repository that is being checked is checked again afterward. */
+  hurry(): void {
+    this.#webhookCount++
+    this.#turn()
+  }
+
+  #turn(): void {
+    if (!this.#isOurs() || this.#ending.signal.aborted) return
+    this.takeTurn().catch((error: unknown) =>
+      this.#parts.log('error', 'New commits could not be looked up', { error: String(error) }),
+    )
+  }
+
+  /** All that are watched. */
+  repositories(): FollowedRepository[] {
+    return [
+      ...this.#parts
+        .apps()
+        .map(({ connectionId, app }) => ({ connectionId, url: app.source.url, follower: app.name })),
+      ...this.#parts.followed().flatMap(({ repository }) => repository ?? []),
+    ]
+  }
+
+  /** Asks the repositories whose time has come. */
+  async takeTurn(now = Date.now()): Promise<void> {
+    const { apps, followed, pushedAt } = this.#parts
+    const askedAt = (key: string): number => this.#askedAt.get(key) ?? 0
+    const due = apps().filter(({ connectionId, app }) => {
+      const every = app.autoDeploy ? everyMs.autoDeploy : everyMs.other
+      const at = askedAt(keyOf(connectionId, app))
+      return now - at >= every || pushedAt(connectionId, app.source.url) > at
+    })
+    const checks = due.map((watched) => {
+      const key = keyOf(watched.connectionId, watched.app)
+      return this.#runCheck(`app ${key}`, async () => {
+        const commits = await this.look(watched.connectionId, watched.app, this.#ending.signal)
+        this.#askedAt.set(key, now)
+        await this.#deployNew(watched, commits, now)
+      })
+    })
+    const branchChecks = followed().map(async ({ id, repository, look }) => {
+      const isPushed =
+        repository !== undefined && pushedAt(repository.connectionId, repository.url) > askedAt(id)
+      if (!isPushed && now - askedAt(id) < everyMs.autoDeploy) return
+      await this.#runCheck(`branch ${id}`, () => {
+        this.#askedAt.set(id, now)
+        return look(this.#ending.signal, isPushed)
+      })
+    })
+    await Promise.all([...checks, ...branchChecks])
+  }
+
+  /** Skips a check that is already in progress, so a slow repository occupies only one slot. */
+  async #runCheck(id: string, check: () => Promise<void>): Promise<void> {
+    if (this.#inProgress.has(id)) return
+    this.#inProgress.add(id)
+    const webhookCount = this.#webhookCount
+    if (this.#inProgress.size > MAX_CONCURRENT_CHECKS)
+      await new Promise<void>((resolve) => void this.#queue.push(resolve))
+    try {
+      this.#ending.signal.throwIfAborted()
+      await check()
+    } catch (error) {
+      if (!this.#ending.signal.aborted)
+        this.#parts.log('error', 'A followed branch could not be checked', { id, error: String(error) })
+    } finally {
+      this.#inProgress.delete(id)
+      this.#queue.shift()?.()
+      if (webhookCount !== this.#webhookCount) this.#turn()
+    }
+  }
+
+  /** Asks one repository now. What keeps it from answering is told in `problem`. */
+  async look(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
+    const { book, newest, recent } = this.#parts
+    const known = book.commits(connectionId).find((each) => each.app === app.name)
+    let next: AppCommits
+    try {
+      const readAt = new Date().toISOString()
+      const commit = await newest(app, signal)
+      const problem = this.#problemOf(connectionId, app, commit)
+      // What is deployed at once waits for nobody.
+      const waits = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
+      const isListed = known?.recent[0]?.commit === commit
+      // The newest one is known without them.
+      const list = !waits ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
+      next = { app: app.name, newest: commit, recent: list, readAt, problem }
+    } catch (error) {
+      signal.throwIfAborted()
+      next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: inWords(error) }
+    }
+    book.setCommits(connectionId, next)
+    // Found because somebody asked: the next turn deploys it, without waiting for the minute to end.
+    if (app.autoDeploy && newCommitOf(app, next) !== null) this.#askedAt.delete(keyOf(connectionId, app))
+    return next
+  }
+
+  /** Lists the newest commits of its branch, and keeps what that tells of the app. Errors: `git.*`. */
+  async list(connectionId: string, app: App, signal: AbortSignal): Promise<RepositoryCommit[]> {
+    const readAt = new Date().toISOString()
+    const recent = await this.#parts.recent(app, signal)
+    const newest = recent[0]?.commit ?? null
+    const problem = newest === null ? null : this.#problemOf(connectionId, app, newest)
+    const waits = newCommitOf(app, { newest }) !== null
+    const known = { app: app.name, newest, recent: waits ? recent : [], readAt, problem }
+    this.#parts.book.setCommits(connectionId, known)
+    return recent
+  }
+
+  /** Why this commit could not be begun to deploy. */
+  #problemOf(connectionId: string, app: App, commit: string): string | null {
+    const refused = this.#refused.get(keyOf(connectionId, app))
+    return refused?.commit === commit ? refused.why : null
+  }
+
+  async #deployNew(watched: WatchedApp, commits: AppCommits, now: number): Promise<void> {
+    const { connectionId, app } = watched
+    const key = keyOf(connectionId, app)
+    const commit = commitToDeploy(watched, commits, this.#parts.book.builds(connectionId, app.name))
+    if (commit === null) return
+    const refused = this.#refused.get(key)
+    const isRefused = refused?.commit === commit
+    // It could not be read just now.
+    if (commits.problem !== null && !isRefused) return
+    if (isRefused && now - refused.at < againMs) return
+    try {
+      await this.#parts.deploy(connectionId, app, this.#ending.signal)
+    } catch (error) {
+      this.#ending.signal.throwIfAborted()
+      // Somebody else was quicker: another Swarmdeck, or another connection to the same swarm.
+      if (error instanceof AppError && error.details?.['claimed'] === true) return
+      const why = `${commit.slice(0, 12)} could not be deployed: ${inWords(error)}`
+      this.#refused.set(key, { commit, at: now, why })
+      this.#parts.book.setCommits(connectionId, { ...commits, problem: why })
+    }
+  }
+}
+
+/**
+ * The commit that is to be deployed by itself, or null. One that somebody began to deploy before is not: it is under way, it
+ * failed, or it was rolled back. Nor is one in whose place somebody chose another. One whose deploy ended with this program is.
+ */
+export function commitToDeploy(
+  { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,
+  commits: AppCommits,
+  builds: readonly AppBuild[],
+): string | null {
+  const commit = newCommitOf(app, commits)
+  if (commit === null || commit === app.skipped || !app.autoDeploy || readOnly) return null
+  if (app.preview?.isFork === true || isChanging === true) return null
+  if (service.update.state === 'updating' || service.update.state === 'rollback_started') return null
+  const claim = claimIn(service.labels)
+  const isBegun = claim !== null && commit.startsWith(claim.commit) && !isCutOff(builds, commit)
+  return isBegun ? null : commit
+}
+
+const keyOf = (connectionId: string, { name }: App): string => `${connectionId} ${name}`
+const inWords = (error: unknown): string => (error instanceof Error ? error.message : String(error))

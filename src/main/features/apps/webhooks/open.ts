@@ -1,0 +1,154 @@
+// The webhook of each cluster. A delivery changes nothing: it is written down, and whichever program watches the repositories then
+// looks at that one without waiting.
+import type { IncomingHttpHeaders } from 'node:http'
+import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
+import { listed } from '../../../core/actions/consequence.ts'
+import type { Core } from '../../../core/core.ts'
+import { repositoryAt } from '../../../core/git/gitAddress.ts'
+import { owners } from '../../../core/store/secrets.ts'
+import { webhookBook } from '../../../core/store/webhookBook.ts'
+import type { FollowedRepository } from '../watchCommits.ts'
+import { freshSecret, repositoryIn, senderOf, signatureOf } from './signature.ts'
+
+/**
+ * Takes a delivery for a cluster. @param body reads it; null where it is too large @returns what came of it
+ * Errors: `rpc.forbidden`, `input.invalid`.
+ */
+export type ReceiveWebhook = (
+  connectionId: string,
+  headers: IncomingHttpHeaders,
+  body: (mostBytes: number) => Promise<Buffer | null>,
+) => Promise<string>
+
+interface Parts {
+  readonly followed: () => readonly FollowedRepository[]
+  readonly onPush: () => void
+}
+
+const mostMiB = 5
+/** Anybody can send what is refused: that is written down no more often. */
+const refusalEveryMs = 1000
+
+/** By its path alone: a server has other names over SSH, and from inside its network. @param name as in `shop/web` */
+const isNamed = (url: string, name: string): boolean =>
+  `/${repositoryAt(url).path}`.toLowerCase().endsWith(`/${name.toLowerCase()}`)
+
+export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush }: Parts) {
+  const book = webhookBook(store.database)
+  const { secrets } = store
+  const secretOf = (id: string): string | null => secrets.one(owners.webhook(id))
+  const record = (connectionId: string, { user: who, via }: Caller, text: string): void => {
+    const { name } = clusters.connection(connectionId)
+    const entry = { connectionId, connectionName: name, who, via, what: 'webhook.change', target: name, text }
+    store.audit.add({ ...entry, command: null, outcome: 'done', detail: '' })
+  }
+  const handlers: Handlers['webhooks'] = {
+    get: async ({ connectionId, repository: url }) => {
+      const { id } = clusters.connection(connectionId)
+      const last = book
+        .deliveries(id)
+        .find(({ repository }) => url === undefined || repository === '' || isNamed(url, repository))
+      return {
+        isServed: deps.host === 'browser',
+        isOn: secretOf(id) !== null,
+        isSaved: secrets.persistent,
+        address: book.address(id),
+        path: `/hooks/${encodeURIComponent(id)}`,
+        last: last?.delivery ?? null,
+      }
+    },
+    secret: async ({ connectionId }) => ({ secret: secretOf(clusters.connection(connectionId).id) }),
+    renew: async ({ connectionId }, { caller }) => {
+      const { id } = clusters.connection(connectionId)
+      const what = secretOf(id) === null ? 'turn on the webhook' : 'renew the secret of the webhook'
+      const secret = freshSecret()
+      await secrets.keep(owners.webhook(id), 0, secret)
+      record(id, caller, what)
+      return { secret }
+    },
+    turnOff: async ({ connectionId }, { caller }) => {
+      record(connectionId, caller, 'turn off the webhook')
+      secrets.forgetAll(owners.webhook(connectionId))
+      book.forgetDeliveries(connectionId)
+    },
+    setAddress: async ({ connectionId, address }, { caller }) => {
+      record(connectionId, caller, `set the address of the webhook to ${address || 'that of the page'}`)
+      book.setAddress(connectionId, address)
+    },
+  }
+
+  let refusedAt = 0
+  const receive: ReceiveWebhook = async (connectionId, headers, read) => {
+    const sender = senderOf(headers)
+    const secret = secretOf(connectionId)
+    // The same answer whether there is such a webhook or not.
+    const forbidden = new AppError(
+      'rpc.forbidden',
+      'The delivery is not signed with the secret of this webhook.',
+      {
+        hint: 'Copy the address and the secret from the Webhook panel of an app.',
+      },
+    )
+    if (sender === null || secret === null) throw forbidden
+    const note = (repository: string, state: WebhookDelivery['state'], result: string): string => {
+      const event = state === 'refused' ? '' : sender.event
+      book.addDelivery(connectionId, repository, {
+        ...sender,
+        event,
+        at: new Date().toISOString(),
+        state,
+        result,
+      })
+      return result
+    }
+    const refused = (error: AppError, why: string): AppError => {
+      if (Date.now() - refusedAt < refusalEveryMs) return error
+      refusedAt = Date.now()
+      note('', 'refused', why)
+      return error
+    }
+    const body = await read(mostMiB * 1024 * 1024)
+    if (body === null) {
+      const why = `The delivery is larger than ${mostMiB} MiB.`
+      throw refused(
+        new AppError('input.invalid', why, { hint: 'Its commits are found within a minute.' }),
+        why,
+      )
+    }
+    const signature = signatureOf(headers, body, secret)
+    if (signature === 'missing') throw refused(forbidden, `Not signed. Enter the secret in ${sender.server}.`)
+    if (signature === 'wrong')
+      throw refused(forbidden, `Wrong signature. Enter the secret in ${sender.server} again.`)
+    const repository = repositoryIn(body)
+    if (repository === null)
+      return note('', 'ignored', 'The secret is right. The delivery names no repository.')
+    const followers = followed().filter(
+      (each) => each.connectionId === connectionId && isNamed(each.url, repository),
+    )
+    if (followers.length === 0)
+      return note(
+        '',
+        'ignored',
+        clusters.picture(connectionId)?.link.state === 'connected'
+          ? `No app or stack follows ${repository}.`
+          : 'The cluster is not connected.',
+      )
+    const names = listed(followers.map(({ follower }) => follower))
+    const result = note(repository, 'accepted', `Started a lookup of ${repository} for ${names}.`)
+    onPush()
+    return result
+  }
+
+  return {
+    handlers,
+    receive,
+    /** When a delivery last told of a repository; 0 where none did. */
+    pushedAt: (connectionId: string, url: string): number =>
+      Date.parse(
+        book.deliveries(connectionId).find(({ repository }) => repository !== '' && isNamed(url, repository))
+          ?.delivery.at ?? '',
+      ) || 0,
+  }
+}

@@ -1,0 +1,49 @@
+// Starts rules that run when an alert is raised.
+import { allNodes } from '../../../shared/actions/images.ts'
+import type { AlertMark, AutomationRule } from '../../../shared/model/automation.ts'
+import { counted } from '../../core/actions/consequence.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import type { Runner } from './runner.ts'
+
+/** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to later ones. */
+export function ignoringPastAlerts({ newestAlertId }: AutomationDeps, rule: AutomationRule): AutomationRule {
+  if (rule.when.kind !== 'alert') return rule
+  return { ...rule, answered: { id: newestAlertId(), since: new Date().toISOString() } }
+}
+
+/** Starts one run for all alerts that were raised since the last check. @returns what the rule is waiting for */
+export function checkAlerts(
+  deps: AutomationDeps,
+  runner: Runner,
+  rule: AutomationRule,
+  alertRuleId: string,
+): Problem | null {
+  if (!deps.alertRules().some(({ id }) => id === alertRuleId))
+    return {
+      code: 'alertRuleMissing',
+      text: `The alert “${alertRuleId}” does not exist. Edit the rule and choose another.`,
+    }
+  if (rule.answered === undefined) {
+    deps.book.save(ignoringPastAlerts(deps, rule), null)
+    return null
+  }
+  const alerts = deps.alertsAfter(rule.connectionId, alertRuleId, rule.answered)
+  const [first, ...others] = alerts
+  if (first === undefined) return null
+  const answered = alerts.reduce<AlertMark>(
+    (mark, { id, since }) => ({ id: Math.max(mark.id, id), since: since > mark.since ? since : mark.since }),
+    rule.answered,
+  )
+  const nodes = [...new Set(alerts.flatMap(({ nodeId }) => nodeId ?? []))]
+  const actions = rule.actions.map((action) =>
+    action.kind === 'image.prune' && action.nodes.includes(allNodes) && nodes.length > 0
+      ? { ...action, nodes }
+      : action,
+  )
+  const why = others.length === 0 ? first.text : `${first.text}; ${counted(others.length, 'more alert')}`
+  const reason = { trigger: 'alert', why } as const
+  const blocker = runner.blocker(rule)
+  if (blocker !== null) return runner.waitOrGiveUp({ ...rule, answered }, blocker, reason, null)
+  runner.start({ ...rule, actions, answered }, reason, null)
+  return null
+}

@@ -1,0 +1,247 @@
+// Checks the triggers of all rules, in one process at a time, and reports the state of the rules.
+import { isDeepStrictEqual } from 'node:util'
+import { AppError } from '../../../shared/errors.ts'
+import type {
+  AutomationRule,
+  AutomationRun,
+  AutomationState,
+  RuleProblem,
+} from '../../../shared/model/automation.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { checkAlerts } from './alertTrigger.ts'
+import { mostRuns, type KeptRule } from './automationBook.ts'
+import { followedStacks, type FollowedStack } from './commitTrigger.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import { scaledService, setFollowLabels, syncLabelRules } from './labelTrigger.ts'
+import { LoadTrigger } from './loadTrigger.ts'
+import { lastTimes } from './readSchedule.ts'
+import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
+import { Rules } from './rules.ts'
+import { Runner } from './runner.ts'
+import { checkSchedule } from './scheduleTrigger.ts'
+
+const POLL_INTERVAL_MS = 2_000
+const LABEL_INTERVAL_MS = 10_000
+const MAX_LISTED_RUNS = 50
+
+/** How long a problem may last before it raises an alert. */
+const DEFAULT_ALERT_DELAY_MS = 3_600_000
+const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
+  tokenRevoked: 0,
+  tokenExpired: 0,
+  alertRuleMissing: 0,
+  internal: 5 * 60_000,
+  staleData: 15 * 60_000,
+}
+
+export interface RuleFailure {
+  readonly rule: AutomationRule
+  readonly because: string
+  /** True if a run failed, false if the rule cannot run. */
+  readonly hasRun: boolean
+  /** The rule still works, but its owner's token expires soon. */
+  readonly isExpiring?: true
+}
+
+export class Automation {
+  readonly rules: Rules
+  readonly #deps: AutomationDeps
+  readonly #runner: Runner
+  readonly #load: LoadTrigger
+  #labelsReadAt = 0
+
+  constructor(deps: AutomationDeps) {
+    this.#deps = deps
+    this.rules = new Rules(deps)
+    this.#runner = new Runner(deps)
+    this.#load = new LoadTrigger(deps, this.#runner)
+  }
+
+  /** @returns a function that stops the checks */
+  start(holdsLease: () => boolean): () => void {
+    const timer = setInterval(() => {
+      try {
+        if (holdsLease()) this.check(new Date())
+      } catch (error) {
+        this.#deps.log('error', 'Rules could not be run', { error: String(error) })
+      }
+    }, POLL_INTERVAL_MS).unref()
+    return () => clearInterval(timer)
+  }
+
+  /** Starts the rules that are due. */
+  check(now: Date): void {
+    const { book, caller, log } = this.#deps
+    // A run that a crash interrupted is not repeated.
+    book.endLeftovers({
+      outcome: 'failed',
+      code: 'interrupted',
+      detail: 'Swarmdeck stopped during the run',
+      log: [],
+    })
+    disableOrphanedRules(this.#deps, caller)
+    if (Math.abs(now.getTime() - this.#labelsReadAt) >= LABEL_INTERVAL_MS) {
+      this.#labelsReadAt = now.getTime()
+      for (const connectionId of book.followingLabels())
+        try {
+          syncLabelRules(this.#deps, connectionId)
+        } catch (error) {
+          log('error', 'Autoscaler labels could not be read', { connectionId, error: String(error) })
+        }
+    }
+    for (const stored of book.rules())
+      try {
+        if (stored.rule.on) this.#runner.setProblem(stored.rule, this.#checkTrigger(stored, now))
+      } catch (error) {
+        this.#reportError(stored.rule, error)
+      }
+  }
+
+  /** @throws AppError `engine.notFound`; `engine.conflict` while the rule runs; `input.invalid` for a load rule */
+  runNow(id: string): AutomationRun {
+    const { rule, nextAt } = this.rules.get(id)
+    // The replica count in a load rule's action is only a placeholder.
+    if (rule.when.kind === 'load')
+      throw new AppError('input.invalid', `${rule.name} runs only when the load changes.`, {
+        hint: 'Scale the service manually to change it now.',
+      })
+    if (this.#runner.isBusy(rule)) throw new AppError('engine.conflict', `${rule.name} is still running.`)
+    this.#runner.start(rule, { trigger: 'manual', why: 'by hand' }, nextAt)
+    const [run] = this.#deps.book.runsOf([id], 1)
+    if (run === undefined) throw new AppError('store.failed', 'The run was not saved.')
+    return run
+  }
+
+  /** Returns a run that was just started when it has finished, or unchanged after `waitMs`. */
+  async waitFor(run: AutomationRun, waitMs: number, signal: AbortSignal): Promise<AutomationRun> {
+    const result = this.#runner.result(run.ruleId)
+    if (waitMs === 0 || result === undefined) return run
+    // The result is not read from the database, because a one-time rule is removed with its runs when it succeeds.
+    const finished = new AbortController()
+    const timeout = pause(waitMs, AbortSignal.any([finished.signal, signal]))
+    const outcome = await Promise.race([result, timeout])
+    finished.abort()
+    return outcome ? { ...run, ...outcome, endedAt: new Date().toISOString() } : run
+  }
+
+  stateOf({ rule, nextAt }: KeptRule): AutomationState {
+    const { book } = this.#deps
+    const last = book.latest(rule.id)
+    const result = last?.outcome === 'running' || last?.outcome === 'missed' ? book.lastResult(rule.id) : last
+    return {
+      ...rule,
+      nextAt: rule.on && rule.when.kind === 'schedule' ? (nextAt?.toISOString() ?? null) : null,
+      last,
+      isFailing: result?.outcome === 'failed',
+    }
+  }
+
+  /** Turns autoscaling by service labels on or off. */
+  followLabels(connectionId: string, on: boolean): void {
+    setFollowLabels(this.#deps, connectionId, on)
+  }
+
+  /** Names or ids of the services that an enabled load rule scales. */
+  scaledByLoad(connectionId: string): ReadonlySet<string> {
+    const rules = this.#deps.book.rules(connectionId)
+    return new Set(rules.flatMap(({ rule }) => (rule.on ? (scaledService(rule) ?? []) : [])))
+  }
+
+  async *watch(
+    connectionId: string,
+    signal: AbortSignal,
+    runsOf?: string,
+  ): AsyncGenerator<{ rules: AutomationState[]; runs: AutomationRun[]; followsLabels: boolean }> {
+    let shown: unknown = null
+    while (!signal.aborted) {
+      const { book } = this.#deps
+      const rules = book
+        .rules(connectionId)
+        .map((stored) => this.stateOf(stored))
+        .sort((a, b) => a.name.localeCompare(b.name))
+      const followsLabels = book.followingLabels().has(connectionId)
+      const runs = book.runs(connectionId, runsOf === undefined ? MAX_LISTED_RUNS : mostRuns, runsOf)
+      const next = { rules, runs, followsLabels }
+      if (!isDeepStrictEqual(next, shown)) yield next
+      shown = next
+      // Polls, because another process may write to the same database.
+      await pause(1_000, signal)
+    }
+  }
+
+  /** Rules that need an alert: their last run failed, or their problem has lasted too long. */
+  failures(connectionId: string): RuleFailure[] {
+    const tokens = this.#deps.tokens()
+    return this.#deps.book.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
+      // The alert lasts while the rule retries, and after a missed run.
+      const run = rule.on ? this.#deps.book.lastResult(rule.id) : null
+      if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
+      const { problem } = rule
+      const isDue =
+        problem !== null &&
+        Date.now() - Date.parse(problem.since) >= (ALERT_DELAY_MS[problem.code] ?? DEFAULT_ALERT_DELAY_MS)
+      if (isDue) return [{ rule, because: problem.text, hasRun: false }]
+      const warning = expiryWarning(rule, tokens)
+      return warning === null ? [] : [{ rule, because: warning, hasRun: false, isExpiring: true }]
+    })
+  }
+
+  /** The enabled rules of one cluster, or of all. `due` holds the last two scheduled times, latest first. */
+  active(connectionId?: string): Array<{
+    readonly name: string
+    readonly actions: AutomationRule['actions']
+    readonly due: readonly Date[]
+    readonly failed: string | null
+  }> {
+    const { book } = this.#deps
+    return book.rules(connectionId).flatMap(({ rule: { id, on, name, actions, when } }) => {
+      if (!on) return []
+      const run = book.lastResult(id)
+      const due = when.kind === 'schedule' ? lastTimes(when, 2) : []
+      return [{ name, actions, due, failed: run?.outcome === 'failed' ? run.detail : null }]
+    })
+  }
+
+  followed(): FollowedStack[] {
+    return followedStacks(this.#deps, this.#runner).map((stack) => ({
+      ...stack,
+      look: async (signal, ...rest) => {
+        try {
+          await stack.look(signal, ...rest)
+        } catch (error) {
+          signal.throwIfAborted()
+          this.#reportError(this.rules.get(stack.id).rule, error)
+        }
+      },
+    }))
+  }
+
+  close(): void {
+    this.#runner.close()
+  }
+
+  #checkTrigger(stored: KeptRule, now: Date): Problem | null {
+    const { rule } = stored
+    const { when } = rule
+    // The commit watcher checks these rules on its own timer.
+    if (when.kind === 'commit') return rule.problem
+    if (when.kind === 'load') return this.#load.check(rule, when, now)
+    const stall = this.#runner.stall(rule)
+    const blocker =
+      when.kind === 'alert'
+        ? checkAlerts(this.#deps, this.#runner, rule, when.rule)
+        : checkSchedule(this.#deps, this.#runner, stored, when, now)
+    return stall ?? blocker ?? this.#runner.skipping(rule)
+  }
+
+  /** An exception affects only its own rule, which shows it until a check succeeds. */
+  #reportError(rule: AutomationRule, error: unknown): void {
+    if (rule.problem?.code !== 'internal')
+      this.#deps.log('error', 'A rule could not be checked', { ruleId: rule.id, error: String(error) })
+    const reason =
+      error instanceof AppError
+        ? error.message
+        : "An unexpected error occurred. Swarmdeck's log has the details."
+    this.#runner.setProblem(rule, { code: 'internal', text: `The rule could not be checked. ${reason}` })
+  }
+}

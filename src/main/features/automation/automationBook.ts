@@ -1,0 +1,243 @@
+// Rules and their runs in the database, where the desktop and the browser host both find them.
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
+import { z } from 'zod'
+import {
+  automationRule,
+  automationRun,
+  type AutomationRule,
+  type AutomationRun,
+} from '../../../shared/model/automation.ts'
+import { inStore } from '../../core/store/database.ts'
+import { isGone, thisProgram } from '../../core/store/program.ts'
+
+export interface KeptRule {
+  readonly rule: AutomationRule
+  readonly nextAt: Date | null
+}
+export type Outcome = Pick<
+  AutomationRun,
+  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'results' | 'again'
+>
+/** Why it runs. */
+export type Reason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
+
+/** Every function throws `store.failed` where SQLite does. */
+export interface AutomationBook {
+  rules(connectionId?: string): KeptRule[]
+  find(id: string): KeptRule | null
+  save(rule: AutomationRule, nextAt: Date | null): void
+  remove(id: string): void
+  /** Stores or clears a rule's problem. */
+  note(id: string, problem: AutomationRule['problem']): void
+  /** Notes a run and when the rule is due next or which alerts it has answered, all or nothing: what was begun is never begun again. */
+  begin(rule: AutomationRule, reason: Reason, nextAt: Date | null, ended?: Outcome): number
+  /** Needs the rule's id too, because SQLite reuses the ids of runs that were removed with their rule. */
+  end(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: Outcome): void
+  /** Newest first. */
+  runs(connectionId: string, most: number, ruleId?: string): AutomationRun[]
+  /** The latest runs of these rules, newest first. */
+  runsOf(ruleIds: readonly string[], limit: number): AutomationRun[]
+  /** The latest run that succeeded or failed. */
+  lastResult(ruleId: string): AutomationRun | null
+  /** The latest that was not skipped. */
+  latest(ruleId: string): AutomationRun | null
+  isRunning(ruleId: string): boolean
+  /** Clusters in which labels of services make rules. */
+  followingLabels(): ReadonlySet<string>
+  followLabels(connectionId: string, on: boolean): void
+  /** Ends the runs of programs that are gone. */
+  endLeftovers(outcome: Outcome): void
+}
+
+/** For each rule. A run in progress and the last result are kept even if they are older. */
+export const mostRuns = 100
+const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
+const labelRow = z.object({ connection_id: z.string() })
+const runFields = z.looseObject({})
+const runRow = z.object({
+  id: z.number(),
+  rule_id: z.string(),
+  program: z.string(),
+  began_at: z.string(),
+  ended_at: z.string().nullable(),
+  document: z.string(),
+})
+
+const HAS_RESULT = "document ->> 'outcome' IN ('done', 'failed')"
+
+/** Runs stored by earlier releases have only `why`. These values are frozen, whatever newer runs say. */
+function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
+  if (commit !== undefined) return 'commit'
+  if (why === 'schedule') return 'schedule'
+  if (why === 'schedule, late') return 'catchUp'
+  return why === 'by hand' ? 'manual' : 'unknown'
+}
+
+export function automationBook(database: DatabaseSync, lives?: (pid: number) => boolean): AutomationBook {
+  const own = thisProgram()
+  // The same few queries run for every rule every two seconds.
+  const statements = new Map<string, StatementSync>()
+  const prepare = (sql: string): StatementSync => {
+    const statement = statements.get(sql) ?? database.prepare(sql)
+    statements.set(sql, statement)
+    return statement
+  }
+  const write = (about: string, sql: string, ...values: SQLInputValue[]): number =>
+    inStore(about, () => Number(prepare(sql).run(...values).lastInsertRowid))
+  const rules = (where: string, ...values: SQLInputValue[]): KeptRule[] =>
+    inStore('read the rules', () =>
+      prepare(`SELECT next_at, document FROM automation_rules WHERE ${where}`)
+        .all(...values)
+        .flatMap((each) => {
+          const { next_at: nextAt, document } = ruleRow.parse(each)
+          // What a later release wrote may not be understood: it is left alone.
+          const { data } = automationRule.safeParse(JSON.parse(document))
+          return data === undefined ? [] : [{ rule: data, nextAt: nextAt === null ? null : new Date(nextAt) }]
+        }),
+    )
+  const runs = (where: string, ...values: SQLInputValue[]) =>
+    inStore('read the runs of rules', () =>
+      // Sorts and limits the ids alone, because the documents can hold long output.
+      prepare(
+        `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
+      )
+        .all(...values)
+        .flatMap((each) => {
+          const {
+            id,
+            rule_id: ruleId,
+            program,
+            began_at: beganAt,
+            ended_at: endedAt,
+            document,
+          } = runRow.parse(each)
+          const fields = runFields.parse(JSON.parse(document))
+          const { data } = automationRun.safeParse({
+            trigger: legacyTrigger(fields),
+            ...fields,
+            id,
+            ruleId,
+            beganAt,
+            endedAt,
+          })
+          return data === undefined ? [] : [{ run: data, program }]
+        }),
+    )
+  const end: AutomationBook['end'] = ({ id, ruleId }, outcome) =>
+    void write(
+      'end a run',
+      'UPDATE automation_runs SET ended_at = ?, document = json_patch(document, ?) WHERE id = ? AND rule_id = ?',
+      new Date().toISOString(),
+      JSON.stringify(outcome),
+      id,
+      ruleId,
+    )
+  return {
+    rules: (connectionId) =>
+      connectionId === undefined ? rules('TRUE') : rules('connection_id = ?', connectionId),
+    find: (id) => rules('id = ?', id)[0] ?? null,
+    save: (rule, nextAt) =>
+      void write(
+        'save a rule',
+        `INSERT INTO automation_rules (id, connection_id, next_at, document) VALUES (?, ?, ?, ?)
+         ON CONFLICT (id) DO UPDATE SET next_at = excluded.next_at, document = excluded.document`,
+        rule.id,
+        rule.connectionId,
+        nextAt?.toISOString() ?? null,
+        JSON.stringify(rule),
+      ),
+    remove: (id) => void write('remove a rule', 'DELETE FROM automation_rules WHERE id = ?', id),
+    note: (id, problem) =>
+      void write(
+        'note the problem of a rule',
+        "UPDATE automation_rules SET document = json_set(document, '$.problem', json(?)) WHERE id = ?",
+        JSON.stringify(problem),
+        id,
+      ),
+    begin: (rule, reason, nextAt, ended) =>
+      inStore('begin a run', () => {
+        const now = new Date().toISOString()
+        const run = ended ?? { outcome: 'running', detail: '', log: [] }
+        database.exec('BEGIN IMMEDIATE')
+        try {
+          write(
+            'set the next time of a rule',
+            'UPDATE automation_rules SET next_at = ? WHERE id = ?',
+            nextAt?.toISOString() ?? null,
+            rule.id,
+          )
+          if (rule.answered !== undefined)
+            write(
+              'note the alerts that a rule has answered',
+              "UPDATE automation_rules SET document = json_set(document, '$.answered', json(?)) WHERE id = ?",
+              JSON.stringify(rule.answered),
+              rule.id,
+            )
+          const id = write(
+            'begin a run',
+            'INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, ?, ?, ?, ?)',
+            rule.id,
+            own,
+            now,
+            ended === undefined ? null : now,
+            JSON.stringify({ ...run, ruleName: rule.name, ...reason }),
+          )
+          write(
+            'forget old runs',
+            `DELETE FROM automation_runs WHERE rule_id = ?1 AND ended_at IS NOT NULL
+             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${mostRuns})
+             AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ?1 AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,
+            rule.id,
+          )
+          database.exec('COMMIT')
+          return id
+        } catch (error) {
+          database.exec('ROLLBACK')
+          throw error
+        }
+      }),
+    end,
+    runs: (connectionId, most, ruleId) =>
+      runs(
+        'rule_id IN (SELECT id FROM automation_rules WHERE connection_id = ? AND id = coalesce(?, id)) ORDER BY id DESC LIMIT ?',
+        connectionId,
+        ruleId ?? null,
+        most,
+      ).map(({ run }) => run),
+    runsOf: (ruleIds, limit) =>
+      runs(
+        'rule_id IN (SELECT value FROM json_each(?)) ORDER BY id DESC LIMIT ?',
+        JSON.stringify(ruleIds),
+        limit,
+      ).map(({ run }) => run),
+    lastResult: (ruleId) =>
+      runs(`rule_id = ? AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1`, ruleId)[0]?.run ?? null,
+    latest: (ruleId) =>
+      runs("rule_id = ? AND document ->> 'outcome' <> 'skipped' ORDER BY id DESC LIMIT 1", ruleId)[0]?.run ??
+      null,
+    isRunning: (ruleId) => runs('rule_id = ? AND ended_at IS NULL', ruleId).length > 0,
+    followingLabels: () =>
+      inStore(
+        'read which clusters follow labels',
+        () =>
+          new Set(
+            database
+              .prepare('SELECT connection_id FROM automation_labels')
+              .all()
+              .map((each) => labelRow.parse(each).connection_id),
+          ),
+      ),
+    followLabels: (connectionId, on) =>
+      void write(
+        'follow labels',
+        on
+          ? 'INSERT OR IGNORE INTO automation_labels VALUES (?)'
+          : 'DELETE FROM automation_labels WHERE connection_id = ?',
+        connectionId,
+      ),
+    endLeftovers: (outcome) => {
+      for (const { run, program } of runs('ended_at IS NULL'))
+        if (isGone({ program, at: run.beganAt }, own, lives)) end(run, outcome)
+    },
+  }
+}

@@ -1,0 +1,128 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { StackNews } from '../stacks/branchChanges.ts'
+import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
+
+const MINUTE_MS = 60_000
+
+type Fixture = Awaited<ReturnType<typeof testAutomation>>
+let automation: Fixture['automation']
+let book: Fixture['book']
+let started: Fixture['started']
+let finish: Fixture['finish']
+let id: string
+let news: StackNews | Error
+
+beforeEach(async () => {
+  const commits = () => (news instanceof Error ? Promise.reject(news) : Promise.resolve(news))
+  ;({ automation, book, started, finish } = await testAutomation({ commits }))
+  vi.useFakeTimers({ toFake: ['Date'] })
+  const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
+  const draft = { connectionId: 'c1', name: 'Follow', on: true, overlap: 'skip', actions } as const
+  id = automation.rules.add({ ...draft, when: { kind: 'commit' } }, testCaller).id
+})
+afterEach(() => void vi.useRealTimers())
+
+const matches = (head: string, more: Partial<StackNews> = {}): StackNews => ({
+  head: head.repeat(40),
+  commits: [],
+  deployedAt: '2020-01-01T00:00:00.000Z',
+  rolledBackAt: null,
+  isStuck: false,
+  ...more,
+})
+const differs = (head: string, more: Partial<StackNews> = {}): StackNews =>
+  matches(head, {
+    commits: [{ commit: head.repeat(40), subject: 'Redirect www', by: 'mia', at: '' }],
+    ...more,
+  })
+
+async function check(next: StackNews | Error, afterMinutes = 1): Promise<void> {
+  vi.setSystemTime(Date.now() + afterMinutes * MINUTE_MS)
+  news = next
+  await automation.followed()[0]?.look(new AbortController().signal, false)
+}
+const inOneSecond = (): string => new Date(Date.now() + 1000).toISOString()
+const outcomes = (): string[] => book.runs('c1', 10).map(({ outcome }) => outcome)
+const blocked = new AppError('stack.blocked', 'It would remove shop_worker.')
+const unresolved = new AppError('image.unresolved', 'The registry is unreachable.')
+
+it('deploys a commit again if the branch is forced back to it', async () => {
+  await check(matches('1'))
+  expect(started).toHaveLength(0)
+  for (const head of ['2', '3', '2']) {
+    await check(differs(head))
+    await finish()
+  }
+  expect(outcomes()).toEqual(['done', 'done', 'done'])
+  expect(book.latest(id)?.why).toBe('commit 2222222 “Redirect www” by mia')
+})
+
+it.each([
+  ['deployed manually', () => matches('2', { deployedAt: inOneSecond() })],
+  ['reverted', () => matches('3')],
+])('keeps the alert for a blocked commit until it is %s', async (_, resolved) => {
+  await check(differs('2'))
+  await finish(blocked)
+  await check(differs('2'), 120)
+  expect([started.length, automation.failures('c1').length]).toEqual([1, 1])
+  await check(resolved())
+  expect([started.length, automation.failures('c1').length]).toEqual([1, 0])
+})
+
+it('keeps the alert for a failed deploy when an unrelated commit follows', async () => {
+  await check(differs('2'))
+  await finish({ state: 'failed' })
+  await check(matches('3', { deployedAt: null }))
+  expect([started.length, automation.failures('c1').length]).toEqual([1, 1])
+})
+
+it('retries a failed image lookup after five minutes', async () => {
+  await check(differs('2'))
+  await finish(unresolved)
+  await check(differs('2'), 4)
+  expect(started).toHaveLength(1)
+  await check(differs('2'), 1)
+  expect(started).toHaveLength(2)
+})
+
+it('does not undo a rollback with a retry', async () => {
+  await check(differs('2'))
+  await finish(unresolved)
+  const rolledBackAt = inOneSecond()
+  await check(differs('2', { rolledBackAt }), 60)
+  expect(started).toHaveLength(1)
+  await check(differs('3', { rolledBackAt }))
+  expect(started).toHaveLength(2)
+})
+
+it('lets a newer commit overtake a deploy only if that is stuck', async () => {
+  await check(differs('2'))
+  await check(differs('3'))
+  await check(matches('2', { isStuck: true, deployedAt: null }))
+  expect(outcomes()).toEqual(['running'])
+  await check(differs('3', { isStuck: true }))
+  expect(book.runs('c1', 10)).toMatchObject([
+    { outcome: 'running', commit: '3'.repeat(40) },
+    { outcome: 'skipped', code: 'cancelled' },
+  ])
+})
+
+it('checks again after losing a race with another deploy', async () => {
+  await check(differs('2'))
+  await finish(new AppError('engine.conflict', 'shop_web changed since the plan was made.'))
+  expect([outcomes(), automation.failures('c1')]).toEqual([['skipped'], []])
+  await check(differs('2'))
+  expect(started).toHaveLength(2)
+})
+
+it('reports an unreachable repository, and raises an alert after an hour', async () => {
+  const unreachable = new AppError('git.failed', 'git.example could not be read.')
+  await check(unreachable)
+  expect(book.find(id)?.rule.problem?.code).toBe('repository')
+  expect(automation.failures('c1')).toEqual([])
+  await check(unreachable, 60)
+  expect(automation.failures('c1')).toMatchObject([{ because: unreachable.message }])
+  await check(matches('1'))
+  expect(book.find(id)?.rule.problem).toBeNull()
+})

@@ -1,0 +1,80 @@
+// Deploys new commits of stacks that follow their branch.
+import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
+import type { FollowedBranch } from '../apps/watchCommits.ts'
+import type { StackNews } from '../stacks/branchChanges.ts'
+import type { AutomationDeps } from './deps.ts'
+import type { Runner } from './runner.ts'
+
+/** A commit whose deploy failed for a temporary reason is retried after this delay. */
+const RETRY_DELAY_MS = 5 * 60_000
+
+export interface FollowedStack extends FollowedBranch {
+  readonly connectionId: string
+  readonly stack: string
+}
+
+export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedStack[] {
+  return deps.book.rules().flatMap(({ rule }) => {
+    const { id, connectionId, on, when } = rule
+    const [action] = rule.actions
+    if (!on || when.kind !== 'commit' || action?.kind !== 'stack.deployNewest') return []
+    if (!deps.isLive(connectionId)) return []
+    const look = (signal: AbortSignal) => checkCommits(deps, runner, rule, action.stack, signal)
+    return [{ id, connectionId, stack: action.stack, look }]
+  })
+}
+
+/** Starts a deploy if the branch's files differ from the deployed files. */
+async function checkCommits(
+  { book, commits }: AutomationDeps,
+  runner: Runner,
+  { id, connectionId }: AutomationRule,
+  stack: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const news = await commits(connectionId, stack, signal).catch((error: unknown) => {
+    signal.throwIfAborted()
+    return error instanceof Error ? error.message : String(error)
+  })
+  // The rule may have changed while the repository was read.
+  const rule = book.find(id)?.rule
+  if (rule?.on !== true || news === null) return
+  if (typeof news === 'string') return runner.setProblem(rule, { code: 'repository', text: news })
+  runner.setProblem(rule, null)
+  const last = book.latest(id)
+  const [newest] = news.commits
+  if (newest === undefined) {
+    const detail = describeRecovery(last, news)
+    if (detail !== null)
+      book.begin(rule, { trigger: 'commit', why: 'branch check' }, null, { outcome: 'done', detail, log: [] })
+    return
+  }
+  if (last?.outcome === 'failed' && last.commit === news.head && !isRetryDue(last, news)) return
+  const commit = `commit ${newest.commit.slice(0, 7)}`
+  if (runner.isBusy(rule)) {
+    if (!news.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`))) return
+  }
+  const why = `${commit} “${newest.subject}” by ${newest.by}`
+  runner.start(rule, { trigger: 'commit', why, commit: news.head }, null)
+}
+
+function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }: StackNews): boolean {
+  // A retry would undo the rollback although the branch has not changed.
+  if (rolledBackAt !== null && rolledBackAt > beganAt) return false
+  return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
+}
+
+/** Why a failed run no longer needs its alert, now that no commit is waiting. Null if it still does. */
+function describeRecovery(
+  last: AutomationRun | null,
+  { head, deployedAt, rolledBackAt }: StackNews,
+): string | null {
+  if (last?.outcome !== 'failed' || deployedAt === null) return null
+  if (deployedAt > last.beganAt)
+    return rolledBackAt === null
+      ? 'The newest commit was deployed manually'
+      : 'The stack was rolled back manually'
+  return last.commit === undefined || last.commit === head
+    ? null
+    : 'The branch matches the deployed files again'
+}

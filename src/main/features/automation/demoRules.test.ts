@@ -1,0 +1,69 @@
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { contract } from '../../../shared/contract/index.ts'
+import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import { localClient } from '../../../shared/rpc/localClient.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+import { DEMO_DESTINATION } from '../backups/open.ts'
+import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+
+test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {
+  const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-rules-'))
+  const open = async (worksInBackground: boolean) => {
+    const app = await testApp({ homeDir, worksInBackground })
+    onTestFinished(async () => void (await app.close()))
+    const client = localClient(contract, app.handlers, { via: 'browser', user: 'ana' })
+    const { id: connectionId } = await client.connections.openDemo(undefined)
+    const rules = async () => {
+      for await (const each of client.automation.watch({ connectionId })) return each.rules
+      return []
+    }
+    return { app, client, connectionId, rules }
+  }
+  onTestFinished(() => rmSync(homeDir, { recursive: true, force: true }))
+  const { app, client, connectionId, rules } = await open(true)
+  const runningWork: unknown[] = []
+  app.onStatusChange(() => runningWork.push(...app.status().runningWork))
+  const path = join(homeDir, 'real')
+  mkdirSync(path)
+  await client.backups.saveDestination({
+    name: DEMO_DESTINATION,
+    place: { kind: 'folder', path },
+    isNew: true,
+  })
+  const realFiles = readdirSync(path)
+
+  let reading: BackupsReading | undefined
+  for await (reading of client.backups.read({ connectionId })) if (reading.ended) break
+  expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(2)
+  const samples = await rules()
+  expect(samples).toHaveLength(5)
+  expect(samples.slice(0, 2).map(({ last }) => last?.outcome)).toEqual(['done', 'failed'])
+  expect(await client.backups.destinations({})).toMatchObject([{ copies: 0 }])
+  expect(readdirSync(path)).toEqual(realFiles)
+  expect(runningWork).toEqual([])
+  expect(app.status()).toMatchObject({ enabledRules: 0, openAlerts: 0 })
+
+  const host = await startTestHost(app.handlers)
+  const { text } = await askHost(host, 'GET', '/metrics')
+  await host.close()
+  const age = /^swarmdeck_backup_age_seconds\{.*data="auth_db".*\} (\S+)$/m.exec(text)?.[1]
+  const times =
+    reading?.data
+      .find(({ name }) => name === 'auth_db')
+      ?.copies.map(({ createdAt }) => Date.parse(createdAt)) ?? []
+  expect(Number(age)).toBeCloseTo((Date.now() - Math.max(...times)) / 1000, -1)
+
+  await client.automation.remove({ id: samples[0]?.id ?? '' })
+  await client.connections.openDemo(undefined)
+  expect(await rules()).toHaveLength(4)
+
+  const place = reading?.destinations[0]?.place
+  const folder = place?.kind === 'folder' ? place.path : ''
+  expect(existsSync(folder)).toBe(true)
+  await app.close()
+  expect(existsSync(folder)).toBe(false)
+  expect(await (await open(false)).rules()).toEqual([])
+}, 120_000)

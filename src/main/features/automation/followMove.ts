@@ -1,0 +1,37 @@
+// Rewrites backup rules when a service's data moves to another volume or node, so that they do not back up the abandoned volume.
+import type { Action } from '../../../shared/actions/index.ts'
+import { stable } from '../../../shared/util/json.ts'
+import type { DataSource } from '../../../shared/model/backup.ts'
+
+export interface DataMove {
+  /** Volume names. They are equal if only the node changed. */
+  readonly from: string
+  readonly to: string
+  /** The nodes that have the new volume. Empty if the data stayed on its nodes. */
+  readonly nodes: ReadonlyArray<{
+    readonly id: string
+    readonly hostname: string
+    /** How a rule should name the node. */
+    readonly reference: string
+  }>
+  /** A service may still write to the old volume, so rules must cover both. */
+  readonly isOldInUse: boolean
+}
+
+/** @returns the same array if the move does not affect these actions */
+export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {
+  const isOld = (source: DataSource): boolean => source.kind === 'volume' && source.volume === move.from
+  const rewritten = actions.map((action): Action => {
+    if (action.kind === 'backup.test' && action.copy === 'newest' && action.name === move.from)
+      return move.isOldInUse ? action : { ...action, name: move.to }
+    if (action.kind !== 'backup.create' || !action.sources.some(isOld)) return action
+    const sources = action.sources.flatMap((source) => {
+      if (source.kind !== 'volume' || !isOld(source)) return [source]
+      const isThere = move.nodes.some(({ id, hostname }) => source.node === id || source.node === hostname)
+      const node = isThere ? source.node : (move.nodes[0]?.reference ?? source.node)
+      return [...(move.isOldInUse ? [source] : []), { ...source, volume: move.to, node }]
+    })
+    return { ...action, sources: [...new Map(sources.map((each) => [stable(each), each])).values()] }
+  })
+  return stable(rewritten) === stable(actions) ? actions : rewritten
+}

@@ -1,0 +1,69 @@
+// Rules that run a Swarm job: its state, and cleaning up the containers of earlier runs.
+import type { Action } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { counted } from '../../core/actions/consequence.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import type { Core } from '../../core/core.ts'
+import { findService } from './findService.ts'
+import { tidyJob } from './tidyJob.ts'
+
+const CLEANUP_TIMEOUT_MS = 60_000
+
+export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
+  const jobOf = (connectionId: string, action: Action): Service | null => {
+    if (action.kind !== 'service.restart') return null
+    const state = clusters.picture(connectionId)
+    const service = state === null ? undefined : findService(state, action.service)
+    return service !== undefined && runsToCompletion(service) ? service : null
+  }
+
+  /** Cleans up on the nodes of the run that just finished. @returns lines for the run's log */
+  const cleanUp = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
+    const signal = AbortSignal.any([closing, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)])
+    try {
+      const engine = await clusters.engine(connectionId, signal)
+      const names = { service: () => job, nodeName: () => undefined }
+      const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, names, signal)
+      const counts = await Promise.all(
+        [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
+          const host = await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal)
+          return tidyJob(await host.engine(signal), job.id, signal)
+        }),
+      )
+      const count = counts.reduce((sum, each) => sum + each, 0)
+      return count === 0 ? [] : [`Removed ${counted(count, 'container')} of earlier runs`]
+    } catch (error) {
+      return [
+        `Containers of earlier runs were not removed: ${error instanceof Error ? error.message : String(error)}`,
+      ]
+    }
+  }
+
+  return {
+    isRunning: (connectionId: string, action: Action): boolean =>
+      (jobOf(connectionId, action)?.running ?? 0) > 0,
+
+    stallReason: (connectionId: string, action: Action): string | null => {
+      const job = jobOf(connectionId, action)
+      return job?.running === 0 && job.overdue > 0 ? (job.reason?.plain ?? 'No task starts') : null
+    },
+
+    /** Called after each action of a run. If the action ran a job, cleans up its earlier containers. */
+    finish: async (
+      connectionId: string,
+      action: Action,
+      operation: Operation,
+      signal: AbortSignal,
+    ): Promise<Operation> => {
+      const job = jobOf(connectionId, action)
+      // Docker's task history limit already covers services that are not in a job mode.
+      if (job === null || !isJob(job) || signal.aborted) return operation
+      const at = new Date().toISOString()
+      const cleanup = (await cleanUp(connectionId, job, signal)).map((text) => ({ at, text }))
+      // The job's output follows its result, and stays at the end of the log.
+      const outputStart = operation.log.findIndex(({ text }) => text === operation.detail) + 1
+      return { ...operation, log: operation.log.toSpliced(outputStart, 0, ...cleanup) }
+    },
+  }
+}

@@ -1,0 +1,72 @@
+// Scales services by their load.
+import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
+import { counted, listed } from '../../core/actions/consequence.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import { ReplicasByLoad } from './replicasByLoad.ts'
+import type { Runner } from './runner.ts'
+
+/** Metrics are briefly missing after every start, reconnect and scaling step. That is not reported. */
+const GRACE_PERIOD_MS = 3 * 60_000
+
+interface ScalingState {
+  /** The history of another service, metric or target does not apply. */
+  readonly key: string
+  readonly scaler: ReplicasByLoad
+  measuredAt: number
+  blockedSince: number | null
+}
+
+export class LoadTrigger {
+  readonly #deps: AutomationDeps
+  readonly #runner: Runner
+  /** By rule id. */
+  readonly #states = new Map<string, ScalingState>()
+
+  constructor(deps: AutomationDeps, runner: Runner) {
+    this.#deps = deps
+    this.#runner = runner
+  }
+
+  /** Scales the service at most once per measurement. @returns the rule's problem */
+  check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
+    const { book, loadOf } = this.#deps
+    const [action] = rule.actions
+    if (action?.kind !== 'service.scale' || book.isRunning(rule.id)) return rule.problem
+    const load = loadOf(rule.connectionId, action.service, when.figure)
+    if (load === null) return null
+    const state = this.#stateOf(rule.id, `${action.service} ${when.figure} ${when.target}`)
+    if ('code' in load) {
+      state.blockedSince ??= now.getTime()
+      const isBrief = now.getTime() - state.blockedSince < GRACE_PERIOD_MS
+      return isBrief && load.code !== 'serviceMissing' ? rule.problem : load
+    }
+    state.blockedSince = null
+    if (state.measuredAt === load.at) return rule.problem?.code === 'noCapacity' ? rule.problem : null
+    state.measuredAt = load.at
+    const change = state.scaler.next(when, load) - load.replicas
+    const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)} %`
+    const { placed, why: reasons } = change > 0 ? load.roomFor(change) : { placed: change, why: [] }
+    const shortage =
+      placed === change ? null : `No node has room for another task: ${listed(reasons, 3) || 'none fits'}`
+    if (placed !== 0) {
+      const why = shortage === null ? usage : `${usage}. ${shortage} after ${counted(placed, 'more')}`
+      const scale = { ...action, replicas: load.replicas + placed, from: load.replicas }
+      this.#runner.start({ ...rule, actions: [scale] }, { trigger: 'load', why }, null)
+    } else if (shortage !== null && rule.problem?.code !== 'noCapacity')
+      book.begin(rule, { trigger: 'load', why: usage }, null, {
+        outcome: 'skipped',
+        code: 'noCapacity',
+        detail: shortage,
+        log: [],
+      })
+    return shortage === null ? null : { code: 'noCapacity', text: shortage }
+  }
+
+  #stateOf(ruleId: string, key: string): ScalingState {
+    const known = this.#states.get(ruleId)
+    if (known?.key === key) return known
+    const state = { key, scaler: new ReplicasByLoad(), measuredAt: 0, blockedSince: null }
+    this.#states.set(ruleId, state)
+    return state
+  }
+}

@@ -1,0 +1,191 @@
+// Connects the automation rules to clusters, operations, alerts and tokens.
+import { isLive } from '../../../shared/model/connection.ts'
+import { highestRole } from '../../../shared/access/access.ts'
+import { roleOf } from '../../../shared/actions/index.ts'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { partsOfRule } from '../../../shared/model/automation.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { AlertBook } from '../alerts/alertBook.ts'
+import { ruleUser, type Failure } from '../alerts/failures.ts'
+import { mostOf } from '../alerts/preview.ts'
+import type { Core } from '../../core/core.ts'
+import type { Metrics } from '../metrics/metrics.ts'
+import type { Operations } from '../operations/operations.ts'
+import { tokenStates } from '../people/people.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import { Automation, type RuleFailure } from './automation.ts'
+import { automationBook } from './automationBook.ts'
+import { proposeCronjobRules } from './cronjobLabels.ts'
+import type { AutomationDeps } from './deps.ts'
+import { findService } from './findService.ts'
+import { actionsAfterMove, type DataMove } from './followMove.ts'
+import { automationHandlers, recordRuleChange } from './handlers.ts'
+import { imageRuleTools } from './imageRuns.ts'
+import { jobRuns } from './jobRuns.ts'
+import { labelledIn } from './labelledIn.ts'
+import { measureLoad } from './measureLoad.ts'
+import { previewLoad } from './previewLoad.ts'
+import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOwners.ts'
+import { runOperation } from './runOperation.ts'
+
+declare module '../../core/actions/accepted.ts' {
+  interface ActionTools {
+    /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
+    readonly followMove: (move: DataMove) => readonly string[]
+  }
+}
+
+interface Parts {
+  readonly operations: Operations
+  readonly alerts: Pick<AlertBook, 'after' | 'newestId' | 'settings'>
+  /** As measured last. */
+  readonly metrics: Pick<Metrics, 'latest' | 'past'>
+  readonly commits: AutomationDeps['commits']
+}
+
+const dayMs = 24 * 3_600_000
+/** For reading a job's output and cleaning up. Logs never end if the job's node is cut off. */
+const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
+
+export function openAutomation(
+  { deps, store, clusters, nodeLinks, self, work }: Core,
+  { operations, alerts, metrics, commits }: Parts,
+) {
+  const jobs = jobRuns({ clusters, nodeLinks })
+  const book = automationBook(store.database)
+  const automationDeps: AutomationDeps = {
+    book,
+    run: async (connectionId, action, caller, signal) => {
+      const operation = await runOperation(operations, connectionId, action, caller, signal)
+      return jobs.finish(
+        connectionId,
+        action,
+        operation,
+        AbortSignal.any([signal, AbortSignal.timeout(JOB_FINISH_TIMEOUT_MS)]),
+      )
+    },
+    loadOf: (...args) => measureLoad({ clusters, metrics }, ...args),
+    labelled: (connectionId) => {
+      const picture = clusters.picture(connectionId)
+      return isLive(picture) ? [...picture.services.values()].flatMap((each) => labelledIn(each) ?? []) : null
+    },
+    isUnderWay: jobs.isRunning,
+    stalled: jobs.stallReason,
+    isLive: (connectionId) => isLive(clusters.picture(connectionId)),
+    alertsAfter: (connectionId, ruleId, mark) =>
+      alerts.after(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({
+        id,
+        since,
+        text,
+        nodeId: link?.kind === 'node' ? link.id : null,
+      })),
+    alertRules: () => alerts.settings().rules,
+    imageOf: (connectionId, name) => {
+      const picture = clusters.picture(connectionId)
+      return isLive(picture) ? findService(picture, name)?.image : undefined
+    },
+    newestAlertId: () => alerts.newestId(),
+    commits,
+    track: ({ name, connectionId }, run) =>
+      work.track(
+        { title: `Running the rule “${name}”`, clusterName: clusters.connection(connectionId).name },
+        run,
+      ),
+    tokens: () => tokenStates(store.database),
+    audit: (caller, rule, text) =>
+      recordRuleChange({ clusters, audit: store.audit }, caller, rule, 'rule.change', text),
+    caller: { ...self, user: ruleUser },
+    log: deps.log,
+  }
+  assignLegacyOwners(automationDeps)
+  const automation = new Automation(automationDeps)
+  return {
+    tools: (
+      connection: ActionTools['connection'],
+      caller: Caller,
+    ): Pick<ActionTools, 'followMove' | 'imageRule'> => ({
+      ...imageRuleTools(book, caller),
+      followMove: (move) =>
+        book.rules(connection.id).flatMap(({ rule, nextAt }) => {
+          const actions = actionsAfterMove(rule.actions, move)
+          if (actions === rule.actions) return []
+          book.save({ ...rule, actions: [...actions] }, nextAt)
+          automationDeps.audit(caller, rule, `rule follows ${move.from} to ${move.to}`)
+          return [rule.name]
+        }),
+    }),
+    handlers: {
+      automation: {
+        ...automationHandlers({ automation, book, clusters, audit: store.audit }),
+        cronjobProposals: async ({ connectionId, timeZone }, { signal }) =>
+          proposeCronjobRules(
+            await clusters.engine(connectionId, signal),
+            await clusters.get(connectionId).feed.synced(signal),
+            book.rules(connectionId).map(({ rule }) => rule),
+            timeZone,
+            signal,
+          ),
+        previewLoad: async ({ connectionId, service: reference, when, range }, { signal }) => {
+          const state = await clusters.get(connectionId).feed.synced(signal)
+          const service = findService(state, reference)
+          if (service?.mode.kind !== 'replicated')
+            throw new AppError('engine.notFound', `There is no service ${reference} that can be scaled.`)
+          const subject = { kind: 'service', id: service.id } as const
+          const past = await metrics.past(connectionId, subject, range === 'day' ? 'lately' : 'week', signal)
+          const seen = { state, figures: metrics.latest(connectionId) }
+          const most = mostOf(seen, 'service', when.figure, service.id)
+          const since = Date.now() - (range === 'day' ? 1 : 7) * dayMs
+          return previewLoad(when, past, most, since)
+        },
+      } satisfies Handlers['automation'],
+    },
+    tokenRules: {
+      byToken: () => rulesByToken(book),
+      disableOrphaned: (caller: Caller) => disableOrphanedRules(automationDeps, caller),
+    },
+    scaledByLoad: (connectionId: string) => automation.scaledByLoad(connectionId),
+    background: (lease: Lease) => automation.start(() => lease.held),
+    find: (id: string) => {
+      const rule = book.find(id)?.rule
+      return (
+        rule && {
+          connectionId: rule.connectionId,
+          role: highestRole(rule.actions.map(roleOf)),
+          parts: partsOfRule(rule),
+        }
+      )
+    },
+    failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
+    followed: () => automation.followed(),
+    active: (connectionId?: string) => automation.active(connectionId),
+    countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
+    close: () => automation.close(),
+  }
+}
+
+function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Failure {
+  const { id, name, on, actions, problem } = rule
+  const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: partsOfRule(rule) }
+  if (isExpiring) {
+    // A separate alert, so that a notification is sent again when the rule is disabled.
+    const text = `The rule “${name}” will be disabled`
+    return { ...common, about: `rule ${id} owner`, what: 'automation', target: name, text }
+  }
+  const [action] = actions
+  if (action?.kind === 'stack.deployNewest') {
+    const { stack } = action
+    const deploy = { ...common, what: 'deploy', target: stack } as const
+    if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
+    // Earlier releases stored an unreachable repository without a code.
+    if (problem?.code === 'repository' || problem?.code === 'unknown')
+      return { ...deploy, text: `New commits of ${stack} cannot be looked up` }
+  }
+  return {
+    ...common,
+    what: 'automation',
+    target: name,
+    text: `The rule “${name}” ${hasRun ? 'failed' : on ? 'cannot run' : 'was disabled'}`,
+    isBackup: on && actions.some(({ kind }) => kind.startsWith('backup.')),
+  }
+}

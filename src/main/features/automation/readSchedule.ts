@@ -1,0 +1,120 @@
+// Reads a schedule in a time zone, and computes when it is due. `parseSchedule.ts` has the grammar.
+import { Cron } from 'croner'
+import type { Schedule } from '../../../shared/model/automation.ts'
+import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
+
+const MINUTE_MS = 60_000
+const DAY_MS = 86_400_000
+
+type Timing = Omit<Schedule, 'words'>
+
+/**
+ * @param now an interval without a start date is counted from this day
+ * @throws AppError `input.invalid`, naming the field `schedule` or `timeZone`
+ */
+export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
+  const { cron, words, interval } = parseSchedule(text)
+  const next = nextOf({ cron, timeZone }, now)
+  if (next === null) throw invalidSchedule('This date never comes.')
+  if (interval === undefined) return { cron, words, timeZone }
+
+  const { unit, count } = interval
+  const start = firstTimeFrom(
+    { cron, timeZone },
+    interval.startDate ?? localDate(unit === 'days' ? next : now, timeZone),
+  )
+  const [minute = 0, hour = 0] = cron.split(' ').map(Number)
+  const startTime = unit === 'minutes' ? ` ${formatTime({ hour, minute })}` : ''
+  return {
+    cron,
+    // With the start in the words, editing a rule does not shift its rhythm.
+    words: `${words} starting ${localDate(start, timeZone)}${startTime}`,
+    timeZone,
+    interval: { unit, count, start: start.toISOString() },
+  }
+}
+
+/** The first time after `after`, or null if there is none. @throws as readSchedule */
+export function nextOf({ interval, ...timing }: Timing, after: Date): Date | null {
+  if (interval === undefined) return nextCronTime(timing, after)
+  const startMs = Date.parse(interval.start)
+  if (after.getTime() < startMs) return new Date(startMs)
+  if (interval.unit === 'minutes') {
+    const stepMs = interval.count * MINUTE_MS
+    return new Date(startMs + (Math.floor((after.getTime() - startMs) / stepMs) + 1) * stepMs)
+  }
+  const dayOf = (time: Date): number => Date.parse(localDate(time, timing.timeZone)) / DAY_MS
+  const startDay = dayOf(new Date(startMs))
+  // The limit ends the search in a schedule whose days never meet its interval.
+  for (let from = after, tries = 0; tries < 100; tries += 1) {
+    const next = nextCronTime(timing, from)
+    if (next === null) return null
+    const daysPast = (dayOf(next) - startDay) % interval.count
+    if (daysPast === 0) return next
+    from = new Date(next.getTime() + Math.max(0, interval.count - daysPast - 2) * DAY_MS)
+  }
+  return null
+}
+
+export function nextTimes(schedule: Timing, after: Date, count: number): Date[] {
+  const times: Date[] = []
+  for (
+    let next = nextOf(schedule, after);
+    next !== null && times.length < count;
+    next = nextOf(schedule, next)
+  )
+    times.push(next)
+  return times
+}
+
+/** The latest first. */
+export function lastTimes(schedule: Timing, count: number, now = new Date()): Date[] {
+  const { interval } = schedule
+  if (interval === undefined) return cronOf(schedule).previousRuns(count, now)
+  const spanMs = (count + 1) * interval.count * (interval.unit === 'days' ? DAY_MS : MINUTE_MS)
+  const times: Date[] = []
+  let next = nextOf(schedule, new Date(now.getTime() - spanMs))
+  for (; next !== null && next <= now; next = nextOf(schedule, next)) times.unshift(next)
+  return times.slice(0, count)
+}
+
+const cronOf = ({ cron, timeZone }: Timing): Cron =>
+  new Cron(cron, {
+    timezone: timeZone,
+    mode: cron.split(' ').length === 6 ? '6-part' : '5-part',
+    paused: true,
+  })
+
+function nextCronTime(timing: Timing, after: Date): Date | null {
+  try {
+    return cronOf(timing).nextRun(after)
+  } catch (error) {
+    const reason = error instanceof Error ? error.message.replace(/^\w+: /, '') : ''
+    throw /time ?zone/i.test(reason)
+      ? invalidSchedule(`There is no time zone ${timing.timeZone}.`, 'timeZone')
+      : invalidSchedule(`This is not a valid cron expression: ${reason}`)
+  }
+}
+
+/** The first time of the cron expression on or after a local date. */
+function firstTimeFrom(timing: Timing, date: string): Date {
+  const utcMidnight = new Date(date)
+  if (Number.isNaN(utcMidnight.getTime()) || !utcMidnight.toISOString().startsWith(date) || date < '2000')
+    throw invalidSchedule(`${date} is not a valid start date.`)
+  let next = nextCronTime(timing, new Date(utcMidnight.getTime() - DAY_MS))
+  while (next !== null && localDate(next, timing.timeZone) < date) next = nextCronTime(timing, next)
+  if (next === null) throw invalidSchedule('This date never comes.')
+  return next
+}
+
+/** As in `2026-03-01`. */
+function localDate(time: Date, timeZone: string): string {
+  const format = new Intl.DateTimeFormat('en-US', {
+    timeZone,
+    year: 'numeric',
+    month: '2-digit',
+    day: '2-digit',
+  })
+  const parts = new Map(format.formatToParts(time).map(({ type, value }) => [type, value]))
+  return `${parts.get('year')}-${parts.get('month')}-${parts.get('day')}`
+}

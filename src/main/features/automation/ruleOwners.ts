@@ -1,0 +1,56 @@
+// A rule belongs to the token that created or last changed it, and is disabled when that token is revoked or expires.
+import type { Caller } from '../../../shared/contract/index.ts'
+import type { AutomationRule } from '../../../shared/model/automation.ts'
+import type { OwnedRule } from '../../../shared/model/person.ts'
+import type { TokenState } from '../people/people.ts'
+import type { AutomationBook } from './automationBook.ts'
+import type { AutomationDeps } from './deps.ts'
+
+const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
+
+/**
+ * Earlier releases stored only the creator's name. It is matched once, so that a later token with the same name does not
+ * inherit the rule. A rule without a valid token keeps running, because an upgrade must not stop backups.
+ */
+export function assignLegacyOwners({ book, tokens }: Pick<AutomationDeps, 'book' | 'tokens'>): void {
+  for (const { rule, nextAt } of book.rules()) {
+    if (rule.tokenId !== undefined || rule.fromLabels) continue
+    const token = tokens().find(({ name, isExpired }) => name === rule.by && !isExpired)
+    book.save({ ...rule, tokenId: token?.id ?? null }, nextAt)
+  }
+}
+
+/** The enabled rules, by the id of the token that owns them. */
+export function rulesByToken(book: AutomationBook): Map<string, OwnedRule[]> {
+  const owned = new Map<string, OwnedRule[]>()
+  for (const { rule } of book.rules()) {
+    const { id, name, connectionId, on, tokenId } = rule
+    if (on && tokenId) owned.set(tokenId, [...(owned.get(tokenId) ?? []), { id, name, connectionId }])
+  }
+  return owned
+}
+
+/** Tokens expire by default, so their rules warn early enough for somebody to take them over. */
+export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly TokenState[]): string | null {
+  const token = tokens.find(({ id }) => id === tokenId)
+  if (!on || !token?.expiresAt || Date.parse(token.expiresAt) - Date.now() > EXPIRY_WARNING_MS) return null
+  return `The token of ${token.name} expires on ${token.expiresAt.slice(0, 10)}. To take the rule over, switch it off and on with another token.`
+}
+
+export function disableOrphanedRules({ book, tokens, audit }: AutomationDeps, caller: Caller): void {
+  const owned = book.rules().filter(({ rule }) => rule.on && rule.tokenId)
+  if (owned.length === 0) return
+  const byId = new Map(tokens().map((token) => [token.id, token]))
+  for (const { rule } of owned) {
+    const token = byId.get(rule.tokenId ?? '')
+    if (token?.isExpired === false) continue
+    const reason = `the token of ${rule.changedBy ?? rule.by} ${token === undefined ? 'was revoked' : 'expired'}`
+    const problem = {
+      code: token === undefined ? 'tokenRevoked' : 'tokenExpired',
+      text: `Disabled because ${reason}. Enable the rule to take it over, or remove it.`,
+      since: new Date().toISOString(),
+    } as const
+    book.save({ ...rule, on: false, problem }, null)
+    audit(caller, rule, `rule switched off because ${reason}`)
+  }
+}

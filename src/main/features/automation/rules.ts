@@ -1,0 +1,140 @@
+// Adds, changes, removes and validates rules.
+import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import {
+  mayRepeat,
+  storesSecretsInRule,
+  verbOf,
+  withoutValues,
+  type Action,
+} from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
+import { ignoringPastAlerts } from './alertTrigger.ts'
+import type { KeptRule } from './automationBook.ts'
+import type { AutomationDeps } from './deps.ts'
+import { withImageMemory } from './imageRuns.ts'
+import { invalidSchedule } from './parseSchedule.ts'
+import { nextOf } from './readSchedule.ts'
+
+export class Rules {
+  readonly #deps: AutomationDeps
+
+  constructor(deps: AutomationDeps) {
+    this.#deps = deps
+  }
+
+  /** @throws AppError `engine.notFound` */
+  get(id: string): KeptRule {
+    const found = this.#deps.book.find(id)
+    if (found === null) throw new AppError('engine.notFound', 'This rule does not exist.')
+    return found
+  }
+
+  /** @throws AppError `input.invalid`; `engine.conflict` if `keepId` is taken */
+  add(
+    { keepId, ...draft }: AutomationDraft & { readonly keepId?: string | undefined },
+    caller: Caller,
+  ): AutomationRule {
+    const { book } = this.#deps
+    validateRule(draft)
+    const when = keepId === undefined ? this.#resolveAlert(draft.when) : draft.when
+    const id = keepId ?? randomUUID()
+    if (book.find(id) !== null)
+      throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
+    const rule = ignoringPastAlerts(this.#deps, {
+      ...draft,
+      ...(keepId === undefined && { actions: this.#withImageMemory(draft, []) }),
+      when,
+      id,
+      by: caller.user,
+      tokenId: caller.access?.id ?? null,
+      fromLabels: false,
+      problem: null,
+    })
+    book.save(rule, nextRunTime(rule))
+    return rule
+  }
+
+  /** The caller becomes the rule's owner. @throws AppError `engine.notFound`, `input.invalid` */
+  change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
+    const { book } = this.#deps
+    const { rule, nextAt } = this.get(id)
+    rejectIfFromLabels(rule)
+    const when =
+      to.when === undefined || isDeepStrictEqual(to.when, rule.when) ? rule.when : this.#resolveAlert(to.when)
+    const next = { ...rule, ...to, when, changedBy: caller.user, tokenId: caller.access?.id ?? null }
+    if (to.actions !== undefined) next.actions = this.#withImageMemory(next, rule.actions)
+    if (changesBehavior(to)) validateRule(next)
+    const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
+    if (hasSameTrigger) book.save(next, nextAt)
+    else book.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
+  }
+
+  /** @throws AppError `engine.notFound`, `input.invalid` */
+  remove(id: string): void {
+    rejectIfFromLabels(this.get(id).rule)
+    this.#deps.book.remove(id)
+  }
+
+  /** Accepts an alert's id or its name, and stores the id. */
+  #resolveAlert(when: AutomationRule['when']): AutomationRule['when'] {
+    if (when.kind !== 'alert') return when
+    const all = this.#deps.alertRules()
+    if (all.some(({ id }) => id === when.rule)) return when
+    const [match, other] = all.filter(({ name }) => name.toLowerCase() === when.rule.trim().toLowerCase())
+    if (match !== undefined && other === undefined) return { ...when, rule: match.id }
+    const ids = all.map(({ id }) => id)
+    const message =
+      match === undefined ? `There is no alert “${when.rule}”.` : `Several alerts are named “${when.rule}”.`
+    throw new AppError('input.invalid', message, {
+      field: 'when.rule',
+      hint: `Use one of these ids: ${ids.join(', ')}. GET /api/alerts/rules lists them with their names.`,
+      details: { ids },
+    })
+  }
+
+  #withImageMemory({ connectionId, actions }: AutomationDraft, saved: readonly Action[]): Action[] {
+    return withImageMemory(actions, saved, (service) => this.#deps.imageOf?.(connectionId, service))
+  }
+}
+
+/** Renaming or disabling a rule is always possible, even if the rule could no longer be created. */
+export const changesBehavior = ({ on, when, actions, overlap }: Partial<AutomationDraft>): boolean =>
+  on === true || when !== undefined || actions !== undefined || overlap !== undefined
+
+const nextRunTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | null =>
+  on && when.kind === 'schedule' ? nextOf(when, new Date()) : null
+
+function rejectIfFromLabels({ name, fromLabels }: AutomationRule): void {
+  if (!fromLabels) return
+  throw new AppError('input.invalid', `“${name}” comes from labels of the service.`, {
+    hint: 'Change the labels that start with swarm.autoscaler, or stop following labels.',
+  })
+}
+
+function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'>): void {
+  for (const action of actions) rejectUnlessRepeatable(action)
+  if (when.kind === 'commit' && actions.some(({ kind }) => kind !== 'stack.deployNewest'))
+    throw new AppError('input.invalid', 'A rule for new commits can only deploy their stack.', {
+      field: 'actions',
+    })
+  if (when.kind === 'load' && (actions.length > 1 || actions[0]?.kind !== 'service.scale'))
+    throw new AppError('input.invalid', 'A load rule needs exactly one action, which scales a service.', {
+      field: 'actions',
+    })
+  // `nextOf` also throws for an invalid expression or time zone.
+  if (when.kind === 'schedule' && nextOf(when, new Date()) === null)
+    throw invalidSchedule('This date never comes.')
+}
+
+/** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */
+function rejectUnlessRepeatable(action: Action): void {
+  if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(withoutValues(action), action)))
+    return
+  throw new AppError('input.invalid', `“${verbOf(action)}” cannot run automatically.`, {
+    hint: 'Rules scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',
+    field: 'actions',
+  })
+}

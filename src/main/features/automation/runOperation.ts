@@ -1,0 +1,73 @@
+// Runs one action of a rule as an operation and waits for its result, but not for an operation that never ends.
+import type { Action } from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operations } from '../operations/operations.ts'
+
+/** How long a stopped operation gets to clean up, such as restarting the services that a backup stopped. */
+const STOP_TIMEOUT_MS = 10 * 60_000
+
+/**
+ * The limit is on time without progress, so a large backup can take as long as it needs. Service, stack and node actions
+ * have their own deadlines, which allow a job or a command to run silently for a day.
+ */
+const idleLimitHours = ({ kind }: Action): number => (/^(?:service|stack|node)\./.test(kind) ? 25 : 1)
+
+/** Aborting `signal` with an AppError stops the operation. Shutdown stops all operations on its own. */
+export async function runOperation(
+  operations: Pick<Operations, 'run' | 'watch' | 'find' | 'detach'>,
+  connectionId: string,
+  action: Action,
+  caller: Caller,
+  signal: AbortSignal,
+): Promise<Operation> {
+  let latest = await operations.run(connectionId, action, caller)
+  if (latest.state !== 'running') return latest
+  const { id } = latest
+  const hours = idleLimitHours(action)
+  const watching = new AbortController()
+  let idleTimer: NodeJS.Timeout | undefined
+  let stopTimer: NodeJS.Timeout | undefined
+  let stuck: Operation | undefined
+
+  const stop = (): void => {
+    stopTimer ??= setTimeout(() => watching.abort(), STOP_TIMEOUT_MS).unref()
+    if (operations.find(id)?.state === 'running') operations.detach(id)
+  }
+  const stopIfCancelled = (): void => {
+    if (signal.reason instanceof AppError) stop()
+  }
+  signal.addEventListener('abort', stopIfCancelled, { signal: watching.signal })
+  stopIfCancelled()
+  try {
+    for await (const { reset, operations: changed, removed } of operations.watch(watching.signal)) {
+      const current = changed.find((each) => each.id === id)
+      if (removed.includes(id) || (reset && current === undefined)) break
+      if (current === undefined) continue
+      latest = current
+      if (current.state !== 'running') break
+      clearTimeout(idleTimer)
+      idleTimer = setTimeout(() => {
+        stuck ??= current
+        stop()
+      }, hours * 3_600_000).unref()
+    }
+  } finally {
+    watching.abort()
+    clearTimeout(idleTimer)
+    clearTimeout(stopTimer)
+  }
+  if (stuck !== undefined && latest.state !== 'converged') return timedOut(latest, stuck, hours)
+  if (latest.state !== 'running') return latest
+  return { ...latest, state: 'detached', detail: `The result of “${latest.title}” is unknown` }
+}
+
+function timedOut(latest: Operation, { title, detail: status }: Operation, hours: number): Operation {
+  const detail = `${title} made no progress for ${hours} h${status === '' ? '' : `. Last status: ${status}`}`
+  const error = new AppError('timeout', detail, {
+    hint: 'Check the nodes involved, then run the rule again.',
+  })
+  const log = [...latest.log, { at: new Date().toISOString(), text: detail }]
+  return { ...latest, state: 'failed', detail, error: error.toData(), log }
+}

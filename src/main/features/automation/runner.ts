@@ -1,0 +1,246 @@
+// Runs a rule's actions and records the run. The triggers decide when.
+import { inWords } from '../../../shared/actions/index.ts'
+import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import type { AutomationRule } from '../../../shared/model/automation.ts'
+import { commandResults, storedResults, type Operation } from '../../../shared/model/operation.ts'
+import { counted, listed } from '../../core/actions/consequence.ts'
+import type { Outcome, Reason } from './automationBook.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+
+const MAX_LOG_LINES = 40
+const MAX_WAIT_HOURS = 24
+const RECORD_RETRY_DELAY_MS = 30_000
+
+/** These errors repeat until somebody changes the files or deploys them manually, so the commit is not retried. */
+const PERMANENT_ERRORS = new Set<ErrorCode>([
+  'compose.invalid',
+  'input.invalid',
+  'stack.blocked',
+  'stack.revisionNotFound',
+])
+
+interface ActiveRun {
+  readonly cancellation: AbortController
+  readonly recorded: Promise<Outcome>
+}
+
+interface RunReport {
+  readonly lines: string[]
+  readonly operations: Operation[]
+  readonly failures: Array<Pick<Operation, 'detail' | 'error' | 'exitCode'>>
+}
+
+export const CLUSTER_UNREACHABLE: Problem = {
+  code: 'clusterUnreachable',
+  text: 'Waiting for the cluster, which is unreachable',
+}
+
+export class Runner {
+  readonly #deps: AutomationDeps
+  readonly #closing = new AbortController()
+  /** By rule id. */
+  readonly #active = new Map<string, ActiveRun>()
+
+  constructor(deps: AutomationDeps) {
+    this.#deps = deps
+  }
+
+  /** Whether the rule is running, or every one of its actions would restart a running job. */
+  isBusy({ id, connectionId, actions }: AutomationRule): boolean {
+    const { book, isUnderWay } = this.#deps
+    return book.isRunning(id) || actions.every((action) => isUnderWay(connectionId, action))
+  }
+
+  /** Starts a run, or records a skipped run if the rule is busy. @returns the id of the run */
+  start(rule: AutomationRule, reason: Reason, nextAt: Date | null): number {
+    const { book } = this.#deps
+    if (this.isBusy(rule))
+      return book.begin(rule, reason, nextAt, {
+        outcome: 'skipped',
+        code: 'overlap',
+        detail: 'The previous run was still in progress',
+        log: [],
+      })
+    const runId = book.begin(rule, reason, nextAt)
+    const cancellation = new AbortController()
+    const recorded = this.#runAndRecord(runId, rule, cancellation.signal)
+    this.#active.set(rule.id, { cancellation, recorded })
+    return runId
+  }
+
+  /**
+   * Stops the rule's current run, which is recorded as `skipped` with the code `cancelled` and this detail.
+   * @returns after the run is recorded; false if this process is not running the rule
+   */
+  async cancel(ruleId: string, detail: string): Promise<boolean> {
+    const run = this.#active.get(ruleId)
+    if (run === undefined) return false
+    run.cancellation.abort(new AppError('cancelled', detail))
+    await run.recorded
+    return true
+  }
+
+  /** Resolves when the rule's current run is recorded. Undefined if this process is not running the rule. */
+  result(ruleId: string): Promise<Outcome> | undefined {
+    return this.#active.get(ruleId)?.recorded
+  }
+
+  /** Stores or clears the rule's problem. `since` stays the same until the rule has no problem. */
+  setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
+    if (problem?.code === current?.code && problem?.text === current?.text) return
+    const since = current?.since ?? new Date().toISOString()
+    this.#deps.book.note(id, problem === null ? null : { ...problem, since })
+  }
+
+  /** Why a run that is due cannot start yet. */
+  blocker(rule: AutomationRule): Problem | null {
+    if (!this.#deps.isLive(rule.connectionId)) return CLUSTER_UNREACHABLE
+    if (rule.overlap === 'wait' && this.isBusy(rule))
+      return { code: 'previousRun', text: `Waiting for ${this.#describeBusy(rule)} to finish` }
+    return null
+  }
+
+  /** If the rule has waited too long, records a failed run, which ends the wait. @returns the problem that remains */
+  waitOrGiveUp(rule: AutomationRule, blocker: Problem, reason: Reason, nextAt: Date | null): Problem | null {
+    const waitedMs = rule.problem === null ? 0 : Date.now() - Date.parse(rule.problem.since)
+    if (waitedMs < MAX_WAIT_HOURS * 3_600_000) return blocker
+    const detail = `The run could not start within ${MAX_WAIT_HOURS} hours. ${blocker.text}`
+    this.#deps.book.begin(rule, reason, nextAt, { outcome: 'failed', code: 'timeout', detail, log: [] })
+    return null
+  }
+
+  /** Without this problem, a job that never finishes would make the rule skip every run unnoticed. */
+  skipping(rule: AutomationRule): Problem | null {
+    if (!this.isBusy(rule) || this.#deps.book.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
+    return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
+  }
+
+  /** A job whose node is down waits for that node, and so does its run. */
+  stall({ id, connectionId, actions }: AutomationRule): Problem | null {
+    const { book, isLive, stalled } = this.#deps
+    if (!isLive(connectionId)) return null
+    const [reason] = actions.flatMap((action) => stalled(connectionId, action) ?? [])
+    if (reason === undefined || !book.isRunning(id)) return null
+    return { code: 'jobStalled', text: `The job is stalled. ${reason}` }
+  }
+
+  close(): void {
+    this.#closing.abort()
+  }
+
+  #describeBusy({ id, actions }: AutomationRule): string {
+    if (this.#deps.book.isRunning(id)) return 'the previous run'
+    return `the job ${listed(
+      actions.map((action) => inWords(action).target.name),
+      3,
+    )}`
+  }
+
+  /** Never rejects: a run that is not recorded would block its rule. */
+  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<Outcome> {
+    try {
+      return await this.#deps.track(rule, async () =>
+        this.#record(runId, rule, this.#summarize(rule, await this.#runActions(rule, cancelled), cancelled)),
+      )
+    } catch (error) {
+      const { message: detail } = this.#asAppError(error)
+      return this.#record(runId, rule, { outcome: 'failed', code: 'actionFailed', detail, log: [] })
+    }
+  }
+
+  #record(runId: number, rule: AutomationRule, result: Outcome): Outcome {
+    this.#active.delete(rule.id)
+    this.#save(runId, rule, result)
+    return result
+  }
+
+  #save(runId: number, rule: AutomationRule, result: Outcome): void {
+    const { book, log } = this.#deps
+    const { id, when } = rule
+    try {
+      book.end({ id: runId, ruleId: id }, result)
+      if (when.kind === 'schedule' && when.once && result.outcome === 'done') book.remove(id)
+    } catch (error) {
+      // After the shutdown deadline the database is closed, and the next start records the run.
+      if (this.#closing.signal.aborted) return
+      log('error', 'A run could not be recorded', { error: String(error) })
+      // The disk may be full. Until the result is saved, the rule counts as running and cannot run again.
+      setTimeout(() => this.#save(runId, rule, result), RECORD_RETRY_DELAY_MS).unref()
+    }
+  }
+
+  /** An action that fails, times out or is skipped does not keep the later ones from running. */
+  async #runActions(
+    { id, connectionId, actions }: AutomationRule,
+    cancelled: AbortSignal,
+  ): Promise<RunReport> {
+    const { run, isUnderWay, caller } = this.#deps
+    const signal = AbortSignal.any([this.#closing.signal, cancelled])
+    const report: RunReport = { lines: [], operations: [], failures: [] }
+    for (const action of actions) {
+      try {
+        cancelled.throwIfAborted()
+        if (isUnderWay(connectionId, action)) {
+          report.lines.push(`Skipped ${inWords(action).target.name}, because the job is still running`)
+          continue
+        }
+        const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)
+        const { state, title, detail, error, log } = operation
+        report.operations.push(operation)
+        report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))
+        if (state !== 'converged') report.failures.push({ detail, error, exitCode: operation.exitCode })
+      } catch (thrown) {
+        const error = this.#asAppError(thrown).toData()
+        report.lines.push(error.message, ...(error.hint ? [error.hint] : []))
+        report.failures.push({ detail: error.message, error })
+      }
+    }
+    return report
+  }
+
+  #summarize(
+    { actions, when }: AutomationRule,
+    { lines, operations, failures }: RunReport,
+    cancelled: AbortSignal,
+  ): Outcome {
+    const results = storedResults(operations.flatMap(commandResults))
+    const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
+    const [first] = failures
+    if (first === undefined) {
+      // The last action's result alone would hide what the others changed.
+      const detail =
+        operations.length > 1 ? `${operations.length} actions succeeded` : (operations[0]?.detail ?? '')
+      return { outcome: 'done', detail, ...output }
+    }
+    const retry = when.kind === 'commit' ? { again: true } : {}
+    if (this.#closing.signal.aborted) {
+      const detail = 'Interrupted because Swarmdeck quit'
+      return { outcome: 'failed', code: 'interrupted', detail, ...output, ...retry }
+    }
+    if (cancelled.reason instanceof AppError)
+      return { outcome: 'skipped', code: 'cancelled', detail: cancelled.reason.message, ...output }
+    const count =
+      failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''
+    const errorCode = first.error?.code
+    const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
+    // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time. A conflict after the
+    // deploy started is a failure: its revision already holds the commit, so nothing would retry it.
+    const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
+    // A deploy that Docker accepted and that then failed would fail again.
+    const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
+    return {
+      outcome: lostRace ? 'skipped' : 'failed',
+      code: lostRace ? 'conflict' : errorCode === 'timeout' ? 'timeout' : 'actionFailed',
+      ...(typeof exitCode === 'number' && { exitCode }),
+      detail: `${first.detail}${count}`,
+      ...output,
+      ...(lostRace || isTemporary ? retry : {}),
+    }
+  }
+
+  #asAppError(error: unknown): AppError {
+    if (error instanceof AppError) return error
+    this.#deps.log('error', 'A rule failed unexpectedly', { error: String(error) })
+    return new AppError('internal', 'The rule failed unexpectedly.')
+  }
+}

@@ -1,0 +1,56 @@
+// Starts rules that run on a schedule.
+import type { AutomationRule } from '../../../shared/model/automation.ts'
+import type { AutomationBook, KeptRule, Reason } from './automationBook.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import { nextOf } from './readSchedule.ts'
+import type { Runner } from './runner.ts'
+
+type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
+
+/** A run that starts later than this counts as missed. */
+const MISSED_RUN_AFTER_MS = 60_000
+const MAX_CLOCK_SKEW_MS = 3_600_000
+const ON_TIME: Reason = { trigger: 'schedule', why: 'schedule' }
+const LATE: Reason = { trigger: 'catchUp', why: 'schedule, late' }
+
+/** Starts the rule if it is due. @returns what it is waiting for */
+export function checkSchedule(
+  { book }: AutomationDeps,
+  runner: Runner,
+  { rule, nextAt }: KeptRule,
+  schedule: Schedule,
+  now: Date,
+): Problem | null {
+  const upcoming = nextOf(schedule, now)
+  // The usual case, which needs no query.
+  if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
+  const next = nextOf(schedule, notBeforeLastRun(book, rule, now))
+  // If the clock was ahead and has been corrected, the stored time is too far in the future.
+  if (nextAt === null || (next !== null && nextAt > next)) {
+    book.save(rule, next)
+    return null
+  }
+  if (nextAt > now) return null
+  const isLate = now.getTime() - nextAt.getTime() > MISSED_RUN_AFTER_MS
+  const waitedFor = rule.problem?.code
+  const isQueued = rule.overlap === 'wait' && (waitedFor === 'previousRun' || waitedFor === 'jobStalled')
+  if (isLate && !schedule.catchUp && !isQueued) {
+    const detail =
+      waitedFor === 'clusterUnreachable' ? 'The cluster was unreachable' : 'Swarmdeck was not running'
+    book.begin(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
+    return null
+  }
+  const reason = isLate ? LATE : ON_TIME
+  const blocker = runner.blocker(rule)
+  // The user asked to catch up on missed runs, so this run stays due. The problem raises an alert.
+  if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
+  if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
+  runner.start(rule, reason, next)
+  return null
+}
+
+/** Keeps a clock that is set back slightly from making the same run due again. */
+function notBeforeLastRun(book: AutomationBook, rule: AutomationRule, now: Date): Date {
+  const lastStart = new Date(book.latest(rule.id)?.beganAt ?? 0)
+  return lastStart > now && lastStart.getTime() - now.getTime() < MAX_CLOCK_SKEW_MS ? lastStart : now
+}

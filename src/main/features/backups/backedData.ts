@@ -1,0 +1,239 @@
+// The backup status of each volume and database: whether a backup exists, is recent and is known to restore. Pure.
+import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
+import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import type { KeptCopy } from './copies.ts'
+import type { DataReading } from './findData.ts'
+import { belongsTo, dataIdOf, dataIdOfCopy, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
+import { isDrop, protectedBackups, sizeDrops } from './retention.ts'
+
+/** A rule that backs up by itself. */
+export interface BackupRule {
+  readonly name: string
+  /** None: everything that is not excluded. */
+  readonly sources: readonly DataSource[]
+  /** Without sources: only that of this stack. */
+  readonly stack?: string | undefined
+  /** The last two times that it was due, the latest first; none where it follows no clock. */
+  readonly due: readonly Date[]
+  /** Why its last run failed; null where it did not. */
+  readonly failed: string | null
+}
+
+type Status = Pick<BackedData, 'state' | 'why'>
+
+/**
+ * The data with its backups, followed by backups of data that is not in use.
+ * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
+ * @param copies of any swarm, newest first
+ */
+export function backedData(
+  swarm: Swarm,
+  others: readonly Swarm[],
+  { data, nodes }: Pick<DataReading, 'data' | 'nodes'>,
+  copies: readonly KeptCopy[],
+  rules: readonly BackupRule[],
+): BackedData[] {
+  const own = Map.groupBy(
+    copies.filter((copy) => belongsTo(copy, swarm)),
+    dataIdOfCopy,
+  )
+  const foreign = Map.groupBy(
+    copies.filter((copy) => ![swarm, ...others].some((each) => belongsTo(copy, each))),
+    seriesIdOf,
+  )
+  // A node with a hung share cannot list its volumes, but it is not lost.
+  const hung = new Set(
+    nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
+  )
+  const unreached = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
+  const hostnames = new Set(nodes.map(({ hostname }) => hostname))
+  // The first reading has no nodes yet.
+  const isLost = (node: string): boolean =>
+    (unreached.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+  const present = data.map((each): BackedData => {
+    const dataId = dataIdOf(each)
+    const series = own.get(dataId) ?? []
+    const covering = rules.filter(({ sources, stack = each.stack }) =>
+      sources.length === 0 ? stack === each.stack : sources.some((source) => names(source, each)),
+    )
+    const status = lostDatabase(each, series, isLost) ?? stateOf(each, series, covering)
+    return { ...each, ...status, dataId, cluster: null, copies: summaries(series) }
+  })
+  for (const { dataId } of present) own.delete(dataId)
+  const absent = [...own.values(), ...foreign.values()].flatMap((series): BackedData[] => {
+    const [newest] = series
+    if (newest === undefined) return []
+    const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
+    const origin = originOf(newest)
+    const isOwn = belongsTo(newest, swarm)
+    const isUnreached = isOwn && kind === 'volume' && origin.share === null && unreached.has(node)
+    const status: Status = isUnreached
+      ? {
+          state: 'unreached',
+          why: hung.has(node)
+            ? `${node} cannot list its volumes, because a share does not respond.`
+            : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
+        }
+      : { state: 'unused', why: isOwn ? (backupProblems(series)[0]?.why ?? null) : null }
+    return [
+      {
+        ...origin,
+        ...status,
+        dataId: dataIdOfCopy(newest),
+        kind,
+        services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
+        stack: null,
+        node,
+        image,
+        version: null,
+        sizeBytes: bytes,
+        excluded: false,
+        cluster: isOwn ? null : newest.cluster,
+        ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
+        copies: summaries(series),
+      },
+    ]
+  })
+  return [...present, ...absent]
+}
+
+/** A rule's source names the node that read a share, but any node can read it. */
+const names = (source: DataSource, { source: own, share }: ClusterData): boolean =>
+  source.kind === 'volume'
+    ? own.kind === 'volume' &&
+      source.volume === own.volume &&
+      (typeof share === 'string' || source.node === own.node)
+    : own.kind === 'database' && source.service === own.service
+
+/** A database is listed as long as its service exists, even if the node with its data is gone. */
+function lostDatabase(
+  data: ClusterData,
+  series: readonly KeptCopy[],
+  isLost: (node: string) => boolean,
+): Status | null {
+  const [newest] = series
+  if (data.kind === 'volume' || newest === undefined) return null
+  const node = data.node ?? newest.node
+  if (isLost(node))
+    return {
+      state: 'unreached',
+      why: `${node} cannot be reached. If it is lost, restore this database on another node.`,
+    }
+  if (!isLost(newest.node)) return null
+  return {
+    state: 'outOfDate',
+    why: `It now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If it started empty, restore it.`,
+  }
+}
+
+const byDestination = (copies: readonly KeptCopy[]): KeptCopy[][] => [
+  ...Map.groupBy(copies, ({ destination }) => destination).values(),
+]
+
+export interface BackupProblem {
+  readonly state: 'damaged' | 'untrusted' | 'undersized'
+  readonly why: string
+}
+
+/** What is wrong with the backups of one volume or database, worst first. Each problem is also an alert. */
+export function backupProblems(copies: readonly KeptCopy[]): BackupProblem[] {
+  const problems: BackupProblem[] = []
+  const [newest] = copies
+  if (newest?.fileProblem !== undefined) {
+    const problem = newest.fileProblem === 'missing' ? 'is missing' : 'has the wrong size'
+    problems.push({
+      state: 'damaged',
+      why: `The file of the newest backup in ${newest.destination} ${problem}. Back up again.`,
+    })
+  }
+  const tested = copies.find((copy) => copy.tested !== undefined)?.tested
+  if (tested?.passed === false)
+    problems.push({
+      state: 'untrusted',
+      why: `The last test or restore failed. ${tested.detail} Test a newer backup.`,
+    })
+  const [drop] = byDestination(copies).flatMap(sizeDrops)
+  if (drop !== undefined) {
+    const { full, small } = drop
+    const size = small.empty === true ? 'was empty' : `had only ${preciseBytes(small.bytes)}`
+    const why =
+      full === null
+        ? 'The newest backup is empty. If that is expected, accept the size.'
+        : `A backup ${size} after one of ${preciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+    problems.push({ state: 'undersized', why })
+  }
+  return problems
+}
+
+function stateOf(
+  { excluded, node, share }: ClusterData,
+  copies: readonly KeptCopy[],
+  rules: readonly BackupRule[],
+): Status {
+  const [newest] = copies
+  if (newest === undefined) {
+    if (excluded) return { state: 'excluded', why: null }
+    const failed = rules.find((rule) => rule.failed !== null)
+    if (failed !== undefined) return { state: 'none', why: `“${failed.name}” failed: ${failed.failed}` }
+    const [rule] = rules
+    if (rule !== undefined) return { state: 'none', why: `“${rule.name}” backs it up with its next run.` }
+    if (typeof share === 'string')
+      return {
+        state: 'none',
+        why: `The only copy is on the share ${share}. If its server fails, the data is lost.`,
+      }
+    return {
+      state: 'none',
+      why:
+        node === null
+          ? 'There is no copy of it.'
+          : `The only copy is on ${node}. If its disk fails, the data is lost.`,
+    }
+  }
+  const [problem] = backupProblems(copies)
+  if (problem !== undefined) return problem
+  if (excluded) return { state: 'backedUp', why: null }
+  const at = Date.parse(newest.createdAt)
+  const late = rules.find(({ due: [latest, before], failed }) => {
+    // The latest run may still go on.
+    const needed = failed === null ? before : latest
+    return needed !== undefined && at < needed.getTime()
+  })
+  if (late === undefined) return { state: 'backedUp', why: null }
+  return {
+    state: 'outOfDate',
+    why:
+      late.failed === null
+        ? `“${late.name}” has not backed it up since.`
+        : `“${late.name}” failed: ${late.failed}`,
+  }
+}
+
+function summaries(copies: readonly KeptCopy[]): CopySummary[] {
+  const guarded = new Set(byDestination(copies).flatMap((series) => [...protectedBackups(series)]))
+  const drops = byDestination(copies).flatMap(sizeDrops)
+  return copies.map((copy) => {
+    const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = copy
+    const { tested, earlierTest, empty, fileProblem } = copy
+    const undersized = drops.some(
+      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, copy)),
+    )
+    return {
+      createdAt,
+      node,
+      bytes,
+      storedBytes,
+      encrypted,
+      destination,
+      path,
+      origin: isLegacy(copy) ? 'legacy' : copy.ruleId === undefined ? 'manual' : 'rule',
+      ...(tested === undefined ? {} : { tested }),
+      ...(earlierTest === undefined ? {} : { earlierTest }),
+      ...(empty === undefined ? {} : { empty }),
+      ...(fileProblem === undefined ? {} : { fileProblem }),
+      ...(undersized ? { undersized } : {}),
+      ...(guarded.has(copy) ? { protected: true } : {}),
+    }
+  })
+}

@@ -1,0 +1,338 @@
+// Plans a backup from its action and the cluster's volumes: what is read, what cannot be read, and what is left out. Pure.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError, type AppErrorData } from '../../../shared/errors.ts'
+import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { NodeReading, NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { KeptCopy } from './copies.ts'
+import {
+  describeVolume,
+  findData,
+  findUnsupported,
+  isExcluded,
+  isRunningOn,
+  servicesOf,
+  shareAt,
+  volumeData,
+  type OtherMount,
+  type SwarmObjects,
+} from './findData.ts'
+import { dataIdOf, dataIdOfCopy } from './identity.ts'
+
+export type BackupAction = ActionOf<'backup.create'>
+
+type EarlierBackup = Pick<KeptCopy, 'dataId' | 'kind' | 'name' | 'node' | 'volume' | 'service'>
+
+export interface Inventory {
+  readonly state: SwarmObjects
+  readonly nodes: readonly NodeReading[]
+  readonly volumes: readonly Volume[]
+  readonly mounts: readonly OtherMount[]
+}
+
+export interface VolumeItem {
+  readonly kind: 'volume'
+  readonly data: ClusterData
+  readonly volume: Volume
+  /** The nodes that can read it, in the order to try. Only a share has several. */
+  readonly readers: readonly [NodeVolume, ...NodeVolume[]]
+  /** The volumes through which running containers use the data, on any node. */
+  readonly uses: ReadonlyArray<{ readonly volume: string; readonly on: NodeVolume }>
+  readonly services: readonly Service[]
+  /** Running databases whose files it holds. They are paused even if the action lets services run. */
+  readonly databases: readonly Service[]
+  /** No service or container uses it on this node. */
+  readonly isUnused: boolean
+  /** Set if its service now keeps its data elsewhere, and this backup does not cover that data. */
+  readonly abandoned?: AppError
+}
+
+export type BackupItem =
+  | { readonly kind: 'database'; readonly data: ClusterData; readonly service: Service }
+  | VolumeItem
+  /** It cannot be read. */
+  | { readonly kind: 'missing'; readonly name: string; readonly error: AppError }
+
+export interface BackupPlan {
+  readonly items: readonly BackupItem[]
+  /** The names of data and mounts that a label excludes. */
+  readonly excluded: readonly string[]
+  readonly unsupported: readonly UnsupportedMount[]
+  /** The host names of nodes that are down and on which no service has data. */
+  readonly skippedNodes: readonly string[]
+}
+
+interface Context extends Inventory {
+  readonly all: readonly ClusterData[]
+  /** Nothing writes to volumes while they are read, so the files of a database are as good as its dump. */
+  readonly isStill: boolean
+}
+
+/** Data that is gone or unreachable becomes a `missing` item, so that the rest is still backed up. */
+export function planBackup(
+  inventory: Inventory,
+  {
+    sources,
+    stack,
+    meanwhile,
+    reportedServices = [],
+  }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices'>,
+  earlier: readonly EarlierBackup[] = [],
+): BackupPlan {
+  const { state, volumes, mounts } = inventory
+  const context = { ...inventory, all: findData(state, volumes), isStill: meanwhile !== 'run' }
+  const unsupported = findUnsupported(state, volumes, mounts)
+  if (sources.length > 0) {
+    const items = withoutDuplicates(sources.flatMap((source) => itemsOf(source, context)))
+    const services = new Set(items.flatMap((item) => (item.kind === 'missing' ? [] : item.data.services)))
+    const reported = [...state.services.values()].filter(({ name }) => reportedServices.includes(name))
+    return {
+      items: [
+        ...items.map((item) => markAbandoned(item, items, state, earlier)),
+        ...checkUnreadNodes(reported, false, context).failed,
+      ],
+      excluded: [],
+      unsupported: unsupported.filter(
+        ({ service, excluded }) => reportedServices.includes(service) || (services.has(service) && !excluded),
+      ),
+      skippedNodes: [],
+    }
+  }
+  const isInScope = (each: { readonly stack: string | null }): boolean =>
+    stack === undefined || each.stack === stack
+  const services = [...state.services.values()].filter((each) => isInScope(each) && !isExcluded(each))
+  // A stack's services may mount a volume that belongs to another stack, or to none.
+  const names = new Set([...state.services.values()].filter(isInScope).map(({ name }) => name))
+  const data = context.all.filter((each) => isInScope(each) || each.services.some((name) => names.has(name)))
+  const scoped = unsupported.filter(isInScope)
+  const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
+  return {
+    items: withoutDuplicates([
+      ...data.flatMap(({ source, excluded }) => (excluded ? [] : itemsOf(source, context))),
+      ...(failed.length > 0 ? failed : unmountedShares(services, context)),
+    ]),
+    excluded: [
+      ...new Set(data.flatMap(({ name, excluded }) => (excluded ? name : []))),
+      ...scoped.flatMap(({ service, target, excluded }) => (excluded ? `${service} at ${target}` : [])),
+    ],
+    unsupported: scoped.filter(({ excluded }) => !excluded),
+    skippedNodes,
+  }
+}
+
+export const nameOf = (item: BackupItem | undefined): string =>
+  item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name
+
+/** Several sources can name the same data, such as one share on two nodes. */
+function withoutDuplicates(items: readonly BackupItem[]): BackupItem[] {
+  const groups = Map.groupBy(items, (item) => (item.kind === 'missing' ? item : dataIdOf(item.data)))
+  return [...groups.values()].flatMap(([first, ...others]) =>
+    first === undefined ? [] : others.reduce(mergeUsers, first),
+  )
+}
+
+/** Two volumes with the same share address are read once, and the services of both are paused or stopped for that. */
+function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
+  if (item.kind !== 'volume' || other.kind !== 'volume') return item
+  const services = [...new Set([...item.services, ...other.services])]
+  return {
+    ...item,
+    data: { ...item.data, services: services.map(({ name }) => name) },
+    services,
+    databases: [...new Set([...item.databases, ...other.databases])],
+    isUnused: item.isUnused && other.isUnused,
+    uses: [...item.uses, ...other.uses.filter(({ on }) => !item.uses.some((use) => use.on === on))],
+  }
+}
+
+const missing = (name: string, error: AppError): BackupItem => ({ kind: 'missing', name, error })
+
+function itemsOf(source: DataSource, context: Context): BackupItem[] {
+  return source.kind === 'database' ? databaseItems(source.service, context) : [namedVolume(source, context)]
+}
+
+/** A database that is not running, or that is not dumped, is copied as files. */
+function databaseItems(reference: string, { state, volumes, all }: Context): BackupItem[] {
+  const failed = (code: 'engine.notFound' | 'engine.conflict', text: string, hint: string): BackupItem[] => [
+    missing(reference, new AppError(code, text, { hint })),
+  ]
+  const service = [...state.services.values()].find(({ id, name }) => id === reference || name === reference)
+  if (service === undefined)
+    return failed(
+      'engine.notFound',
+      `There is no service ${reference} any more.`,
+      'Take it out of the backup, or deploy it again.',
+    )
+  const { database } = service
+  if (database === undefined)
+    return failed(
+      'engine.conflict',
+      `${service.name} runs no database that Swarmdeck knows.`,
+      'Back up its volumes, or name its kind in the service label swarmdeck.backup, as in postgres.',
+    )
+  const data = all.find((each) => each.source.kind === 'database' && each.name === service.name)
+  if (data !== undefined && data.node !== null) return [{ kind: 'database', data, service }]
+  const files = volumes
+    .filter((volume) => servicesOf(volume, state).includes(service) && holdsFilesOf(service, volume))
+    .flatMap((volume) =>
+      volumeData(volume, state).flatMap(({ node }) =>
+        volume.on.flatMap((on) => (on.hostname === node ? volumeItem(volume, on, state) : [])),
+      ),
+    )
+  if (files.length > 0) return files
+  return database.dumped
+    ? failed(
+        'engine.conflict',
+        `${service.name} does not run, so its database cannot be dumped.`,
+        'Start it, or bring its node back, then back it up again.',
+      )
+    : failed(
+        'engine.conflict',
+        `${service.name} is not dumped, and no volume with its files was found. ${database.whyNotDumped}`,
+        `Mount a named volume at ${database.mountAt}, and check that its node is reachable.`,
+      )
+}
+
+/** The layout of a database that is not dumped is unknown, so any of its volumes may hold its files. */
+const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
+  database !== undefined && (!database.dumped || database.mount?.source === volume.name)
+
+function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): VolumeItem {
+  const share = shareAt(on)
+  const same = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
+  // A node that runs a task with the share has mounted it.
+  const [reader = on, ...others] = [...new Set([...same.filter(isRunningOn), on, ...same])]
+  const services = servicesOf(volume, state)
+  const users = same.flatMap((each) => each.users)
+  return {
+    kind: 'volume',
+    data: describeVolume(volume, reader, state),
+    volume,
+    readers: [reader, ...others],
+    uses: same.filter(isRunningOn).map((each) => ({ volume: volume.name, on: each })),
+    services,
+    databases: services.filter(
+      (each) =>
+        holdsFilesOf(each, volume) && users.some(({ service, running }) => running && service === each.name),
+    ),
+    isUnused: !volumeData(volume, state).some((each) =>
+      share === null ? each.node === on.hostname : each.share === share,
+    ),
+  }
+}
+
+function namedVolume(
+  { volume: name, node: reference }: Extract<DataSource, { kind: 'volume' }>,
+  { state, nodes, volumes, all, isStill }: Context,
+): BackupItem {
+  const node = nodes.find(({ nodeId, hostname }) => nodeId === reference || hostname === reference)
+  const volume = volumes.find((each) => each.name === name)
+  const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
+  if (volume === undefined || on === undefined) {
+    if (node === undefined) return missing(name, gone(name, reference, 'The node is no longer in the swarm.'))
+    return missing(name, node.error === null ? gone(name, node.hostname) : unread(node, node.error, state))
+  }
+  const item = volumeItem(volume, on, state)
+  const service = item.databases.find(({ database }) => database?.dumpedVolume === name)
+  const data = all.find((each) => each.source.kind === 'database' && each.name === service?.name)
+  return service === undefined || data === undefined || data.node === null || isStill
+    ? item
+    : { kind: 'database', data, service }
+}
+
+/** Only if the name means the same share on every node that has it. */
+function anyReaderOfShare(volume: Volume | undefined): NodeVolume | undefined {
+  const shares = new Set(volume?.on.map(shareAt))
+  return shares.size === 1 && !shares.has(null) ? volume?.on[0] : undefined
+}
+
+function markAbandoned(
+  item: BackupItem,
+  items: readonly BackupItem[],
+  state: SwarmObjects,
+  earlier: readonly EarlierBackup[],
+): BackupItem {
+  if (item.kind !== 'volume' || !item.isUnused) return item
+  const { name, node } = item.data
+  const current = items.flatMap((each) =>
+    each.kind === 'missing' || (each.kind === 'volume' && each.isUnused) ? [] : each.data.services,
+  )
+  const former = earlier.filter((copy) => dataIdOfCopy(copy) === dataIdOf(item.data))
+  const names = new Set([...item.data.services, ...former.map(({ service }) => service)])
+  const moved = [...state.services.values()].flatMap((service) =>
+    names.has(service.name) && !current.includes(service.name) ? service.name : [],
+  )
+  if (moved.length === 0) return item
+  const message = `${name} on ${node} is no longer used by ${listed(moved)}, so it does not hold the current data.`
+  const hint = 'Choose the volume that is in use now. For a rule, edit its data in Automation.'
+  return { ...item, abandoned: new AppError('engine.conflict', message, { hint }) }
+}
+
+/**
+ * A node whose volumes were not read fails the backup if a service may have data there. For all data, a node that is up
+ * fails it in any case, because standalone containers may be writing there.
+ */
+function checkUnreadNodes(
+  services: readonly Service[],
+  isAllData: boolean,
+  context: Context,
+): { readonly failed: BackupItem[]; readonly skippedNodes: string[] } {
+  const failed: BackupItem[] = []
+  const skippedNodes: string[] = []
+  for (const node of context.nodes) {
+    if (node.error === null) continue
+    const isDown = context.state.nodes.get(node.nodeId)?.state === 'down'
+    if ((isAllData && !isDown) || mayHoldData(node.nodeId, services, context))
+      failed.push(missing(`volumes of ${node.hostname}`, unread(node, node.error, context.state)))
+    else if (isAllData) skippedNodes.push(node.hostname)
+  }
+  return { failed, skippedNodes }
+}
+
+function mayHoldData(nodeId: string, services: readonly Service[], { state, volumes }: Context): boolean {
+  const tasks = Map.groupBy(
+    [...state.tasks.values()].filter((task) => task.nodeId === nodeId),
+    ({ serviceId }) => serviceId,
+  )
+  const found = new Map(volumes.map((volume) => [volume.name, volume.on]))
+  return services.some(({ id, data, running, desired, withoutData }) => {
+    const local = data.localVolumes.filter((name) => !found.get(name)?.some(isExcluded))
+    const own = tasks.get(id) ?? []
+    if (local.length === 0) return false
+    if (own.some(({ desiredState }) => desiredState === 'running')) return true
+    // A task that Swarm restarted elsewhere left its data behind.
+    if (withoutData.some(({ node }) => node === nodeId)) return true
+    if (running > 0 && running >= desired) return false
+    // Swarm forgets the tasks of a service that is scaled to 0.
+    return own.length > 0 || local.some((name) => (found.get(name) ?? []).length === 0)
+  })
+}
+
+/** A service can define a share that no node has as a volume, for example after a prune. Its files still exist on the server. */
+const unmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
+  volumes.flatMap((volume) => {
+    if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []
+    const user = servicesOf(volume, state).find((each) => services.includes(each))
+    // A name with a template, such as {{.Task.Slot}}, never appears on a node.
+    if (user === undefined || volume.name.includes('{{')) return []
+    const hint = `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`
+    const message = `No reachable node has the volume for the share ${volume.name}.`
+    return missing(volume.name, new AppError('engine.notFound', message, { hint }))
+  })
+
+const gone = (volume: string, node: string, why = ''): AppError =>
+  new AppError('engine.notFound', `There is no volume ${volume} on ${node} any more.${why && ` ${why}`}`, {
+    hint: 'Take it out of the backup, or choose the node that has it now.',
+  })
+
+function unread({ nodeId, hostname }: NodeReading, error: AppErrorData, { nodes }: SwarmObjects): AppError {
+  if (error.code === 'volume.mountFailed') return AppError.fromData(error)
+  return nodes.get(nodeId)?.state === 'down'
+    ? new AppError('engine.conflict', `${hostname} is down, so its volumes cannot be read.`, {
+        hint: 'Bring the node back. If it is lost, restore its data on another node, then remove it from the swarm.',
+      })
+    : new AppError('engine.conflict', `The volumes of ${hostname} cannot be read: ${error.message}`, {
+        hint: error.hint,
+      })
+}

@@ -1,0 +1,344 @@
+// Backups of real databases and volumes: made, tested and restored on a real swarm, also where a node or a link goes.
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
+import type { DestinationDraft } from '../../../shared/model/backupDestination.ts'
+import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import { hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
+import { hasS3Server, startS3Server } from '../../../testing/backups/s3Fixture.ts'
+
+const destination = 'nas'
+const stack = 'shop'
+const file = (node: string): string => `
+services:
+  db:
+    image: registry.lab:5000/postgres:15
+    environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD_FILE: /run/secrets/db }
+    secrets: [db]
+    volumes: [ 'pg:/var/lib/postgresql/data' ]
+    deploy: { placement: { constraints: [ node.hostname==${node} ] } }
+  blog:
+    image: registry.lab:5000/mariadb:10.11
+    environment: { MYSQL_RANDOM_ROOT_PASSWORD: '1', MYSQL_DATABASE: blog, MYSQL_USER: blog, MYSQL_PASSWORD: 'p w' }
+    volumes: [ 'posts:/var/lib/mysql' ]
+    deploy: { placement: { constraints: [ node.hostname==${node} ] } }
+  cache:
+    image: registry.lab:5000/redis:7
+    command: redis-server --requirepass secret --appendonly yes
+    volumes: [ 'cache:/data' ]
+    deploy: { placement: { constraints: [ node.hostname==${node} ] } }
+  web:
+    image: registry.lab:5000/web:1.0
+    volumes: [ 'uploads:/data' ]
+    deploy: { placement: { constraints: [ node.hostname==${node} ] } }
+volumes: { pg: {}, posts: {}, cache: {}, uploads: {} }
+secrets: { db: { file: ./db.txt } }
+`
+
+/** Within the task of a service, wherever it runs. Throws while there is none, or an old one beside it. */
+function inTask(service: string, ...words: string[]): string {
+  const filter = `name=${stack}_${service}.1.`
+  const found = [1, 2, 3].flatMap((node) =>
+    tryOn(node, 'docker', 'ps', '-q', '--filter', filter)
+      .split('\n')
+      .flatMap((id) => (id === '' ? [] : [{ node, id }])),
+  )
+  const [only, ...others] = found
+  if (only === undefined || others.length > 0) throw new Error(`${service} runs ${found.length} times`)
+  return dockerOn(only.node, 'exec', only.id, ...words)
+}
+const sql = (query: string): string =>
+  inTask('db', 'psql', '-h', '127.0.0.1', 'postgresql://shop:geheim@127.0.0.1/shop', '-Atc', query)
+const blog = (query: string): string =>
+  inTask(
+    'blog',
+    'mariadb',
+    '--default-character-set=utf8mb4',
+    '-h127.0.0.1',
+    '-ublog',
+    '-pp w',
+    'blog',
+    '-Ne',
+    query,
+  )
+const redis = (...words: string[]): string =>
+  inTask('cache', 'redis-cli', '-a', 'secret', '--no-auth-warning', ...words)
+const removeVolumes = (): Promise<unknown> =>
+  eventually(() => {
+    for (const node of [1, 2, 3]) {
+      tryOn(
+        node,
+        'sh',
+        '-c',
+        'docker ps -aq --filter status=exited | xargs -r docker rm -v; docker volume ls -q | xargs -r docker volume rm',
+      )
+      expect(dockerOn(node, 'volume', 'ls', '-q')).toBe('')
+    }
+  })
+const content = () => ({
+  rows: sql('SELECT count(*), md5(string_agg(name, $$,$$ ORDER BY id)) FROM items'),
+  posts: blog('SELECT COUNT(*), SUM(CRC32(text)) FROM posts'),
+  keys: redis('mget', 'a', 'b'),
+  files: inTask('web', 'sh', '-c', 'ls -lnR /data | grep -v total; cat /data/a/hello'),
+})
+
+describe.skipIf(!hasLab)('backups, on the lab', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
+  const copies = (name: string): string[] => {
+    const series = join(folder, 'lab', name)
+    return existsSync(series) ? readdirSync(series).sort() : []
+  }
+  let lab: LabApp
+  beforeAll(async () => {
+    labScript('databases')
+    await removeVolumes()
+    lab = await labApp([1, 2, 3], true)
+    await save({ name: destination, place: { kind: 'folder', path: folder } })
+    deployByCli(stack, { 'stack.yml': file('node2'), 'db.txt': 'geheim' })
+    await eventually(() => {
+      sql(
+        'CREATE TABLE IF NOT EXISTS items AS SELECT id, md5(id::text) AS name FROM generate_series(1, 50000) AS id',
+      )
+      blog(
+        "CREATE TABLE IF NOT EXISTS posts AS SELECT seq AS id, CONCAT('ü😀', MD5(seq)) AS text FROM seq_1_to_20000",
+      )
+      redis('mset', 'a', '1', 'b', '2')
+      inTask(
+        'web',
+        'sh',
+        '-c',
+        'mkdir -p /data/a && echo hello >/data/a/hello && chown 33:33 /data/a/hello && chmod 640 /data/a/hello',
+      )
+    })
+  }, 900_000)
+  afterAll(async () => {
+    await removeStack(stack)
+    await removeVolumes()
+    await lab.close()
+    rmSync(folder, { recursive: true })
+  }, 120_000)
+
+  const done = async (action: ActionInput): Promise<void> => {
+    const operation = await lab.ended(action, 300_000)
+    expect(operation.state, told(operation)).toBe('converged')
+  }
+  const save = (draft: DestinationDraft): Promise<unknown> =>
+    lab.app.handlers.backups.saveDestination({ ...draft, isNew: true }, lab.context)
+  const read = async (): Promise<BackupsReading['data']> => {
+    const { app, connectionId, context } = lab
+    let data: BackupsReading['data'] = []
+    for await (const each of app.handlers.backups.read({ connectionId }, context)) ({ data } = each)
+    return data
+  }
+  /** Those that last, each with its reason. */
+  const alerts = async (): Promise<string> => {
+    const { app, connectionId, context } = lab
+    for await (const all of app.handlers.alerts.watch({ connectionId }, context))
+      return all.flatMap((each) => (each.endedAt === null ? `${each.text}: ${each.because}` : [])).join('\n')
+    return ''
+  }
+  const backUp = { kind: 'backup.create', sources: [], destination } as const
+
+  it('begins a dump anew that a cut link broke off, and keeps no part of it', async () => {
+    sql('CREATE TABLE IF NOT EXISTS held ()')
+    // The dump has begun by the time it waits for this table.
+    const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
+    const psql = [db, 'psql', '-U', 'shop', '-d', 'shop', '-Atc']
+    const locks = (granted: boolean): string =>
+      dockerOn(
+        2,
+        'exec',
+        ...psql,
+        `SELECT count(*) FROM pg_locks WHERE relation = 'held'::regclass AND granted = ${granted}`,
+      ).trim()
+    dockerOn(2, 'exec', '-d', ...psql, 'BEGIN; LOCK TABLE held; SELECT pg_sleep(300)')
+    await eventually(() => expect(locks(true)).toBe('1'))
+    const had = copies('shop_db').length
+    const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
+    await eventually(async () => expect(locks(false), told(await lab.until(running, () => true))).toBe('1'))
+    labScript('cut', 'node2')
+    dockerOn(
+      2,
+      'exec',
+      ...psql,
+      "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
+    )
+    await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db broke off')))
+    const left = copies('shop_db')
+    labScript('heal', 'node2')
+    const operation = await lab.until(running, ({ state }) => state !== 'running')
+    expect(operation.state, told(operation)).toBe('converged')
+    expect(left).toHaveLength(had)
+    expect(copies('shop_db')).toHaveLength(had + 2)
+  }, 300_000)
+
+  it('alerts where a destination is full or gone', async () => {
+    const onNode1 = (script: string): string => labScript('exec', 'node1', 'sh', '-c', script)
+    onNode1('mkdir -p /mnt/small && mount -t tmpfs -o size=256k small /mnt/small')
+    try {
+      await save({ name: 'small', place: { kind: 'ssh', endpoint: sshTo(1), path: '/mnt/small' } })
+      await lab.ended({
+        ...backUp,
+        destination: 'small',
+        sources: [{ kind: 'database', service: 'shop_db' }],
+      })
+      expect(onNode1('find /mnt/small -type f').trim()).toBe('/mnt/small/.swarmdeck')
+      await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in its folder/))
+    } finally {
+      onNode1('umount /mnt/small')
+    }
+    await lab.ended({
+      ...backUp,
+      destination: 'small',
+      sources: [{ kind: 'database', service: 'shop_blog' }],
+    })
+    expect(onNode1('ls -A /mnt/small')).toBe('')
+    await eventually(async () => expect(await alerts()).toMatch(/shop_blog.*may not be mounted/))
+  }, 400_000)
+
+  /** Backs up everything by schedule, kills the node of the stack, and restores all data on the other worker. */
+  async function survivesLostNode(place: string): Promise<void> {
+    // A node that was cut off starts its tasks anew.
+    let before: ReturnType<typeof content> | null = null
+    await eventually(() => void (before = content()))
+    const { app, connectionId, context } = lab
+    const schedule = { schedule: 'every 1 min', timeZone: 'UTC' }
+    const { next: _, ...times } = await app.handlers.automation.readSchedule(schedule, context)
+    const when = { kind: 'schedule', ...times, catchUp: true } as const
+    const actions = [actionSchema.parse({ ...backUp, destination: place })]
+    const rule = { connectionId, name: 'Nightly', on: true, when, actions, overlap: 'skip' } as const
+    const { id } = await app.handlers.automation.add(rule, context)
+    const kept = async () =>
+      (await read()).flatMap(({ name, node, copies: all }) => {
+        const copy = all.find((each) => each.destination === place)
+        return copy === undefined ? [] : [{ name, node, copy }]
+      })
+    await eventually(async () => expect(await kept()).toHaveLength(4), 300_000)
+    const lost = (await kept()).find(({ name }) => name === 'shop_db')?.node ?? ''
+    const node = lost === 'node2' ? 'node3' : 'node2'
+    labScript('kill', lost)
+    try {
+      await eventually(async () => expect(await alerts()).toMatch(/The rule “Nightly” failed/), 400_000)
+      await app.handlers.automation.remove({ id }, context)
+      for (const { name, copy } of await kept()) {
+        const into = { kind: 'newVolume', volume: `${name}-${place}`, node, move: true } as const
+        await done({ kind: 'backup.restore', destination: place, copy: copy.path, name, into })
+      }
+      await eventually(() => expect(content()).toEqual(before), 60_000)
+    } finally {
+      labScript('start', lost)
+      await eventually(() => expect(dockerOn(1, 'node', 'ls')).not.toContain('Down'))
+    }
+  }
+
+  it.skipIf(!hasS3Server)(
+    'brings a stack back from S3 storage when its node is lost',
+    async () => {
+      const { place, secretKey, stop } = await startS3Server()
+      try {
+        await save({ name: 's3', place, secretKey })
+        await survivesLostNode('s3')
+      } finally {
+        await stop()
+      }
+    },
+    1_200_000,
+  )
+
+  it('brings a stack back from an SSH host, encrypted, when its node is lost', async () => {
+    labScript('exec', 'node1', 'sh', '-c', 'rm -rf /srv/backups && mkdir -p /srv/backups')
+    const place = { kind: 'ssh', endpoint: sshTo(1), path: '/srv/backups' } as const
+    await save({ name: 'vault', place, passphrase: 'open sesame' })
+    await survivesLostNode('vault')
+    expect(labScript('exec', 'node1', 'ls', '/srv/backups/lab/shop_db')).toMatch(/Z-\w+\.sql\.zst\.age$/m)
+  }, 1_200_000)
+})
+
+describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' }, () => {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
+  const image = 'registry.lab:5000/web:1.0'
+  const mount = 'type=volume,source=notes,target=/data'
+  const file = (volume: string): string =>
+    labScript('exec', 'node2', 'sh', '-c', `cat /var/lib/docker/volumes/${volume}/_data/note`).trim()
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await labApp()
+    const place = { kind: 'folder', path: folder } as const
+    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+    dockerOn(
+      1,
+      'service',
+      'create',
+      '--name',
+      'notes',
+      '--mount',
+      mount,
+      '--constraint',
+      'node.hostname==node2',
+      image,
+    )
+  })
+  afterAll(async () => {
+    dockerOn(1, 'service', 'rm', 'notes')
+    await removeVolumes()
+    await lab.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  it('holds still who writes, and is restored in place with the old data beside it', async () => {
+    const write = (text: string): string =>
+      labScript('exec', 'node2', 'sh', '-c', `echo ${text} >/var/lib/docker/volumes/notes/_data/note`)
+    write('first')
+    const sources = [{ kind: 'volume', volume: 'notes', node: 'node2' }] as const
+    const expectedEvents = {
+      pause: ['pause', 'archive-path', 'unpause'],
+      stop: ['die', 'archive-path', 'start'],
+    }
+    const now = (): string => String(Date.now() / 1000)
+    for (const meanwhile of ['pause', 'stop'] as const) {
+      const since = now()
+      const operation = await lab.ended({
+        kind: 'backup.create',
+        sources: [...sources],
+        destination,
+        meanwhile,
+      })
+      expect(operation.state, told(operation)).toBe('converged')
+      // The backup can finish between two polls, so the engine's events show the order.
+      const filters = expectedEvents[meanwhile].map((event) => `--filter=event=${event}`)
+      const events = dockerOn(
+        2,
+        'events',
+        '--since',
+        since,
+        '--until',
+        now(),
+        ...filters,
+        '--format={{.Action}} {{.Actor.Attributes.name}}',
+      )
+      expect(events.match(/^(?:archive-path|\S+(?= notes\.))/gm)).toEqual(expectedEvents[meanwhile])
+      await eventually(() => expect(dockerOn(2, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^(]*$/))
+    }
+    write('second')
+    const [manifest = ''] = readdirSync(join(folder, 'lab', 'notes')).filter((each) => each.endsWith('.json'))
+    const copy = { destination, copy: `lab/notes/${manifest}`, name: 'notes' }
+    const restored = await lab.ended({ kind: 'backup.restore', ...copy, into: { kind: 'inPlace' } })
+    expect(restored.state, told(restored)).toBe('converged')
+    expect(file('notes')).toBe('first')
+    const kept = dockerOn(2, 'volume', 'ls', '-q')
+      .split('\n')
+      .find((name) => name.startsWith('notes-before-'))
+    expect(file(kept ?? '')).toBe('second')
+    await eventually(() =>
+      expect(dockerOn(2, 'ps', '-a', '--filter', 'status=running', '--format', '{{.Names}}')).toMatch(
+        /^notes/,
+      ),
+    )
+    expect(dockerOn(2, 'ps', '-aq', '--filter', 'label=swarmdeck.backup-scratch')).toBe('')
+  }, 200_000)
+})

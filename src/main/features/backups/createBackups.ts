@@ -1,0 +1,225 @@
+// Backs up volumes and databases one after the other. An item that fails does not prevent the others.
+import { AppError } from '../../../shared/errors.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import { counted, listed } from '../../core/actions/consequence.ts'
+import type { Asked } from '../../core/actions/define.ts'
+import { passes } from '../../core/actions/follow.ts'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import { takeEach, type Place } from '../../core/actions/takeEach.ts'
+import { execStream } from '../../core/docker/execIn.ts'
+import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
+import { backUpVolume, type BackupContext } from './backUpVolume.ts'
+import type { KeptCopy, NewCopy } from './copies.ts'
+import { dumpDatabase } from './dumpDatabase.ts'
+import { describeMount } from './findData.ts'
+import { finishBackup } from './finishBackup.ts'
+import { dataIdOf } from './identity.ts'
+import { compressedExec, findCompressor, type NodeCompressor } from './nodeCompression.ts'
+import { readPlan } from './readData.ts'
+import { whileReading, type Reading } from './whileReading.ts'
+
+type Present = Extract<BackupItem, { kind: 'database' | 'volume' }>
+
+const MAX_ATTEMPTS = 3
+const RETRY_DELAY_MS = 5000
+/** Swarm restarts the tasks of a node that was unreachable. */
+const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
+
+/** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
+export async function createBackups(action: BackupAction, asked: Asked): Promise<Accepted> {
+  const { tools } = asked
+  const plan = await readPlan(action, asked)
+  checkNotEmpty(plan)
+  const { items } = plan
+  let bytes = 0
+  const unpauseCommands = new Map<string, string>()
+  const formats = new Map<string, NodeCompressor['format'] | undefined>()
+  const shared: Omit<BackupContext, 'steps'> = {
+    action,
+    tools,
+    onPaused: (volume, { nodeId, hostname }, ids) => {
+      const command = `docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
+      const text = `Containers that use ${volume} may still be paused; to fix it, run on ${hostname}: ${command}`
+      if (ids.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
+      else unpauseCommands.set(`${nodeId} ${volume}`, text)
+    },
+    compressorOf: async (host, signal) => {
+      if (!formats.has(host.address)) formats.set(host.address, (await findCompressor(host, signal))?.format)
+      const format = formats.get(host.address)
+      // The shell is not cached, because a lost connection closes it for good.
+      return format === undefined ? null : { format, shell: await host.shell(signal) }
+    },
+  }
+  const backups = items.map((item): Place => ({
+    title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.data.node}` : ''}`,
+    async *take(stop, steps) {
+      if (item.kind === 'missing') throw item.error
+      const abandoned = item.kind === 'volume' ? item.abandoned : undefined
+      // Backups of stale data would make the rule look healthy.
+      if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
+      const kept = yield* backUp(item, { ...shared, steps }, stop)
+      bytes += kept.bytes
+      const notes = yield* finishBackup(kept, action, { tools, steps }, stop)
+      const size = `${preciseBytes(kept.bytes)}, ${preciseBytes(kept.storedBytes)} compressed`
+      const log = abandoned === undefined ? [] : [abandoned.message]
+      return { state: 'done', detail: [size, ...notes].join('; '), log } as const
+    },
+  }))
+  const omissions = describeOmissions(plan)
+  const reports = omissions.map(({ summary, names }): Place => ({
+    title: summary,
+    take: async () => ({
+      state: 'skipped',
+      detail: listed(names),
+      log: names.map((each) => `Not backed up: ${each}`),
+    }),
+  }))
+  const name = items.length === 1 ? nameOf(items[0]) : counted(items.length, 'item')
+  const words = (done: number): string =>
+    [
+      `Backed up ${done === 1 && items.length === 1 ? name : `${done} of ${counted(items.length, 'item')}`}${bytes === 0 ? '' : ` (${preciseBytes(bytes)})`}`,
+      ...omissions.map(({ summary }) => summary),
+    ].join('; ')
+  return {
+    target: { kind: 'volume', id: null, name },
+    follow: {
+      kind: 'steps',
+      run: (steps, stop) => takeEach([...backups, ...reports], words, steps, stop, { inTurn: true }),
+    },
+    warnings: [],
+    undo: null,
+    action,
+    leftovers: () => [...unpauseCommands.values()],
+  }
+}
+
+interface Omission {
+  readonly tone: Consequence['tone']
+  readonly summary: string
+  readonly names: readonly string[]
+  readonly advice: string
+}
+
+/** The data that a backup leaves out without failing. The preview and the result both list it. */
+export function describeOmissions({ excluded, unsupported, skippedNodes }: BackupPlan): Omission[] {
+  const all: Omission[] = [
+    {
+      tone: 'warn',
+      summary: `${counted(unsupported.length, 'mount is', 'mounts are')} not supported`,
+      names: unsupported.map(describeMount),
+      advice: 'This data is in no backup. Move it to a named volume to back it up.',
+    },
+    {
+      tone: 'idle',
+      summary: `${counted(excluded.length, 'item is', 'items are')} excluded by label`,
+      names: excluded,
+      advice: '',
+    },
+    {
+      tone: 'idle',
+      summary: `${counted(skippedNodes.length, 'node is', 'nodes are')} down`,
+      names: skippedNodes,
+      advice: 'No service has data there. The volumes of standalone containers there are not backed up.',
+    },
+  ]
+  return all.filter(({ names }) => names.length > 0)
+}
+
+export function checkNotEmpty(plan: BackupPlan): void {
+  if (plan.items.length > 0) return
+  const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${listed(names)}.`)
+  const reason =
+    omissions.length > 0 ? `.${omissions.join('')}` : ': no volume is in use, and no known database runs.'
+  throw new AppError('input.invalid', `There is nothing to back up${reason}`, { field: 'sources' })
+}
+
+/** Starts over if the connection broke in the middle, because a partial backup is useless. */
+async function* backUp(
+  item: Present,
+  context: BackupContext,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, KeptCopy> {
+  let begun = false
+  // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
+  const onStart = (): void => void (begun = true)
+  for (let attempt = 1; ; attempt += 1) {
+    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
+    try {
+      return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
+        try {
+          return await (item.kind === 'database'
+            ? backUpDatabase(item.data, context, reading, signal, dump)
+            : backUpVolume(item, context, reading, signal))
+        } finally {
+          begun ||= reading.bytes > 0
+        }
+      })
+    } catch (error) {
+      if (signal.aborted || !begun || attempt === MAX_ATTEMPTS || !passes(error)) throw error
+      const because = error instanceof Error ? error.message : String(error)
+      yield {
+        detail: `Waiting to read ${item.data.name} again`,
+        log: [`${item.data.name} broke off: ${because}`],
+      }
+      await pause(RETRY_DELAY_MS, signal)
+    }
+  }
+}
+
+async function backUpDatabase(
+  data: Present['data'],
+  { action, tools, steps, compressorOf }: BackupContext,
+  reading: Reading,
+  signal: AbortSignal,
+  { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
+): Promise<KeptCopy> {
+  const { name, kind, image } = data
+  if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
+  const until = Date.now() + timeoutMs
+  let task = runningTask(steps, name)
+  while (task === undefined && Date.now() < until && !signal.aborted) {
+    reading.say(`Waiting until ${name} runs again`)
+    await pause(RETRY_DELAY_MS, signal)
+    task = runningTask(steps, name)
+  }
+  reading.say(null)
+  if (task === undefined || task.nodeId === null || task.containerId === null)
+    throw new AppError('engine.conflict', `${name} does not run any more, so its database cannot be dumped.`)
+  const { nodes } = steps.state()
+  const host = await tools.nodeHost(task.nodeId, signal)
+  const copy: NewCopy = {
+    kind,
+    cluster: tools.connection.name,
+    dataId: dataIdOf(data),
+    name,
+    service: name,
+    node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
+    image,
+    volume: null,
+  }
+  const compressor = await compressorOf(host, signal)
+  const exec: typeof execStream = (...args) => {
+    onStart()
+    return (compressor === null ? execStream : compressedExec(compressor))(...args)
+  }
+  const dump = dumpDatabase(
+    await host.engine(signal),
+    { container: task.containerId, kind, name, exec },
+    signal,
+  )
+  return tools.copies.add(action.destination, copy, reading.count(dump), signal)
+}
+
+/** It may have moved since the backup began. */
+function runningTask(steps: StepTools, name: string): Task | undefined {
+  const { services, tasks } = steps.state()
+  const service = [...services.values()].find((each) => each.name === name)
+  return [...tasks.values()].find(
+    ({ serviceId, phase, containerId }) =>
+      serviceId === service?.id && phase === 'running' && containerId !== null,
+  )
+}

@@ -1,0 +1,148 @@
+// How the database server in a container is really set up: its port, its password option and its data files.
+import { z } from 'zod'
+import { optionValue, serverWords, variableValue } from '../../../shared/databases/databaseCommand.ts'
+import {
+  dataLayout,
+  hasRedisConfigFile,
+  mountHolding,
+  type DataLayout,
+} from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { execIn } from '../../core/docker/execIn.ts'
+import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
+import type { DatabaseKind } from './databaseImages.ts'
+import { REDIS_FILES_SCRIPT } from './databaseTools.ts'
+
+export interface DatabaseContainer {
+  readonly container: string
+  readonly kind: DatabaseKind
+  /** The name in errors. */
+  readonly name: string
+}
+
+export interface InspectedServer extends DataLayout {
+  /** The mount that holds the data folder; `volume` is empty for other types. Undefined if the engine lists no mounts. */
+  readonly holder: { readonly volume: string; readonly target: string } | null | undefined
+  readonly words: readonly string[]
+  readonly hasRedisConfigFile: boolean
+  /** Variables for the scripts of `databaseTools`. They may hold a password. */
+  readonly clientEnv: readonly string[]
+}
+
+const containerRecord = z.object({
+  Config: z.object({
+    Image: text,
+    Env: list(z.string()),
+    Entrypoint: list(z.string()),
+    Cmd: list(z.string()),
+  }),
+  Mounts: z.array(z.object({ Name: text, Destination: text })).nullish(),
+})
+
+export async function inspectServer(
+  engine: Engine,
+  { container, kind }: Omit<DatabaseContainer, 'name'>,
+  signal: AbortSignal,
+): Promise<InspectedServer> {
+  const about = 'a container'
+  const raw = await askJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const { Config: config, Mounts } = parseRecord(containerRecord, raw, about)
+  const mounts = Mounts?.map(({ Name, Destination }) => ({ volume: Name, target: Destination }))
+  const command = [...config.Entrypoint, ...config.Cmd]
+  const settings = {
+    image: config.Image,
+    env: config.Env,
+    command,
+    targets: mounts?.map(({ target }) => target) ?? [],
+  }
+  const layout = dataLayout(kind, settings)
+  return {
+    ...layout,
+    holder: mounts && (mountHolding(layout.folder, mounts) ?? null),
+    words: serverWords(command, config.Env),
+    hasRedisConfigFile: kind === 'redis' && hasRedisConfigFile(settings),
+    clientEnv: clientVariables(kind, command, config.Env),
+  }
+}
+
+/** Pure. */
+export function clientVariables(
+  kind: DatabaseKind,
+  command: readonly string[],
+  env: readonly string[],
+): string[] {
+  const words = serverWords(command, env)
+  const shortName = { postgres: ['-p'], mysql: ['-P'], mongodb: [], redis: [] }[kind]
+  const port = optionValue(words, '--port', ...shortName)?.replace(
+    /^\$\{?(\w+)\}?$/,
+    (_, name: string) => variableValue(env, name) ?? '',
+  )
+  return [
+    ...(/^\d+$/.test(port ?? '') ? [`${kind === 'postgres' ? 'PGPORT' : 'SWARMDECK_PORT'}=${port}`] : []),
+    ...(kind === 'redis' ? redisPassword(command, words) : []),
+  ]
+}
+
+/** The password is usually an argument of the server, which hides it from the process list. */
+function redisPassword(command: readonly string[], words: readonly string[]): string[] {
+  // In a shell script, as in `sh -c 'redis-server --requirepass "$(cat /run/secrets/redis)"'`, a shell must expand it again.
+  const inScript = command.flatMap(
+    (word) => /--requirepass[ =]+("[^"]*"|'[^']*'|\S+)/.exec(word)?.[1] ?? [],
+  )[0]
+  if (inScript !== undefined) return [`REDIS_PASSWORD_WORD=${inScript}`]
+  const password = optionValue(words, '--requirepass')
+  return password === null ? [] : [`REDISCLI_AUTH=${password}`]
+}
+
+/**
+ * A configuration file can make Redis read other files than a load writes, so that it starts empty. Does nothing for other servers.
+ * Errors: `engine.conflict` in that case, `host.commandFailed` if the server does not tell.
+ * @param isLoading the server has just started from a dump, which it ignores if it uses an append-only file
+ */
+export async function checkDataFiles(
+  engine: Engine,
+  database: DatabaseContainer,
+  signal: AbortSignal,
+  isLoading = false,
+): Promise<void> {
+  if (database.kind !== 'redis') return
+  const server = await inspectServer(engine, database, signal)
+  if (!server.hasRedisConfigFile) return
+  const hint = `Set dir, dbfilename, appenddirname and appendfilename in the command instead of the file. For new backups, ${COPY_FILES_HINT}.`
+  const options = { signal, env: server.clientEnv }
+  const { code, stdout, stderr } = await execIn(
+    engine,
+    database.container,
+    ['sh', '-c', REDIS_FILES_SCRIPT],
+    options,
+  )
+  const actual = stdout.toString().split('\n')
+  const isAppendOnly = variableValue(actual, 'appendonly') === 'yes'
+  if (variableValue(actual, 'dir') === null)
+    throw databaseError(
+      `The data files of ${database.name} could not be checked`,
+      { code, output: stderr },
+      hint,
+    )
+  const expected = {
+    dir: server.folder,
+    dbfilename: server.marker,
+    ...(isLoading && { appendonly: 'no' }),
+    ...(isAppendOnly && {
+      appenddirname: optionValue(server.words, '--appenddirname') ?? 'appendonlydir',
+      appendfilename: optionValue(server.words, '--appendfilename') ?? 'appendonly.aof',
+    }),
+  }
+  const changed = Object.entries(expected).find(
+    ([name, value]) => (variableValue(actual, name) ?? value) !== value,
+  )
+  if (changed !== undefined)
+    throw new AppError(
+      'engine.conflict',
+      `The configuration file of ${database.name} changes ${changed[0]}, so Redis does not read the restored data.`,
+      { hint },
+    )
+}

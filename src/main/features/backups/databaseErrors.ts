@@ -1,0 +1,152 @@
+// Turns the output of database tools into a short error. The output may quote statements, rows and passwords, so it is never passed on:
+// a message consists of fixed text, an error number and at most the name of a schema object or setting.
+import { AppError } from '../../../shared/errors.ts'
+
+export interface ToolFailure {
+  /** The exit code; null if it is unknown. */
+  readonly code: number | null
+  readonly output: string
+}
+
+type Cause = readonly [pattern: RegExp, reason: string, hint?: string]
+
+export const COPY_FILES_HINT = 'set the service label swarmdeck.backup=volume to copy its files instead'
+export const LOCK_HINT = 'End the transaction that holds the lock, or schedule the backup for another time.'
+const IMAGE_HINT = 'Use an image with the same version and extensions as the one that was backed up.'
+
+/** Causes that lie in the node or the service's mounts, and say nothing about a backup. */
+const NODE_REASONS = {
+  outsideVolume: 'the server keeps its files outside the volume',
+  diskFull: 'the disk is full',
+  kernel: 'this MongoDB version does not run on the kernel of the node',
+  memory: 'the server ran out of memory',
+  processor: 'the processor lacks an instruction that the server needs',
+  killed: 'it was killed',
+}
+
+/** The first match wins. `$1` in a reason is the pattern's group, which must only match a name. */
+const CAUSES: readonly Cause[] = [
+  [
+    /^swarmdeck: no data files/,
+    NODE_REASONS.outsideVolume,
+    'Mount the volume at the data folder of the image.',
+  ],
+  [
+    /no space left|disk (?:is )?full|^ERROR (?:1021|1114)\b/i,
+    NODE_REASONS.diskFull,
+    'Free space on the node, then try again.',
+  ],
+  [
+    /due to (?:statement|lock) timeout|lock wait timeout|could not obtain lock/i,
+    'another session has locked a table for too long',
+    LOCK_HINT,
+  ],
+  [
+    /access denied|authentication ?failed|requires authentication|NOAUTH|WRONGPASS|no password supplied|root cannot log in|FATAL: +role .* does not exist/i,
+    'the server rejected the credentials',
+    `Correct the credentials in the variables of the service, or ${COPY_FILES_HINT}.`,
+  ],
+  [
+    /max_allowed_packet/,
+    'a row exceeds the largest packet of 1 GiB',
+    `Make the row smaller, or ${COPY_FILES_HINT}.`,
+  ],
+  [/kernel versions 6\.19/, NODE_REASONS.kernel, 'Use a node with another kernel, or MongoDB 7.0.'],
+  [
+    /can't handle RDB format|unsupported version|server version mismatch/i,
+    'the versions do not match',
+    IMAGE_HINT,
+  ],
+  [/ERROR: +\w{5}: (extension "[\w-]{1,63}") is not available/, '$1 is not available', IMAGE_HINT],
+  [
+    /ERROR: +(?:42|3F)\w{3}: ((?:column|relation|function|type|role|schema|collation) "?[\w.]{1,127}"?)(?:\(.*\))? does not exist/,
+    '$1 does not exist',
+    IMAGE_HINT,
+  ],
+  [
+    /ERROR: +42\w{3}: ((?:database|relation|function|type|role|schema|extension) "[\w.]{1,127}") already exists/,
+    '$1 already exists',
+  ],
+  [
+    /could not (?:access file|open extension control file|load library)/,
+    'the image lacks an extension',
+    IMAGE_HINT,
+  ],
+  [/^ERROR 1273 .*Unknown collation: '(\w{1,64})'/, 'the collation $1 is unknown', IMAGE_HINT],
+  [
+    /(?:unrecognized configuration parameter|unknown (?:variable|option)) ["']-*([\w.-]{1,64})/,
+    'the server does not know the setting $1',
+    'Correct the command of the service.',
+  ],
+  [/ERROR: +23505|^ERROR 1062\b|E11000/, 'a unique key has duplicate values'],
+  [/ERROR: +23\w{3}:|^ERROR (?:1452|4025)\b/, 'a row violates a constraint'],
+  [/ERROR: +22\w{3}:|^ERROR (?:1292|1366|1406)\b/, 'a value is not valid for its column'],
+  [/ERROR: +42601|^ERROR 1064\b/, 'the server does not understand a statement', IMAGE_HINT],
+  [/out of memory|cannot allocate memory|could not resize shared memory/i, NODE_REASONS.memory],
+  [
+    /lost connection|gone away|closed the connection|terminating connection|connection reset/i,
+    'the server closed the connection',
+  ],
+  [
+    /connection refused|(?:can't|could not|failed to) connect|connection to server .* failed|server selection/i,
+    'the server does not accept connections',
+    `Check that it is running. If a configuration file changes its port, also set the port in the command, or ${COPY_FILES_HINT}.`,
+  ],
+  [/permission denied|operation not permitted/i, 'permission was denied'],
+  [/corrupt|short read|wrong (?:RDB checksum|signature)|invalid page/i, 'the data is damaged'],
+  [/no such file/i, 'a file is missing'],
+]
+
+const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: string]>> = {
+  127: ['the image lacks the database tools', `Use the official image, or ${COPY_FILES_HINT}.`],
+  132: [NODE_REASONS.processor, 'MongoDB needs AVX or ARMv8.2. Use another node.'],
+  137: [NODE_REASONS.killed, 'Check that the service and the node have enough memory.'],
+}
+
+/** PostgreSQL's SQLSTATE, the error number of MariaDB and MySQL, or MongoDB's. */
+const ERROR_NUMBER = /ERROR: {2}([\dA-Z]{5}):|^ERROR (\d{4})\b|: (?:Got e|E)rror:? (\d{4})\b|\b(E11000)\b/
+
+/**
+ * @param summary as in `The dump of shop_db failed`
+ * @param fallbackHint for causes without a hint of their own
+ */
+export function databaseError(
+  summary: string,
+  { code, output }: ToolFailure,
+  fallbackHint: string,
+): AppError {
+  const lines = output.split(/\r?\n/)
+  // The lines around a numbered error quote data, which could look like any other cause.
+  const numbered = lines.find((line) => ERROR_NUMBER.test(line))
+  const number = ERROR_NUMBER.exec(numbered ?? '')
+    ?.slice(1)
+    .find(Boolean)
+  const [reason, hint] =
+    findCause(numbered === undefined ? lines : [numbered]) ?? EXIT_CAUSES[code ?? 0] ?? []
+  const status =
+    number !== undefined ? `error ${number}` : code === null ? 'no exit code' : `exit code ${code}`
+  return new AppError(
+    'host.commandFailed',
+    `${summary}${reason === undefined ? '' : `: ${reason}`} (${status}).`,
+    {
+      hint: hint ?? fallbackHint,
+    },
+  )
+}
+
+/** A `host.commandFailed` marks the backup as failed, so a failure that the node caused gets another code. */
+export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
+  const error = databaseError(summary, failure, fallbackHint)
+  const { message, hint } = error
+  return Object.values(NODE_REASONS).some((reason) => message.includes(reason))
+    ? new AppError('operation.failed', message, { hint })
+    : error
+}
+
+function findCause(lines: readonly string[]): readonly [reason: string, hint?: string] | undefined {
+  for (const [pattern, reason, hint] of CAUSES) {
+    const match = lines.map((line) => pattern.exec(line)).find(Boolean)
+    if (match) return [reason.replace('$1', match[1] ?? ''), hint]
+  }
+  return undefined
+}

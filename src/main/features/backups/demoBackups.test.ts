@@ -1,0 +1,135 @@
+// Backups on the demo swarm through the whole application: made, tested, restored and removed.
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
+
+const destination = 'disk'
+const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
+let demo: LabApp
+beforeAll(async () => {
+  demo = await appAt(
+    () => ({ kind: 'demo', nodes: 5, services: 12 }),
+    () => [],
+  )
+  const place = { kind: 'folder', path: folder } as const
+  await demo.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, demo.context)
+})
+afterAll(async () => {
+  await demo.close()
+  rmSync(folder, { recursive: true })
+})
+
+async function read(): Promise<BackupsReading> {
+  let last: BackupsReading | null = null
+  for await (const each of demo.app.handlers.backups.read({ connectionId: demo.connectionId }, demo.context))
+    last = each
+  if (last === null) throw new Error('nothing was read')
+  return last
+}
+async function done(action: ActionInput): Promise<Operation> {
+  const operation = await demo.ended(action)
+  expect(operation.state, told(operation)).toBe('converged')
+  return operation
+}
+const newest = (name: string) => {
+  const manifest = readdirSync(join(folder, 'lab', name)).find((each) => each.endsWith('.json')) ?? ''
+  return { destination, copy: `lab/${name}/${manifest}`, name }
+}
+
+test('a stack stands for the data that it has when the backup runs', async () => {
+  const { title, consequences } = await demo.preview({
+    kind: 'backup.create',
+    sources: [],
+    stack: 'shop',
+    destination,
+  })
+  expect([title, ...consequences.slice(0, 2).map(({ text }) => text)]).toEqual([
+    'Back up shop?',
+    '1 database is dumped while running: shop_cache.',
+    '2 volumes are copied: shop_search-index.',
+  ])
+})
+
+test('all data is kept, tested and removed, and what was kept comes back', async () => {
+  const { consequences } = await demo.preview({ kind: 'backup.create', sources: [], destination })
+  expect(consequences.map(({ text }) => text)).toEqual([
+    '2 databases are dumped while running: auth_db and shop_cache.',
+    '3 volumes are copied: monitoring_prometheus and shop_search-index.',
+    'monitoring_prometheus and shop_search keep running.',
+    'The backups go to disk.',
+    'No existing backup is deleted.',
+  ])
+  await done({ kind: 'backup.create', sources: [], destination })
+  expect((await read()).data.map(({ name, state }) => [name, state])).toEqual([
+    ['auth_db', 'backedUp'],
+    ['shop_cache', 'backedUp'],
+    ['monitoring_prometheus', 'backedUp'],
+    ['shop_search-index', 'backedUp'],
+    ['shop_search-index', 'backedUp'],
+  ])
+  // Of what each node keeps, the forecast knows the age of the backup.
+  const { connectionId, context } = demo
+  const node = { connectionId, node: 'demo-node1' }
+  const { findings } = await demo.app.handlers.nodes.failure(node, context)
+  expect(findings.map(({ detail }) => detail).join()).toMatch(
+    /monitoring_prometheus of monitoring_prometheus \(backup of [\d-]+ [\d:]+ UTC\)/,
+  )
+  const details: string[] = []
+  for (const name of ['auth_db', 'shop_cache', 'monitoring_prometheus'])
+    details.push((await done({ kind: 'backup.test', ...newest(name) })).detail)
+  expect(details).toEqual([
+    'The backup of auth_db can be restored: 1 database, 14 tables',
+    'The backup of shop_cache can be restored: 12840 keys',
+    expect.stringMatching(/^The backup of monitoring_prometheus can be restored: \d+ files?, /),
+  ])
+
+  const into = { kind: 'newVolume', volume: 'auth_db-data', node: 'demo-node5', move: true } as const
+  const preview = await demo.preview({ kind: 'backup.restore', ...newest('auth_db'), into })
+  expect(preview.consequences.map(({ text }) => text)).toEqual([
+    'The backup is loaded into the new volume auth_db-data on demo-node5.',
+    'auth_db restarts with the new volume.',
+    'auth_db will run on demo-node5 only, where its data is.',
+    'The file of stack auth does not know of this.',
+  ])
+  const moved = await done({ kind: 'backup.restore', ...newest('auth_db'), into })
+  expect(moved.detail).toBe('auth_db-data on demo-node5 holds the backup; auth_db uses it')
+  const replaced = await done({
+    kind: 'backup.restore',
+    ...newest('monitoring_prometheus'),
+    into: { kind: 'inPlace' },
+  })
+  expect(replaced.detail).toMatch(
+    /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ what was there before$/,
+  )
+  await done({ kind: 'backup.remove', copies: [newest('auth_db')] })
+  expect((await read()).data[0]).toMatchObject({ name: 'auth_db', copies: [] })
+}, 120_000)
+
+test('what is gone fails with its reason, and keeps no other from being backed up', async () => {
+  const sources = [
+    { kind: 'database', service: 'old_db' },
+    { kind: 'volume', volume: 'old', node: 'demo-node2' },
+    { kind: 'volume', volume: 'monitoring_prometheus', node: 'demo-node1' },
+  ] as const
+  const { steps, state, error } = await demo.ended({
+    kind: 'backup.create',
+    sources: [...sources],
+    destination,
+  })
+  expect(steps.map((step) => `${step.state}: ${step.detail.replace(/\d.*/, '')}`)).toEqual([
+    'failed: There is no service old_db any more.',
+    'failed: There is no volume old on demo-node',
+    'done: ',
+  ])
+  expect([state, error?.message]).toEqual([
+    'failed',
+    expect.stringMatching(
+      /^There is no service old_db any more\. There is no volume old .* Backed up 1 of 3 items/,
+    ),
+  ])
+})

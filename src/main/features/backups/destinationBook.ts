@@ -1,0 +1,124 @@
+// Destinations and what was last seen at each, in the database.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import {
+  backupManifest,
+  fileProblem,
+  type BackupManifest,
+  type FileProblem,
+} from '../../../shared/model/backup.ts'
+import { backupDestination } from '../../../shared/model/backupDestination.ts'
+import { destinationState } from '../../../shared/model/backupReading.ts'
+import { inStore } from '../../core/store/database.ts'
+import { redactTest } from './manifests.ts'
+
+/** A manifest as it was read; `version` changes with its file. */
+export interface SeenCopy {
+  readonly path: string
+  readonly version: string
+  readonly manifest: BackupManifest
+  readonly fileProblem?: FileProblem | undefined
+}
+
+/** A destination, and how it was when it was last asked. */
+const keptDestination = backupDestination.extend({
+  seenAt: destinationState.shape.seenAt.default(null),
+  problem: destinationState.shape.problem.default(null),
+  /** Swarm ids by cluster name, for backups that record only the name. See `claimLegacyBackups`. */
+  legacyOwners: z.array(z.object({ cluster: z.string(), swarmId: z.string() })).optional(),
+})
+export type KeptDestination = z.infer<typeof keptDestination>
+
+/** Every function throws `store.failed` where SQLite does. */
+export interface DestinationBook {
+  /** By name. */
+  list(): KeptDestination[]
+  save(destination: KeptDestination): void
+  /** With what was seen there. */
+  remove(name: string): void
+  /** @param folder limits the result to this folder */
+  seen(destination: string, folder?: string): SeenCopy[]
+  see(destination: string, copies: readonly SeenCopy[]): void
+  forget(destination: string, paths: readonly string[]): void
+  /** Changes whenever another process writes to the database. */
+  externalVersion(): number
+  /** Calls `listener` after each change; answers how to stop. */
+  onChange(listener: () => void): () => void
+}
+
+const destinationRow = z.object({ document: z.string() })
+const copyDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
+const copyRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
+
+export function destinationBook(database: DatabaseSync): DestinationBook {
+  const listeners = new Set<() => void>()
+  const each = (about: string, sql: string, rows: readonly (readonly string[])[]): void => {
+    inStore(about, () => {
+      const statement = database.prepare(sql)
+      database.exec('BEGIN IMMEDIATE')
+      try {
+        for (const row of rows) statement.run(...row)
+        database.exec('COMMIT')
+      } catch (error) {
+        if (database.isTransaction) database.exec('ROLLBACK')
+        throw error
+      }
+    })
+    for (const listener of listeners) listener()
+  }
+  return {
+    onChange: (listener) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    externalVersion: () =>
+      inStore('read the version of the database', () =>
+        Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
+      ),
+    list: () =>
+      inStore('read the destinations of backups', () =>
+        database
+          .prepare('SELECT document FROM backup_destinations ORDER BY name')
+          .all()
+          .map((row) => keptDestination.parse(JSON.parse(destinationRow.parse(row).document))),
+      ),
+    save: (destination) =>
+      each(
+        'save the destination of backups',
+        'INSERT INTO backup_destinations (name, document) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET document = excluded.document',
+        [[destination.name, JSON.stringify(destination)]],
+      ),
+    remove: (name) =>
+      each('remove the destination of backups', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
+    seen: (destination, folder = '') =>
+      inStore('read the list of backups', () =>
+        database
+          .prepare(
+            'SELECT path, version, document FROM backup_copies WHERE destination = ?1 AND substr(path, 1, length(?2)) = ?2',
+          )
+          .all(destination, folder === '' ? '' : `${folder}/`)
+          .map((row) => {
+            const { path, version, document } = copyRow.parse(row)
+            const { fileProblem: problem, ...manifest } = copyDocument.parse(JSON.parse(document))
+            return { path, version, manifest: redactTest(manifest), fileProblem: problem }
+          }),
+      ),
+    see: (destination, copies) =>
+      each(
+        'note backups',
+        'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
+        copies.map((copy) => [
+          destination,
+          copy.path,
+          copy.version,
+          JSON.stringify({ ...copy.manifest, fileProblem: copy.fileProblem }),
+        ]),
+      ),
+    forget: (destination, paths) =>
+      each(
+        'note removed backups',
+        'DELETE FROM backup_copies WHERE destination = ? AND path = ?',
+        paths.map((path) => [destination, path]),
+      ),
+  }
+}

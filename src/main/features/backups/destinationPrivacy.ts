@@ -1,0 +1,88 @@
+// Keeps a destination's bucket, access key id, SSH host and user from viewers and from tokens for some clusters.
+// Those can read operations, alerts and the audit log, so errors are masked before they get there.
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
+import type { DestinationState } from '../../../shared/model/backupReading.ts'
+import { endpoint } from '../../../shared/model/connection.ts'
+import { hopsOf } from '../../core/store/endpointSecrets.ts'
+import { Passage } from './packing.ts'
+import type { Place } from './places/place.ts'
+
+const HIDDEN = 'hidden'
+
+export function visibleDestination(state: DestinationState, { access }: Caller): DestinationState {
+  if (access === undefined || (access.role !== 'viewer' && access.clusters === null)) return state
+  const problem = state.problem && maskError(AppError.fromData(state.problem), state).toData()
+  // The hint about damaged manifests names backups of all clusters.
+  const visible = problem?.code === 'backup.damaged' ? { ...problem, hint: '' } : problem
+  return { ...state, place: hiddenPlace(state.place), problem: visible }
+}
+
+/** The shape stays valid, so that scripts that read the list keep working. */
+function hiddenPlace(place: BackupPlace): BackupPlace {
+  if (place.kind === 'folder') return place
+  return place.kind === 's3'
+    ? { kind: 's3', url: `https://${HIDDEN}`, region: '', bucket: HIDDEN, folder: '', accessKey: HIDDEN }
+    : {
+        kind: 'ssh',
+        path: `/${HIDDEN}`,
+        endpoint: endpoint.parse({ kind: 'ssh', host: HIDDEN, user: HIDDEN }),
+      }
+}
+
+export function maskError(error: AppError, { name, place }: BackupDestination): AppError {
+  if (place.kind === 'folder' || error.code === 'cancelled') return error
+  const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
+  // SSH errors also name resolved addresses, jump hosts and key files, which cannot be listed here.
+  if (!error.code.startsWith('backup.')) {
+    // A command that fails at the destination must not look like a backup that fails to load.
+    const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code
+    return new AppError(code, `The SSH host of the destination ${name} cannot be used (${error.code}).`, {
+      hint: seeDetails,
+    })
+  }
+  const values =
+    place.kind === 's3'
+      ? [place.url, place.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''), place.bucket, place.accessKey]
+      : [place.path, ...hopsOf(place.endpoint).flatMap(({ host, user }) => [host, user])]
+  const escaped = values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
+  const pattern = new RegExp(String.raw`[^\s@]+@\S*\w|(?<!\w)(?:${escaped.join('|')})(?!\w)`, 'gi')
+  const mask = (text: string): string => text.replaceAll(pattern, `(${HIDDEN})`)
+  const message = mask(error.message).replace(`(${HIDDEN}) on (${HIDDEN})`, 'its folder')
+  return new AppError(error.code, `Destination ${name}: ${message}`, { hint: mask(error.hint) })
+}
+
+/** Opens a place whose errors are masked. @param onError receives each error before it is masked */
+export async function maskedPlace(
+  destination: BackupDestination,
+  open: () => Promise<Place>,
+  onError: (error: AppError) => void,
+): Promise<Place> {
+  const rethrow = (error: unknown): never => {
+    if (!(error instanceof AppError)) throw error
+    onError(error)
+    throw maskError(error, destination)
+  }
+  const place = await open().catch(rethrow)
+  return {
+    ...place,
+    list: (folder, signal) => place.list(folder, signal).catch(rethrow),
+    remove: (paths, signal) => place.remove(paths, signal).catch(rethrow),
+    write: async (path, data, ...rest) => {
+      const source = new Passage()
+      await place.write(path, source.over(data), ...rest).catch((error: unknown) => {
+        // An error of the source is about the node, not the destination.
+        if (source.thrown !== null) throw source.thrown.error
+        rethrow(error)
+      })
+    },
+    async *read(path, signal) {
+      try {
+        yield* place.read(path, signal)
+      } catch (error) {
+        rethrow(error)
+      }
+    },
+  }
+}

@@ -1,0 +1,100 @@
+// Dumps a running database with its own tools, in its own container.
+import { randomBytes } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { execIn, execStream, type ExecResult } from '../../core/docker/execIn.ts'
+import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
+import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
+import { databaseTools, tailBytes } from './databaseTools.ts'
+
+const STOP_TIMEOUT_MS = 15_000
+
+interface DumpOptions extends DatabaseContainer {
+  /** Runs the command that streams the dump. */
+  readonly exec?: typeof execStream
+}
+
+/**
+ * Throws at the end unless the dump is complete. If it is canceled or no longer read, it also ends in the server.
+ * Errors: `host.commandFailed`, `terminal.noShell`, `link.lost`.
+ */
+export async function* dumpDatabase(
+  engine: Engine,
+  { container, kind, name, exec = execStream }: DumpOptions,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const tools = databaseTools[kind]
+  const { clientEnv } = await inspectServer(engine, { container, kind }, signal)
+  const env = [...clientEnv, `SWARMDECK_DUMP=swarmdeck-dump-${randomBytes(6).toString('hex')}`]
+  const dump = superviseDump(
+    {
+      name,
+      stallTimeoutMs: tools.stallTimeoutMs,
+      start: (until) => exec(engine, container, ['sh', '-c', tools.dump], { signal: until, env }),
+      stop: () =>
+        execIn(engine, container, ['sh', '-c', tools.stop], {
+          signal: AbortSignal.timeout(STOP_TIMEOUT_MS),
+          env,
+        }),
+    },
+    signal,
+  )
+  const { code, stderr, tail } = yield* dump
+  if (code === 0 && tools.isWhole(tail)) return
+  throw databaseError(
+    `The dump of ${name} ${code === 0 ? 'is incomplete' : 'failed'}`,
+    { code, output: stderr },
+    `Check the log of the service and try again, or ${COPY_FILES_HINT}.`,
+  )
+}
+
+export interface DumpProcess {
+  readonly name: string
+  readonly stallTimeoutMs: number
+  readonly start: (signal: AbortSignal) => ReturnType<typeof execStream>
+  readonly stop: () => Promise<unknown>
+}
+
+/** Calls `stop` unless the process exits on its own, because Docker leaves it running when its client disconnects. */
+export async function* superviseDump(
+  { name, stallTimeoutMs, start, stop }: DumpProcess,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, Omit<ExecResult, 'stdout'> & { readonly tail: Buffer }> {
+  let stopping: Promise<unknown> | undefined
+  const stopOnce = (): void => {
+    stopping ??= stop().catch(() => {
+      // The container or the connection is gone, and the dump's own error reports that.
+    })
+  }
+  const stalled = new AbortController()
+  const running = start(AbortSignal.any([signal, stalled.signal]))
+  const read = async () => {
+    const timer = setTimeout(() => stalled.abort(), stallTimeoutMs)
+    try {
+      return await running.next()
+    } catch (error) {
+      if (!stalled.signal.aborted) throw error
+      const message = `The dump of ${name} sent no data for ${stallTimeoutMs / 60_000} minutes, probably because it waits for a lock.`
+      throw new AppError('host.commandFailed', message, { hint: LOCK_HINT })
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+  let hasExited = false
+  signal.addEventListener('abort', stopOnce, { once: true })
+  try {
+    let tail = Buffer.alloc(0)
+    let next = await read()
+    while (next.done !== true) {
+      yield next.value
+      tail = Buffer.concat([tail, next.value.subarray(-tailBytes)]).subarray(-tailBytes)
+      next = await read()
+    }
+    hasExited = next.value.code !== null
+    return { ...next.value, tail }
+  } finally {
+    signal.removeEventListener('abort', stopOnce)
+    if (!hasExited) stopOnce()
+    await Promise.allSettled([stopping, running.return({ code: null, stderr: '' })])
+  }
+}

@@ -1,0 +1,49 @@
+// Recognizes a backup without any files, tables or keys. Its size cannot show that if the data was small to begin with.
+import { zstdDecompressSync } from 'node:zlib'
+import type { DataKind } from '../../../shared/model/backup.ts'
+
+/** Only backups up to this size are inspected, so large ones cost nothing. */
+const MAX_INSPECTED_BYTES = 32 * 1024
+const TAR_BLOCK_BYTES = 512
+
+export class EmptinessCheck {
+  readonly #kind: DataKind
+  readonly #head: Buffer[] = []
+
+  constructor(kind: DataKind) {
+    this.#kind = kind
+  }
+
+  /** Passes the compressed backup through, and keeps its start. */
+  async *over(zstd: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let bytes = 0
+    for await (const piece of zstd) {
+      bytes += piece.length
+      if (bytes <= 2 * MAX_INSPECTED_BYTES) this.#head.push(Buffer.from(piece))
+      yield piece
+    }
+  }
+
+  /** Empty MySQL and MongoDB dumps still hold system data, so only a restore test recognizes them. */
+  isEmpty(plainBytes: number): boolean {
+    if (plainBytes === 0) return true
+    if (plainBytes > MAX_INSPECTED_BYTES) return false
+    const data = zstdDecompressSync(Buffer.concat(this.#head))
+    if (this.#kind === 'volume') return hasOnlyFolders(data)
+    if (this.#kind === 'postgres') return !/^CREATE (?:\w+ )?TABLE /m.test(data.toString('latin1'))
+    // Each database with keys starts with the opcodes SELECTDB (0xFE), its number, and RESIZEDB (0xFB).
+    return this.#kind === 'redis' && !/\xFE.{1,2}\xFB/s.test(data.toString('latin1'))
+  }
+}
+
+function hasOnlyFolders(tar: Buffer): boolean {
+  let at = 0
+  while (at + TAR_BLOCK_BYTES <= tar.length) {
+    if (tar[at] === 0) return true
+    // `5` is a folder; `x`, `g` and `L` describe the next entry.
+    if (!'5xgL'.includes(tar.toString('latin1', at + 156, at + 157))) return false
+    const size = Number.parseInt(tar.toString('latin1', at + 124, at + 136), 8)
+    at += TAR_BLOCK_BYTES * (1 + Math.ceil(Math.abs(size) / TAR_BLOCK_BYTES))
+  }
+  return false
+}

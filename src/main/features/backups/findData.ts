@@ -1,0 +1,176 @@
+// Classifies the data of a cluster: databases that are dumped, volumes that are copied as files, and mounts that cannot be backed up. Pure.
+import type { ClusterData, UnsupportedMount } from '../../../shared/model/backup.ts'
+import type { DatabaseKind } from '../../../shared/model/databaseStorage.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { NodeReading, NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { backupLabel } from './databaseImages.ts'
+import { shareOf } from './identity.ts'
+import { isScratch } from './scratch.ts'
+
+export interface DataReading {
+  /** Nodes that cannot be asked are named with the reason: what they hold may be missing. */
+  readonly nodes: readonly NodeReading[]
+  readonly data: readonly ClusterData[]
+  readonly unsupported: readonly UnsupportedMount[]
+  readonly ended: boolean
+}
+
+/** A mount in a service's spec that is not a named volume. */
+export interface OtherMount {
+  readonly serviceId: string
+  readonly type: string
+  readonly source: string
+  readonly target: string
+}
+
+export type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
+
+export const isExcluded = ({ labels }: Pick<Service, 'labels'>): boolean => labels[backupLabel] === 'false'
+
+/** Databases first, each group by name. */
+export function findData(state: SwarmObjects, volumes: readonly Volume[]): ClusterData[] {
+  const databases = [...state.services.values()].flatMap((service) =>
+    service.database?.dumped === true ? [databaseData(service, service.database.kind, state, volumes)] : [],
+  )
+  const files = volumes.flatMap((volume) =>
+    isAnonymous(volume) ? [] : volumeData(withoutDumped(volume, state), state),
+  )
+  return [...databases.toSorted(byName), ...files.toSorted(byName)]
+}
+
+/** A replaced task gets a new anonymous volume, so a backup could not be restored to it. A service may mount one by name, though. */
+const isAnonymous = ({ anonymous, services }: Volume): boolean => anonymous && services.length === 0
+
+const byName = (a: ClusterData, b: ClusterData): number =>
+  a.name.localeCompare(b.name) || (a.node ?? '').localeCompare(b.node ?? '')
+
+function databaseData(
+  service: Service,
+  kind: DatabaseKind,
+  { tasks, nodes }: SwarmObjects,
+  volumes: readonly Volume[],
+): ClusterData {
+  const running = [...tasks.values()].find(
+    ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
+  )
+  const node = running?.nodeId ?? null
+  const volume = volumes.find(({ name }) => name === service.database?.mount?.source)
+  return {
+    source: { kind: 'database', service: service.name },
+    kind,
+    name: service.name,
+    services: [service.name],
+    stack: service.stack,
+    node: node === null ? null : (nodes.get(node)?.hostname ?? node),
+    image: service.image,
+    version: parseImage(service.image).tag,
+    sizeBytes: volume?.on.find(({ nodeId }) => nodeId === node)?.sizeBytes ?? null,
+    excluded: isExcluded(service),
+  }
+}
+
+export const servicesOf = (volume: Volume, { services }: SwarmObjects): Service[] => [
+  ...new Set(volume.services.flatMap(({ id }) => services.get(id) ?? [])),
+]
+
+export const isRunningOn = ({ users }: NodeVolume): boolean =>
+  users.some((user) => user.running && !isScratch(user))
+
+export const shareAt = ({ driver, options }: NodeVolume): string | null => shareOf(driver, options)
+
+/** A dump covers the volume that its database uses. A local volume of that name on another node holds other data. */
+function withoutDumped(volume: Volume, state: SwarmObjects): Volume {
+  const databases = servicesOf(volume, state).filter(({ database }) => database?.dumpedVolume === volume.name)
+  if (databases.length === 0) return volume
+  const hasDatabase = ({ users }: NodeVolume): boolean =>
+    users.some(({ service, running }) => running && databases.some(({ name }) => name === service))
+  const on = volume.on.filter((each) => isRunningOn(each) && !hasDatabase(each) && shareAt(each) === null)
+  return { ...volume, on }
+}
+
+/** The volume on each node that uses it. A share is listed once. */
+export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
+  const running = volume.on.filter(isRunningOn)
+  // Volumes that a running service left on other nodes are stale. If it is stopped, the current one is unknown.
+  const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
+  const idle = volume.on.filter((each) => !running.includes(each) && (isStopped || each.users.some(isOwn)))
+  return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
+}
+
+export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjects): ClusterData {
+  const { name, stack } = volume
+  const users = servicesOf(volume, state)
+  return {
+    source: { kind: 'volume', volume: name, node: referenceTo(on, state.nodes) },
+    kind: 'volume',
+    name,
+    services: users.map((service) => service.name),
+    stack,
+    node: on.hostname,
+    image: users[0]?.image ?? null,
+    version: null,
+    sizeBytes: on.sizeBytes,
+    excluded: isExcluded(on) || (users.length > 0 && users.every(isExcluded)),
+    share: shareAt(on),
+  }
+}
+
+/** A container that no service made: started again, it goes on with its data. */
+const isOwn = (user: NodeVolume['users'][number]): boolean => user.service === null && !isScratch(user)
+
+/** A share has the same files on every node. */
+function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVolume[]): boolean {
+  const share = shareAt(volume)
+  return share === null || all.findIndex((each) => shareAt(each) === share) === index
+}
+
+/** Its host name, so that a rule goes on when the machine is set up anew; its id where two nodes have the name. */
+const referenceTo = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
+  [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
+
+/** Sockets, devices, kernel file systems and the time zone hold no data of a service. */
+const SYSTEM_PATH = /\.sock(?:et)?$|^\/(?:proc|sys|dev|run|var\/run|etc\/localtime|etc\/timezone)(?:\/|$)/
+
+const UNSUPPORTED_KINDS: Readonly<Record<string, UnsupportedMount['kind']>> = {
+  bind: 'bind',
+  volume: 'anonymous',
+  cluster: 'cluster',
+}
+
+/** Sorted by service and path. Anonymous volumes that only the image declares are found through running containers. */
+export function findUnsupported(
+  { services }: SwarmObjects,
+  volumes: readonly Volume[],
+  mounts: readonly OtherMount[],
+): UnsupportedMount[] {
+  const ids = new Map([...services.values()].map(({ id, name }) => [name, id]))
+  const declared = volumes
+    .filter(isAnonymous)
+    .flatMap(({ on }) => on.flatMap(({ users }) => users))
+    .flatMap(({ service, running, target }): OtherMount[] =>
+      running && service !== null && target !== undefined
+        ? [{ serviceId: ids.get(service) ?? '', type: 'volume', source: '', target }]
+        : [],
+    )
+  const found = new Map<string, UnsupportedMount>()
+  for (const { serviceId, type, source, target } of [...declared, ...mounts]) {
+    const service = services.get(serviceId)
+    const kind = UNSUPPORTED_KINDS[type]
+    const path = target.replace(/(?<=.)\/+$/, '')
+    if (service === undefined || kind === undefined || SYSTEM_PATH.test(source) || isDumped(service, path))
+      continue
+    const { name, stack } = service
+    const mount = { service: name, stack, kind, source: source || null, target: path }
+    found.set(`${name} ${path}`, { ...mount, excluded: isExcluded(service) })
+  }
+  return [...found].sort(([a], [b]) => a.localeCompare(b)).map(([, mount]) => mount)
+}
+
+/** A dump reads only one task. */
+const isDumped = ({ database, mode }: Service, target: string): boolean =>
+  database?.dumped === true && database.mountAt === target && mode.kind === 'replicated' && mode.replicas <= 1
+
+export const describeMount = ({ service, kind, source, target }: UnsupportedMount): string =>
+  `${service} at ${target} (${{ bind: `bind mount of ${source}`, anonymous: 'anonymous volume', cluster: `cluster volume ${source}` }[kind]})`

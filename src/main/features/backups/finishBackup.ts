@@ -1,0 +1,58 @@
+// What follows each new backup: a restore test if one is due, then retention. In this order, a backup that fails its test replaces nothing.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { counted } from '../../core/actions/consequence.ts'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import type { KeptCopy } from './copies.ts'
+import { DAY_MS, latestTest, sizeDrops } from './retention.ts'
+import { runTest, testPlan } from './testCopy.ts'
+
+const DEFAULT_TEST_EVERY_DAYS = 7
+/** A test ends some time after its run started. Without this margin, a weekly test would slip to the eighth day. */
+const TEST_MARGIN_MS = DAY_MS / 4
+
+/** After a failed test, every new backup is tested until one passes. */
+export function isTestDue(
+  copy: KeptCopy,
+  series: readonly KeptCopy[],
+  everyDays = DEFAULT_TEST_EVERY_DAYS,
+): boolean {
+  if (copy.ruleId === undefined || copy.kind === 'volume' || everyDays === 0) return false
+  const last = latestTest(series)
+  if (last?.passed !== true) return true
+  return Date.parse(copy.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
+}
+
+/** @returns clauses for the step's detail. Errors: those of a restore test. */
+export async function* finishBackup(
+  copy: KeptCopy,
+  { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,
+  { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, string[]> {
+  const { destination, path, name } = copy
+  const notes: string[] = []
+  if (isTestDue(copy, tools.copies.seriesOf(copy), testEveryDays)) {
+    try {
+      const engine = await steps.engine(signal)
+      const plan = await testPlan({ destination, copy: path, name }, { engine, tools, signal })
+      notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
+    } catch (error) {
+      if (signal.aborted || !(error instanceof AppError)) throw error
+      const message = `The backup of ${name} was written, but its restore test failed, so no older backup was deleted: ${error.message}`
+      throw new AppError(error.code, message, { hint: error.hint, cause: error })
+    }
+  }
+  if (sizeDrops(tools.copies.seriesOf(copy)).some(({ small }) => small.path === path))
+    notes.push(copy.empty === true ? 'the backup is empty' : 'much smaller than the previous backup')
+  try {
+    const deleted = await tools.copies.prune(copy, keep, signal)
+    if (deleted.length > 0) notes.push(`deleted ${counted(deleted.length, 'older backup')}`)
+  } catch (error) {
+    if (!(error instanceof AppError) && !signal.aborted) throw error
+    // The backup itself is complete, and the next run deletes the rest.
+    notes.push(`older backups were not deleted${error instanceof AppError ? `: ${error.message}` : ''}`)
+  }
+  return notes
+}

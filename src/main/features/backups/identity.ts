@@ -1,0 +1,70 @@
+// A backup belongs to a swarm id and a data id, so that neither a connection's name nor the node that read a share matters.
+// Legacy backups record neither id: their data id is derived, and their swarm is found by the cluster's name.
+import type { BackupManifest, ClusterData } from '../../../shared/model/backup.ts'
+import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+
+export interface Swarm {
+  /** Undefined if the connection has never reached a manager. */
+  readonly swarmId?: string | undefined
+  /** The connection's name. */
+  readonly name: string
+}
+
+type Identity = Pick<BackupManifest, 'cluster' | 'swarmId' | 'dataId' | 'kind' | 'name' | 'node' | 'volume'>
+
+export const isLegacy = ({ dataId }: Pick<BackupManifest, 'dataId'>): boolean => dataId === undefined
+
+export const belongsTo = (copy: Pick<BackupManifest, 'cluster' | 'swarmId'>, swarm: Swarm): boolean =>
+  copy.swarmId === undefined ? copy.cluster === swarm.name : copy.swarmId === swarm.swarmId
+
+/** The normalized address of an NFS or CIFS volume, as in `nas:/srv/data` or `//nas/team`. Null for other volumes. */
+export function shareOf(driver: string, options: Readonly<Record<string, string>>): string | null {
+  const kind = volumeKind(driver, options)
+  const address = shareAddress(options)
+  if (address === null || (kind !== 'nfs' && kind !== 'cifs')) return null
+  if (kind === 'cifs') {
+    // Server and share names are case-insensitive; folders within the share may not be.
+    const [server = '', share = '', ...folders] = segments(address.replaceAll('\\', '/'))
+    return `//${[server.toLowerCase(), share.toLowerCase(), ...folders].join('/')}`
+  }
+  const [, server = '', path = ''] = /^(.*?):(\/.*)$/.exec(address) ?? []
+  if (path === '') return address
+  return `${server.replaceAll(/[[\]]/g, '').toLowerCase()}:/${segments(path).join('/')}`
+}
+
+const segments = (path: string): string[] => path.split('/').filter((each) => each !== '' && each !== '.')
+
+export function dataIdOf({ source, name, share }: Pick<ClusterData, 'source' | 'name' | 'share'>): string {
+  if (source.kind === 'database') return `database:${name}`
+  return typeof share === 'string' ? `share:${share}` : `volume:${name}@${source.node}`
+}
+
+/** The data that a backup was made from, as far as its manifest describes it. */
+export const originOf = ({
+  kind,
+  name,
+  node,
+  volume,
+}: Omit<Identity, 'cluster'>): Pick<ClusterData, 'source' | 'name' | 'share'> => ({
+  source: kind === 'volume' ? { kind: 'volume', volume: name, node } : { kind: 'database', service: name },
+  name,
+  share: volume === null ? null : shareOf(volume.driver, volume.options),
+})
+
+export const dataIdOfCopy = (copy: Omit<Identity, 'cluster'>): string =>
+  copy.dataId ?? dataIdOf(originOf(copy))
+
+/** Equal for backups of the same data in the same swarm. */
+export const seriesIdOf = (copy: Identity): string =>
+  JSON.stringify([copy.swarmId ?? [copy.cluster], dataIdOfCopy(copy)])
+
+/** The swarms that unclaimed legacy backups belong to by name. The caller stores them, so that a rename does not orphan the backups. */
+export function claimLegacyBackups(
+  copies: readonly Pick<BackupManifest, 'cluster' | 'swarmId'>[],
+  swarms: readonly Swarm[],
+): Array<{ cluster: string; swarmId: string }> {
+  const names = new Set(copies.flatMap(({ cluster, swarmId }) => (swarmId === undefined ? cluster : [])))
+  return swarms.flatMap(({ name, swarmId }) =>
+    swarmId !== undefined && names.has(name) ? [{ cluster: name, swarmId }] : [],
+  )
+}

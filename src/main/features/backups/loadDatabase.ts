@@ -1,0 +1,235 @@
+// Loads a dump into a new server, which runs without network in a container of its own: to test a backup, or to fill a volume.
+import { z } from 'zod'
+import {
+  commandWords,
+  optionValue,
+  REDIS_OPTION_VARIABLES,
+  splitWords,
+  variableValue,
+} from '../../../shared/databases/databaseCommand.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { execIn } from '../../core/docker/execIn.ts'
+import { parseRecord, text, whole } from '../../core/docker/fields.ts'
+import { dropContainer, makeContainer } from '../images/makeContainer.ts'
+import { tarOf } from '../../core/docker/tar.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { checkDataFiles, inspectServer } from './databaseContainer.ts'
+import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
+import type { DatabaseKind } from './databaseImages.ts'
+import { databaseTools } from './databaseTools.ts'
+import { scratchLabels, scratchName } from './scratch.ts'
+import { putFiles } from './volumeFiles.ts'
+
+export interface NewServer {
+  readonly kind: DatabaseKind
+  readonly image: string
+  /** What the server writes to; null: what goes with its container. */
+  readonly volume: { readonly name: string; readonly folder: string } | null
+  /** As its service has them. */
+  readonly env: readonly string[]
+  /** Its entrypoint, if the service sets one, and its arguments. */
+  readonly args: readonly string[]
+  readonly user: string | null
+}
+
+interface Dump {
+  readonly data: AsyncIterable<Uint8Array>
+  readonly bytes: number
+}
+
+const startingMs = 5 * 60_000
+const everyMs = 500
+/** A large server writes for long before it ends; seconds. */
+const stopping = 300
+const removingMs = 60_000
+/** Parallel index builds need more than Docker's 64 MiB. */
+const SHARED_MEMORY_BYTES = 256 * 2 ** 20
+
+const FAILURE_HINT = `Try another backup. If dumps of this service never load, ${COPY_FILES_HINT}.`
+const CHECK_MARKER =
+  '[ -e "$SWARMDECK_FOLDER/$SWARMDECK_MARKER" ] || { echo "swarmdeck: no data files" >&2; exit 1; }'
+
+/**
+ * @returns what the server holds, as in `3 databases, 42 tables`
+ * Errors: `host.commandFailed`, `operation.failed` if the node is the cause, `engine.conflict` if the data would not end up in the volume, `image.unresolved`, what `dump.data` throws
+ */
+export async function loadDatabase(
+  engine: Engine,
+  server: NewServer,
+  dump: Dump,
+  logins: RegistryLogins,
+  signal: AbortSignal,
+): Promise<string> {
+  const { kind, image, volume, user } = server
+  const tools = databaseTools[kind]
+  const about = `a new server of ${image}`
+  const { superuser, data } =
+    kind === 'postgres' ? await forNewServer(dump.data) : { superuser: null, data: dump.data }
+  const { Env, ...command } = serverSettings(server)
+  const body = {
+    Image: image,
+    Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
+    ...command,
+    ...(user === null ? {} : { User: user }),
+    // Its log comes as plain text then.
+    Tty: true,
+    Labels: scratchLabels(),
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      NetworkMode: 'none',
+      LogConfig: { Type: 'json-file' },
+      ShmSize: SHARED_MEMORY_BYTES,
+      Mounts: [
+        ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
+        // The dump already has everything that the image's setup scripts create.
+        { Type: 'tmpfs', Target: '/docker-entrypoint-initdb.d' },
+      ],
+    },
+  }
+  const id = await makeContainer(engine, body, { about, logins, name: scratchName() }, signal)
+  const post = (verb: string, query: Record<string, number> = {}): Promise<unknown> =>
+    engineRequest(engine, { method: 'POST', path: `/containers/${id}/${verb}`, query, about }, signal)
+  try {
+    const { folder, marker, holder, clientEnv } = await inspectServer(engine, { container: id, kind }, signal)
+    if (volume !== null && holder !== undefined && holder?.volume !== volume.name)
+      throw new AppError(
+        'engine.conflict',
+        `${image} keeps its data in ${folder}, which a volume at ${volume.folder} does not hold.`,
+        { hint: `Mount the volume of the service at ${holder?.target ?? folder}, then try again.` },
+      )
+    if (tools.loadsFile) {
+      const content = { kind: 'file', size: dump.bytes, read: () => data } as const
+      const root = holder?.target ?? folder
+      const archive = tarOf([{ path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content }])
+      await putFiles(engine, { container: id, path: root, data: archive }, signal)
+    }
+    await post('start')
+    const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
+    await untilReady(engine, { id, about, ready: tools.ready, env }, signal)
+    await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
+    const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
+    const options = { signal, env, ...(tools.loadsFile ? {} : { input: data }) }
+    const { code, stdout, stderr } = await execIn(engine, id, ['sh', '-c', script], options)
+    if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
+    if (volume !== null) await post('stop', { t: stopping })
+    const holds = stdout.toString().trim().split('\n').at(-1) ?? ''
+    return holds.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
+  } finally {
+    await dropContainer(engine, id, AbortSignal.timeout(removingMs)).catch(() => {
+      // The next backup removes it.
+    })
+  }
+}
+
+/** The variables and arguments of the service that a new server needs to write files that the service can read. Pure. */
+export function serverSettings({ kind, volume, env, args }: NewServer): {
+  readonly Env: string[]
+  readonly Cmd?: readonly string[]
+  readonly WorkingDir?: string
+} {
+  const { keptEnv, keepsArgs, keptOptions, folderOption } = databaseTools[kind]
+  // Without a volume, the image's own data folder does as well.
+  const names = volume === null || folderOption === null ? keptOptions : [...keptOptions, folderOption]
+  const pickOptions = (words: readonly string[]): string[] =>
+    names.flatMap((name) => {
+      if (kind === 'mongodb' && name !== folderOption) return words.includes(name) ? [name] : []
+      const value = optionValue(words, name)
+      if (value === null || value.includes('$')) return []
+      return kind === 'redis' ? [name, value] : [`${name}=${value}`]
+    })
+  const words = commandWords(args)
+  const postgresFolder = kind === 'postgres' ? optionValue(words, '-D', '--data-directory') : null
+  const Env = [
+    ...keptEnv.flatMap((name) => {
+      const value = (name === 'PGDATA' ? postgresFolder : null) ?? variableValue(env, name)
+      return value === null ? [] : [`${name}=${value}`]
+    }),
+    ...REDIS_OPTION_VARIABLES.flatMap((name) => {
+      const options = pickOptions(splitWords(variableValue(env, name) ?? ''))
+      return options.length === 0 ? [] : [`${name}=${options.join(' ')}`]
+    }),
+  ]
+  // Arguments that name files or variables refer to some that the new server lacks.
+  const Cmd = keepsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
+  // Redis' entrypoint hands only its working directory to the server's user.
+  const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
+  return {
+    Env,
+    ...(Cmd.length > 0 && { Cmd }),
+    ...(folder?.startsWith('/') === true && { WorkingDir: folder }),
+  }
+}
+
+const inspected = z.object({ State: z.object({ Status: text, ExitCode: whole }) })
+
+async function untilReady(
+  engine: Engine,
+  {
+    id,
+    about,
+    ready,
+    env,
+  }: { readonly id: string; readonly about: string; readonly ready: string; readonly env: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const until = Date.now() + startingMs
+  let failure: ToolFailure = { code: null, output: '' }
+  while (Date.now() < until) {
+    const now = await askJson(engine, { path: `/containers/${id}/json`, about }, signal)
+    const { State } = parseRecord(inspected, now, about)
+    if (State.Status !== 'running') {
+      const query = { stdout: 'true', stderr: 'true', tail: '10' }
+      const request = { method: 'GET', path: `/containers/${id}/logs`, query, about } as const
+      const log = await engineRequest(engine, request, signal)
+      const output = Buffer.isBuffer(log) ? log.toString() : ''
+      throw loadError('A new server did not start', { code: State.ExitCode, output }, FAILURE_HINT)
+    }
+    try {
+      const { code, stderr } = await execIn(engine, id, ['sh', '-c', ready], { signal, env })
+      if (code === 0) return
+      failure = { code, output: stderr }
+    } catch (error) {
+      // The container has just exited; the next round reports why.
+      if (!(error instanceof AppError) || error.code !== 'engine.conflict') throw error
+    }
+    await pause(everyMs, signal)
+    signal.throwIfAborted()
+  }
+  const { message, hint } = databaseError(
+    `A new server did not start within ${startingMs / 60_000} minutes`,
+    failure,
+    FAILURE_HINT,
+  )
+  throw new AppError('timeout', message, { hint })
+}
+
+/**
+ * The dump of PostgreSQL says first who its superuser is. A new server is set up with that one, so the line that would create it again goes.
+ * Roles come before all data.
+ */
+export async function forNewServer(
+  dump: AsyncIterable<Uint8Array>,
+): Promise<{ readonly superuser: string; readonly data: AsyncIterable<Uint8Array> }> {
+  const pieces = dump[Symbol.asyncIterator]()
+  let head = ''
+  while (!head.includes('\n\\connect ')) {
+    const next = await pieces.next()
+    if (next.done === true) break
+    // One character a byte
+    head += Buffer.from(next.value).toString('latin1')
+  }
+  const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'
+  const created = [`\nCREATE ROLE ${name};\n`, `\nCREATE ROLE "${name.replaceAll('"', '""')}";\n`]
+  for (const line of created) head = head.replace(line, () => '\n')
+  return {
+    superuser: Buffer.from(name, 'latin1').toString(),
+    data: (async function* () {
+      yield Buffer.from(head, 'latin1')
+      yield* { [Symbol.asyncIterator]: () => pieces }
+    })(),
+  }
+}

@@ -1,0 +1,111 @@
+// Reads and writes manifests. They are not encrypted, so they must hold no user data.
+import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { backupManifest, type BackupManifest, type CopyTest } from '../../../shared/model/backup.ts'
+import { crypted } from './encryption.ts'
+import type { Place } from './places/place.ts'
+
+/** The time, then suffixes that make the name unique. Legacy backups may have none. */
+const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
+const MANIFEST_PATH = new RegExp(String.raw`^[^/]+/[^/]+/${STEM}\.json$`)
+const DATA_NAME = new RegExp(String.raw`^${STEM}\.(?:tar|sql|archive|rdb)\.zst(?:\.age)?$`)
+const MAX_MANIFEST_BYTES = 1024 * 1024
+/** Each try of a passphrase runs scrypt, which takes about a second. */
+const MAX_PASSPHRASE_TRIES = 8
+
+export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
+export const dataPath = (path: string, { file }: BackupManifest): string => `${folderOf(path)}/${file}`
+export const isManifestPath = (path: string): boolean => MANIFEST_PATH.test(path)
+export const isDataPath = (path: string): boolean => DATA_NAME.test(path.slice(path.lastIndexOf('/') + 1))
+
+export function writeManifest(
+  place: Place,
+  path: string,
+  manifest: BackupManifest,
+  signal: AbortSignal,
+): Promise<void> {
+  async function* text(): AsyncIterable<Uint8Array> {
+    yield Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`)
+  }
+  return place.write(path, text(), signal)
+}
+
+/** Errors: `backup.notFound`, `backup.damaged`, those of the place. */
+export async function readManifest(place: Place, path: string, signal: AbortSignal): Promise<BackupManifest> {
+  if (!isManifestPath(path) || path.split('/').some((part) => part === '..'))
+    throw new AppError('backup.notFound', `${path} is not the manifest of a backup.`)
+  const pieces: Uint8Array[] = []
+  let bytes = 0
+  for await (const piece of place.read(path, signal)) {
+    bytes += piece.length
+    if (bytes > MAX_MANIFEST_BYTES)
+      throw new AppError('backup.damaged', `${path} is too long for a manifest.`)
+    pieces.push(piece)
+  }
+  try {
+    // TextDecoder drops a byte order mark, which some editors add.
+    const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(pieces))))
+    if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
+    throw new Error('it names no data')
+  } catch (error) {
+    throw new AppError('backup.damaged', `${path} is not a manifest that this version can read.`, {
+      cause: error,
+    })
+  }
+}
+
+const LOAD_FAILED = 'The backup could not be loaded.'
+/** Failures that count against a backup. The fixed texts replace the error's message, which may quote rows. */
+const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
+  'backup.damaged': 'The backup’s file is damaged.',
+  'backup.notFound': 'The backup’s file is missing.',
+  'host.commandFailed': LOAD_FAILED,
+}
+
+/** Null if the error is not the backup's fault, such as a lost connection, a wrong passphrase or a missing image. */
+export function failedTest(error: unknown, at: string): CopyTest | null {
+  if (!(error instanceof AppError)) return null
+  const detail = FAILURE_DETAILS[error.code]
+  return detail === undefined ? null : { at, passed: false, detail, code: error.code }
+}
+
+/** Earlier versions stored the whole error of a failed test, and also blamed the backup for a wrong passphrase. */
+export function redactTest(manifest: BackupManifest): BackupManifest {
+  const { tested, ...untested } = manifest
+  if (tested === undefined || tested.passed || tested.code !== undefined) return manifest
+  if (tested.detail.startsWith('The passphrase of ')) return untested
+  return { ...untested, tested: { ...tested, detail: LOAD_FAILED } }
+}
+
+/** @param holds a summary from `loadCopy`, as in `1 database, 0 tables` */
+export const holdsNothing = (holds: string): boolean =>
+  /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(holds)
+
+export const isWrongPassphrase = (cause: unknown): boolean => String(cause).includes('no identity matched')
+
+/** True if the passphrase opens an existing backup, or if there is no readable encrypted backup to try it on. */
+export async function opensExistingBackups(
+  place: Place,
+  passphrase: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const files = (await place.list('', signal))
+    .filter(({ path }) => isDataPath(path) && path.endsWith('.age'))
+    .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
+  // Clusters that share a destination may use different passphrases, and one cluster may have changed its own.
+  const byCluster = Map.groupBy(files, ({ path }) => path.slice(0, path.indexOf('/')))
+  const samples = new Set([...byCluster.values()].flatMap((own) => [own[0] ?? [], own.at(-1) ?? []].flat()))
+  let wasRejected = false
+  for (const { path } of [...samples].slice(0, MAX_PASSPHRASE_TRIES)) {
+    const unreadable = (cause: unknown): AppError =>
+      new AppError('backup.damaged', `${path} cannot be decrypted.`, { cause })
+    try {
+      for await (const _ of crypted('decrypt', place.read(path, signal), passphrase, unreadable, signal))
+        break
+      return true
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'backup.damaged') throw error
+      wasRejected ||= isWrongPassphrase(error.cause)
+    }
+  }
+  return !wasRejected
+}

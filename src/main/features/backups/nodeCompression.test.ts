@@ -1,0 +1,113 @@
+// Runs the node's scripts in this machine's shell, with a fake `docker`. The engine's API is a fake, too.
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Host, Shell } from '../../core/hosts/host.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { openHost } from '../../core/hosts/openHost.ts'
+import { isWindows } from '../../../testing/platform/platformFixture.ts'
+import { compressedExec, type NodeCompressor } from './nodeCompression.ts'
+import { readArchive } from './volumeFiles.ts'
+
+const { signal } = new AbortController()
+const archive = Buffer.concat([randomBytes(3 * 2 ** 20), Buffer.alloc(1024)])
+
+describe.skipIf(isWindows)('compression on the node', () => {
+  let folder: string
+  let host: Host
+  let shell: Shell
+  let engine: Engine
+  let apiRequests: number
+  const server = createServer(({ url = '' }, response) => {
+    const isArchive = url.includes('/archive')
+    if (isArchive) apiRequests += 1
+    response.end(isArchive ? archive : '{"Version":"28.5.1","ApiVersion":"1.51"}')
+  })
+  const program = (name: string, script: string): void =>
+    writeFileSync(join(folder, name), `#!/bin/sh\ncd "${folder}" || exit 99\n${script}\n`, { mode: 0o755 })
+  /** Not every machine has zstd, so the fake prints a prepared stream. */
+  const fakeZstd = (output: Buffer, status = 0): void => {
+    writeFileSync(join(folder, 'packed'), output)
+    program('zstd', `cat >/dev/null; cat packed; exit ${status}`)
+  }
+  async function read(format: NodeCompressor['format']) {
+    let bytes = 0
+    const options = {
+      volume: 'data',
+      compressor: { shell, format },
+      onBytes: (more: number) => (bytes += more),
+    }
+    const stored = await buffer(readArchive(engine, 'holder', options, signal))
+    return { isWhole: zstdDecompressSync(stored).equals(archive), bytes, apiRequests }
+  }
+
+  beforeEach(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'swarmdeck-compress-'))
+    apiRequests = 0
+    const socket = join(folder, 'engine.sock')
+    await once(server.listen(socket), 'listening')
+    const deps = { ...localDeps(folder), env: { PATH: `${folder}:${process.env['PATH']}` } }
+    host = openHost(deps)({ kind: 'local', socket }, { hops: [] })
+    shell = await host.shell(signal)
+    engine = await host.engine(signal)
+    writeFileSync(join(folder, 'archive'), archive)
+    program('docker', 'cat archive')
+    fakeZstd(zstdCompressSync(archive))
+  })
+  afterEach(async () => {
+    await host.close()
+    server.closeAllConnections()
+    await once(server.close(), 'close')
+    rmSync(folder, { recursive: true, force: true })
+  })
+
+  it.each(['zstd', 'gzip'] as const)('stores zstd and counts the plain size with %s', async (format) => {
+    expect(await read(format)).toEqual({ isWhole: true, bytes: archive.length, apiRequests: 0 })
+  })
+
+  it('uses the API if the CLI cannot reach the engine', async () => {
+    program('docker', 'echo permission denied >&2; exit 1')
+    fakeZstd(zstdCompressSync(Buffer.alloc(0)))
+    expect(await read('zstd')).toEqual({ isWhole: true, bytes: archive.length, apiRequests: 1 })
+  })
+
+  it('fails if the CLI fails after its output', async () => {
+    program('docker', 'cat archive; exit 1')
+    await expect(read('zstd')).rejects.toMatchObject({ code: 'host.commandFailed' })
+  })
+
+  it('fails if the compressor fails after its output', async () => {
+    fakeZstd(zstdCompressSync(archive), 1)
+    await expect(read('zstd')).rejects.toMatchObject({ code: 'host.commandFailed' })
+  })
+
+  it('fails if the archive is cut off, although both programs succeed', async () => {
+    program('docker', 'head -c 2097152 archive')
+    await expect(read('gzip')).rejects.toMatchObject({ code: 'engine.conflict' })
+  })
+
+  it.each([
+    ['corrupt', (packed: Buffer) => Buffer.concat([Buffer.from('noise'), packed])],
+    ['cut off', (packed: Buffer) => packed.subarray(0, 2 ** 21)],
+  ])('fails if the compressed stream is %s', async (_, damage) => {
+    fakeZstd(damage(zstdCompressSync(archive)))
+    const options = { volume: 'data', compressor: { shell, format: 'zstd' }, onBytes: () => {} } as const
+    await expect(buffer(readArchive(engine, 'holder', options, signal))).rejects.toThrow()
+  })
+
+  it("returns a dump's output, status and errors, and keeps its variables out of the arguments", async () => {
+    program('docker', 'echo "$@" >arguments; printf %s "$TOKEN"; echo denied >&2; exit 3')
+    const exec = compressedExec({ shell, format: 'gzip' })
+    const running = exec(engine, 'db', ['sh', '-c', 'dump'], { signal, env: ["TOKEN=it's secret"] })
+    expect(await running.next()).toEqual({ done: false, value: Buffer.from("it's secret") })
+    expect(await running.next()).toEqual({ done: true, value: { code: 3, stderr: 'denied\n' } })
+    expect(readFileSync(join(folder, 'arguments'), 'utf8')).toBe('exec --env TOKEN db sh -c dump\n')
+  })
+})

@@ -1,0 +1,100 @@
+// Compresses data on the node before it crosses the SSH connection, by piping the node's own Docker CLI into zstd or gzip.
+import { AppError } from '../../../shared/errors.ts'
+import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
+import { execStream } from '../../core/docker/execIn.ts'
+import type { Host, Shell } from '../../core/hosts/host.ts'
+import { decompressed, gunzipped, inLargePieces } from './packing.ts'
+
+export interface NodeCompressor {
+  readonly shell: Shell
+  readonly format: 'zstd' | 'gzip'
+}
+
+/** The node has services to run, and level 1 takes a fraction of the default level's CPU time. */
+const COMMANDS = { zstd: 'zstd -1 -q -c', gzip: 'gzip -1 -c' } as const
+const PROBE_TIMEOUT_MS = 10_000
+const PROBE_BYTES = 4 * 2 ** 20
+/** gzip manages about this much, so it would slow down a faster connection. */
+const GZIP_BYTES_PER_SECOND = 30e6
+
+/** Returns null if the data should be read through the Docker API instead. */
+export async function findCompressor(host: Host, signal: AbortSignal): Promise<NodeCompressor | null> {
+  if (host.overSsh !== true) return null
+  const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]) }
+  try {
+    const shell = await host.shell(options.signal)
+    const script = 'command -v docker >/dev/null && { command -v zstd || command -v gzip; }'
+    const program = (await shell.must(script, options)).trim()
+    if (program.endsWith('zstd')) return { shell, format: 'zstd' }
+    let start: number | undefined
+    let bytes = 0
+    try {
+      for await (const piece of shell.bytes(`head -c ${PROBE_BYTES} /dev/urandom`, options)) {
+        start ??= performance.now()
+        bytes += piece.length
+      }
+    } catch (error) {
+      // A connection on which the probe times out is slow.
+      if (signal.aborted || start === undefined) throw error
+    }
+    const seconds = (performance.now() - (start ?? 0)) / 1000
+    return bytes / seconds < GZIP_BYTES_PER_SECOND ? { shell, format: 'gzip' } : null
+  } catch {
+    signal.throwIfAborted()
+    return null
+  }
+}
+
+/**
+ * Yields the compressed output of `command`. Throws at the end unless both the command and the compressor succeeded.
+ * Errors: `host.commandFailed`, `link.lost`.
+ */
+export function compressOnNode(
+  { shell, format }: NodeCompressor,
+  command: string,
+  signal: AbortSignal,
+  onStderr: (text: string) => void = () => {},
+): AsyncIterable<Uint8Array> {
+  // POSIX sh has no pipefail, so the command's status travels on a descriptor of its own.
+  const script = [
+    'exec 4>&1',
+    `status=$({ { ( ${command} ) 3>&- 4>&-; echo $? >&3; } | ${COMMANDS[format]} >&4; } 3>&1) || exit`,
+    'exit "${status:-1}"',
+  ].join('\n')
+  return shell.bytes(script, { signal, onOutput: onStderr })
+}
+
+const MAX_STDERR_LENGTH = 4000
+
+/** A replacement for `execStream` without `input` and `user`. It uses the Docker API if the CLI fails without any output. */
+export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
+  async function* (engine, container, command, options) {
+    const { signal, env = [] } = options
+    // Values are exported rather than passed as arguments, which the node's process list would show.
+    const exports = env.map((variable) => `export ${shellQuote(variable)}; `).join('')
+    const flags = env.flatMap((variable) => ['--env', variable.split('=')[0] ?? ''])
+    const words = shellLine(['docker', 'exec', ...flags, container, ...command])
+    let stderr = ''
+    let hasOutput = false
+    const packed = compressOnNode(compressor, exports + words, signal, (text) => {
+      if (stderr.length < MAX_STDERR_LENGTH) stderr += text
+    })
+    let code: number | null = 0
+    // The failure is held back until all output is unpacked, to tell a failed command from a CLI that cannot reach the engine.
+    async function* untilFailure(): AsyncGenerator<Uint8Array> {
+      try {
+        yield* packed
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== 'host.commandFailed') throw error
+        const status = error.details?.['code']
+        code = typeof status === 'number' ? status : null
+      }
+    }
+    const unpack = compressor.format === 'zstd' ? decompressed : gunzipped
+    for await (const piece of unpack(inLargePieces(untilFailure()), signal)) {
+      hasOutput = true
+      yield Buffer.from(piece.buffer, piece.byteOffset, piece.length)
+    }
+    if (code === 0 || hasOutput) return { code, stderr }
+    return yield* execStream(engine, container, command, options)
+  }

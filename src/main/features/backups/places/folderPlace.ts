@@ -1,0 +1,139 @@
+// A folder on this machine, such as a mounted disk or share.
+import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+import { relativePosixPath } from '../../../core/platform/paths.ts'
+import { partSuffix, type Place, type PlacedFile } from './place.ts'
+
+const readBytes = 1024 * 1024
+
+export function folderPlace(root: string): Place {
+  const at = (path: string): string => join(root, ...path.split('/'))
+  const list = async (folder: string): Promise<PlacedFile[]> => {
+    const entries = await readdir(at(folder), { recursive: true, withFileTypes: true }).catch(
+      (error: unknown) => {
+        if (codeOf(error) === 'ENOENT' && folder !== '') return []
+        throw error
+      },
+    )
+    const files = entries.filter((entry) => entry.isFile())
+    const found = await Promise.all(
+      files.map(async ({ parentPath, name }): Promise<PlacedFile[]> => {
+        const path = join(parentPath, name)
+        try {
+          const { size, mtime } = await stat(path)
+          return [{ path: relativePosixPath(root, path), bytes: size, changedAt: mtime }]
+        } catch (error) {
+          // Removed meanwhile
+          if (codeOf(error) === 'ENOENT') return []
+          throw error
+        }
+      }),
+    )
+    return found.flat()
+  }
+  return {
+    write: (path, data, signal) =>
+      told(root, async () => {
+        // A disk that is not mounted must not be replaced by a folder.
+        await stat(root)
+        const target = at(path)
+        const part = target + partSuffix
+        await makeFolders(root, path.split('/').slice(0, -1))
+        const file = await open(part, 'w', 0o600)
+        try {
+          try {
+            for await (const piece of data) {
+              signal.throwIfAborted()
+              await file.writeFile(piece)
+            }
+            signal.throwIfAborted()
+            await file.sync()
+          } finally {
+            await file.close()
+          }
+          await rename(part, target)
+        } catch (error) {
+          await rm(part, { force: true })
+          throw error
+        }
+      }),
+    read: async function* (path, signal) {
+      const file = await told(root, async () => {
+        await stat(root)
+        return open(at(path)).catch((error: unknown) => {
+          if (codeOf(error) !== 'ENOENT') throw error
+          throw new AppError('backup.notFound', `${path} is no longer in ${root}.`)
+        })
+      })
+      try {
+        for (;;) {
+          signal.throwIfAborted()
+          const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(readBytes))
+          if (bytesRead === 0) return
+          yield buffer.subarray(0, bytesRead)
+        }
+      } catch (error) {
+        throw inWords(root, error)
+      } finally {
+        await file.close()
+      }
+    },
+    list: (folder) => told(root, () => list(folder)),
+    remove: (paths) =>
+      told(root, async () => {
+        for (const path of paths) await rm(at(path), { force: true })
+        // Of data that has no copies any more
+        for (const folder of new Set(paths.map((path) => dirname(at(path)))))
+          if (folder !== root) await rmdir(folder).catch(() => {})
+      }),
+  }
+}
+
+/** One after the other: `recursive` never ends where a file system such as /proc refuses with ENOENT. */
+async function makeFolders(root: string, names: readonly string[]): Promise<void> {
+  for (const at of names.keys())
+    await mkdir(join(root, ...names.slice(0, at + 1))).catch((error: unknown) => {
+      if (codeOf(error) !== 'EEXIST') throw error
+    })
+}
+
+async function told<T>(root: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } catch (error) {
+    throw inWords(root, error)
+  }
+}
+
+const codeOf = (error: unknown): string | null =>
+  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null
+
+/** What the file system says, as an `AppError`; anything else stays as it is. */
+function inWords(root: string, error: unknown): unknown {
+  const refused = (message: string, hint?: string): AppError =>
+    new AppError('backup.destinationRefused', message, {
+      cause: error,
+      ...(hint === undefined ? {} : { hint }),
+    })
+  switch (codeOf(error)) {
+    case 'ENOSPC':
+    case 'EDQUOT':
+      return new AppError('backup.destinationFull', `There is no space left in ${root}.`, { cause: error })
+    case 'ENOENT':
+    case 'ENOTDIR':
+      return refused(`The folder ${root} does not exist.`, 'Create the folder, or mount its disk or share.')
+    case 'EACCES':
+    case 'EPERM':
+      return refused(`Swarmdeck may not read or write in ${root}.`)
+    case 'EROFS':
+      return refused(`${root} is on a read-only file system.`)
+    case 'EIO':
+    case 'ESTALE':
+    case 'EHOSTDOWN':
+    case 'ETIMEDOUT':
+      return refused(`The disk or share of ${root} does not answer (${codeOf(error)}).`)
+    default:
+      return error
+  }
+}

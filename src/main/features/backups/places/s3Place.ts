@@ -1,0 +1,300 @@
+// A bucket of S3-compatible storage. Objects appear whole; one that breaks off is given up there.
+import { createHash } from 'node:crypto'
+import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import type { BackupPlace } from '../../../../shared/model/backupDestination.ts'
+import type { Place } from './place.ts'
+
+type Bucket = Extract<BackupPlace, { kind: 's3' }>
+
+const MIB = 2 ** 20
+const MAX_PARTS = 10_000
+/** Enough for 312 GiB. One part is held in memory. */
+const MIN_PART_BYTES = 32 * MIB
+const MAX_PART_BYTES = 512 * MIB
+/** The data may be this many times larger than expected. */
+const GROWTH_FACTOR = 4
+/** Another Swarmdeck may still be writing a younger upload. Cloudflare R2 uses the same limit. */
+const ABANDONED_AFTER_MS = 7 * 24 * 60 * 60_000
+
+/** Cloudflare R2 requires one size for all parts but the last, so the size is chosen before the upload starts. */
+export const choosePartBytes = (expectedBytes: number): number =>
+  Math.min(
+    MAX_PART_BYTES,
+    Math.max(MIN_PART_BYTES, Math.ceil((expectedBytes * GROWTH_FACTOR) / MAX_PARTS / MIB) * MIB),
+  )
+
+/** Folders in which an upload ran out of parts. A first backup has no previous size to go by. */
+const oversizedFolders = new Set<string>()
+
+/** Not every server removes several objects with one request. */
+const removedAtOnce = 8
+
+interface S3Options {
+  readonly send: typeof fetch
+  /** Attempts for a request that fails in transit, or that the server is too busy for. */
+  readonly tries: number
+  /** The delay before the first retry. Each further delay is four times as long. */
+  readonly retryDelayMs?: number
+}
+
+export function s3Place(
+  bucket: Bucket,
+  secretKey: string,
+  { send, tries, retryDelayMs = 1000 }: S3Options,
+): Place {
+  const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
+  const client = (signal: AbortSignal): S3mini =>
+    new S3mini({
+      accessKeyId: bucket.accessKey,
+      secretAccessKey: secretKey,
+      endpoint: `${bucket.url.replace(/\/+$/, '')}/${bucket.bucket}`,
+      region: bucket.region,
+      fetch: (input, init) => send(input, { ...init, signal }),
+    })
+  const ask = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
+    for (let tried = 1; ; tried += 1) {
+      try {
+        return await work(client(signal))
+      } catch (error) {
+        signal.throwIfAborted()
+        if (tried >= tries || !isPassing(error)) throw inWords(error, bucket)
+        await pause(retryDelayMs * 4 ** (tried - 1), signal)
+      }
+    }
+  }
+  /** In a versioned bucket, as on Backblaze B2, a plain delete only hides the object and frees no space. */
+  const removeObject = async (key: string, signal: AbortSignal): Promise<void> => {
+    const { deleteMarker } = await ask(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
+    if (deleteMarker !== true) return
+    try {
+      const versions = (await ask(signal, (s3) => s3.listObjectVersions(key))) ?? []
+      // Markers go last: without its marker, a version that cannot be deleted would become current again.
+      const ordered = versions.toSorted(
+        (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
+      )
+      for (const { VersionId: versionId } of ordered) {
+        if (versionId === undefined) return
+        await ask(signal, (s3) => s3.deleteObject({ key, versionId }))
+      }
+    } catch {
+      // Object Lock or the bucket's policy protects old versions on purpose. The object stays hidden.
+      signal.throwIfAborted()
+    }
+  }
+  return {
+    write: async (path, data, signal, expectedBytes = 0) => {
+      const key = keyOf(path)
+      const folderUrl = `${bucket.url}/${bucket.bucket}/${key.slice(0, key.lastIndexOf('/') + 1)}`
+      const partBytes = oversizedFolders.has(folderUrl) ? MAX_PART_BYTES : choosePartBytes(expectedBytes)
+      let upload: string | null = null
+      const parts: Array<{ readonly partNumber: number; readonly etag: string }> = []
+      try {
+        for await (const { piece, isLast } of pieces(data, partBytes)) {
+          // Object Lock requires the checksum. It also protects the body, which is not signed.
+          const headers: Record<string, string> = {
+            'content-md5': createHash('md5').update(piece).digest('base64'),
+          }
+          if (isLast && upload === null) {
+            await ask(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
+            return
+          }
+          if (parts.length === MAX_PARTS) {
+            oversizedFolders.add(folderUrl)
+            throw tooLarge(partBytes)
+          }
+          upload ??= await ask(signal, (s3) => s3.getMultipartUploadId(key))
+          const id = upload
+          parts.push(
+            await ask(signal, (s3) =>
+              s3.uploadPart(key, id, piece, parts.length + 1, {}, undefined, headers),
+            ),
+          )
+        }
+        if (upload === null) return
+        const id = upload
+        const made = await ask(signal, (s3) => s3.completeMultipartUpload(key, id, parts))
+        // Some servers begin to answer before they know.
+        if (typeof made.etag !== 'string')
+          throw refused(`${bucket.bucket} did not put the parts of ${path} together.`)
+      } catch (error) {
+        if (upload !== null)
+          await client(AbortSignal.timeout(15_000))
+            .abortMultipartUpload(key, upload)
+            .catch(() => {})
+        throw error
+      }
+    },
+    read: async function* (path, signal) {
+      const answer = await ask(signal, (s3) => s3.getObjectResponse(keyOf(path)))
+      if (answer?.ok !== true || answer.body === null) {
+        await answer?.body?.cancel()
+        throw new AppError('backup.notFound', `${path} is no longer in ${bucket.bucket}.`)
+      }
+      try {
+        yield* answer.body
+      } catch (error) {
+        signal.throwIfAborted()
+        throw inWords(error, bucket)
+      }
+    },
+    list: async (folder, signal) => {
+      const start = folder === '' ? '' : `${folder}/`
+      const prefix = keyOf('')
+      const found = await ask(signal, (s3) => s3.listObjects('/', keyOf(start)))
+      if (found === null) throw noBucket(bucket)
+      return found.map(({ Key, Size, LastModified }) => ({
+        path: Key.slice(prefix.length),
+        bytes: Size,
+        changedAt: LastModified,
+      }))
+    },
+    remove: async (paths, signal) => {
+      for (let at = 0; at < paths.length; at += removedAtOnce)
+        await Promise.all(
+          paths.slice(at, at + removedAtOnce).map((path) => removeObject(keyOf(path), signal)),
+        )
+    },
+    cleanUp: async (folder, signal) => {
+      const prefix = keyOf(`${folder}/`)
+      try {
+        const response = await client(signal).listMultipartUploads('/', '', 'GET', { prefix })
+        const uploads = [uploadList.parse(response).ListMultipartUploadsResult.Upload ?? []].flat()
+        for (const { Key, UploadId, Initiated = '' } of uploads)
+          if (Key.startsWith(prefix) && Date.now() - Date.parse(Initiated) > ABANDONED_AFTER_MS)
+            await client(signal).abortMultipartUpload(Key, UploadId)
+      } catch {
+        // Listing uploads needs a permission of its own, which backups do not require.
+      }
+    },
+  }
+}
+
+const pendingUpload = z.object({ Key: z.string(), UploadId: z.string(), Initiated: z.string().optional() })
+const uploadList = z.object({
+  ListMultipartUploadsResult: z.object({
+    Upload: z.union([pendingUpload, z.array(pendingUpload)]).optional(),
+  }),
+})
+
+/** Splits the data into parts. They share one buffer, so a part is valid only until the next one is requested. */
+async function* pieces(
+  data: AsyncIterable<Uint8Array>,
+  partBytes: number,
+): AsyncIterable<{ readonly piece: Uint8Array<ArrayBuffer>; readonly isLast: boolean }> {
+  const held = new Uint8Array(partBytes)
+  let filled = 0
+  for await (const given of data) {
+    let rest = given
+    while (rest.length > 0) {
+      // Not before there is more: the last part is known only by the end.
+      if (filled === held.length) {
+        yield { piece: held, isLast: false }
+        filled = 0
+      }
+      const some = rest.subarray(0, held.length - filled)
+      held.set(some, filled)
+      filled += some.length
+      rest = rest.subarray(some.length)
+    }
+  }
+  yield { piece: held.subarray(0, filled), isLast: true }
+}
+
+const refused = (message: string, hint?: string, cause?: unknown): AppError =>
+  new AppError('backup.destinationRefused', message, { cause, ...(hint === undefined ? {} : { hint }) })
+const noBucket = ({ bucket, url }: Bucket): AppError =>
+  new AppError('backup.destinationRefused', `There is no bucket ${bucket} at ${url}.`, {
+    field: 'place.bucket',
+  })
+
+const tooLarge = (partBytes: number): AppError =>
+  refused(
+    `This backup does not fit into ${MAX_PARTS} parts of ${partBytes / MIB} MiB, and S3 allows no more parts.`,
+    partBytes < MAX_PART_BYTES
+      ? 'Run the backup again without restarting Swarmdeck. It then uses larger parts.'
+      : 'Use a folder or an SSH host as the destination.',
+  )
+
+const readXmlField = (error: S3ServiceError, name: string): string | undefined =>
+  new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
+
+/** Amazon S3 reports a stalled or corrupted upload with status 400. */
+const isPassing = (error: unknown): boolean =>
+  error instanceof S3ServiceError
+    ? (error.status >= 500 && error.status !== 507) ||
+      [408, 429].includes(error.status) ||
+      ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
+    : error instanceof S3NetworkError || error instanceof TypeError
+
+/** What the server said, as an `AppError` with the field to correct; other errors stay as they are. */
+function inWords(error: unknown, bucket: Bucket): unknown {
+  const at = (field: string, message: string, hint?: string): AppError =>
+    new AppError('backup.destinationRefused', message, {
+      field,
+      cause: error,
+      ...(hint === undefined ? {} : { hint }),
+    })
+  if (error instanceof S3NetworkError || error instanceof TypeError)
+    return at(
+      'place.url',
+      `${bucket.url} does not answer${reasonOf(error)}.`,
+      'Check the address and the firewall.',
+    )
+  if (!(error instanceof S3ServiceError)) return error
+  const code = readXmlField(error, 'Code') ?? error.serviceCode ?? ''
+  const region = readXmlField(error, 'Region')
+  const message = readXmlField(error, 'Message')?.replaceAll(bucket.accessKey, '…').slice(0, 300).trim()
+  const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
+  switch (code) {
+    case 'NoSuchBucket':
+      return noBucket(bucket)
+    case 'InvalidAccessKeyId':
+      return at('place.accessKey', `${bucket.url} does not know this access key.`)
+    case 'SignatureDoesNotMatch':
+      return at('secretKey', 'The secret key does not belong to this access key.')
+    case 'RequestTimeTooSkewed':
+      return at(
+        'place.url',
+        `The clocks of this machine and of ${bucket.url} differ by more than 15 minutes.`,
+        'Set the clock of this machine.',
+      )
+    case 'AuthorizationHeaderMalformed':
+    case 'PermanentRedirect':
+    case 'IllegalLocationConstraintException':
+      return at(
+        'place.region',
+        `The bucket ${bucket.bucket} is in ${region === undefined ? 'another region' : `the region ${region}`}.`,
+      )
+    case 'AccessDenied':
+      return at(
+        'place.accessKey',
+        `This access key may not read, write and remove in ${bucket.bucket}.${reason}`,
+      )
+    case 'XMinioStorageFull':
+    case 'QuotaExceeded':
+    case 'InsufficientStorage':
+      return new AppError('backup.destinationFull', `There is no space left in ${bucket.bucket}.`, {
+        cause: error,
+      })
+    default:
+      return error.status === 507
+        ? new AppError('backup.destinationFull', `There is no space left in ${bucket.bucket}.`, {
+            cause: error,
+          })
+        : refused(
+            `${bucket.url} refused it: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
+            undefined,
+            error,
+          )
+  }
+}
+
+/** ` (ECONNREFUSED)`, which `fetch` hides in the cause. */
+function reasonOf(error: Error): string {
+  const inner = error instanceof S3NetworkError ? error : error.cause
+  const code = inner instanceof Error && 'code' in inner ? inner.code : null
+  return typeof code === 'string' ? ` (${code})` : ''
+}

@@ -1,0 +1,184 @@
+// What a backup would do, before it does it.
+import { AppError } from '../../../shared/errors.ts'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { Asked, PreviewBody } from '../../core/actions/define.ts'
+import { dayOf } from '../cluster/recovery/recoveryScene.ts'
+import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
+import { isStoppable } from './backUpVolume.ts'
+import type { KeptCopy } from './copies.ts'
+import { checkNotEmpty, describeOmissions } from './createBackups.ts'
+import { dataIdOf, dataIdOfCopy } from './identity.ts'
+import { readPlan } from './readData.ts'
+
+const MAX_LISTED = 8
+
+/** Errors: `input.invalid` if there is nothing to back up. */
+export async function previewBackup(action: BackupAction, asked: Asked): Promise<PreviewBody> {
+  const plan = await readPlan(action, asked)
+  checkNotEmpty(plan)
+  const { items } = plan
+  const what =
+    items.length === 1
+      ? nameOf(items[0])
+      : action.sources.length === 0
+        ? (action.stack ?? 'all data')
+        : counted(items.length, 'item')
+  return {
+    subject: what,
+    title: `Back up ${what}?`,
+    intro: '',
+    consequences: [...describePlan(plan, action), ...(await atDestination(items, action, asked))],
+    confirm: `Back up ${what}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+  }
+}
+
+const be = (count: number): string => (count === 1 ? 'is' : 'are')
+
+export function describePlan(
+  plan: BackupPlan,
+  { meanwhile }: Pick<BackupAction, 'meanwhile'>,
+): Consequence[] {
+  const { items } = plan
+  const volumes = items.filter((item) => item.kind === 'volume')
+  const summary = (some: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
+    const names = listed([...new Set(some.map(nameOf))], MAX_LISTED)
+    const text = `${counted(some.length, noun)} ${be(some.length)} ${verb}: ${names}.`
+    return some.length === 0 ? [] : [consequence('ok', text)]
+  }
+  return [
+    ...summary(
+      items.filter((item) => item.kind === 'database'),
+      'database',
+      'dumped while running',
+    ),
+    ...summary(volumes, 'volume', 'copied'),
+    ...describeInterruptions(volumes, meanwhile),
+    ...items.flatMap(describeProblem),
+    ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
+      consequence(tone, `${text}: ${listed(names, MAX_LISTED)}.`, advice),
+    ),
+  ]
+}
+
+function describeProblem(item: BackupItem): Consequence[] {
+  if (item.kind === 'missing')
+    return [consequence('bad', `${item.name} cannot be backed up.`, item.error.message)]
+  if (item.kind === 'volume')
+    return item.abandoned === undefined
+      ? []
+      : [consequence('warn', item.abandoned.message, 'A rule that names this volume fails.')]
+  const { hiddenMount = null, whyNoMount = null } = item.service.database ?? {}
+  return hiddenMount === null
+    ? []
+    : [consequence('warn', `The data of ${item.data.name} is not in its volume.`, whyNoMount ?? '')]
+}
+
+function describeInterruptions(
+  volumes: readonly VolumeItem[],
+  meanwhile: BackupAction['meanwhile'],
+): Consequence[] {
+  const groups = { run: new Set<string>(), pause: new Set<string>(), stop: new Set<string>() }
+  for (const { services, databases, uses } of volumes) {
+    const running = new Set(
+      uses.flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : []))),
+    )
+    const stopped = meanwhile === 'stop' ? services.filter(isStoppable).map(({ name }) => name) : []
+    const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause
+    for (const name of stopped) groups.stop.add(name)
+    for (const name of running) if (!stopped.includes(name)) others.add(name)
+  }
+  const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
+  const pauseReason = {
+    run: `${listed(databases)} ${be(databases.length)} copied as files, and the files of a running database are inconsistent. `,
+    pause: '',
+    stop: 'Global services, jobs and standalone containers are paused instead of stopped. ',
+  }[meanwhile]
+  const during = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
+    const [is, its] = names.size === 1 ? ['is', 'its volume is'] : ['are', 'their volumes are']
+    return names.size === 0
+      ? []
+      : [consequence('warn', `${listed([...names])} ${is} ${verb} while ${its} copied.`, detail)]
+  }
+  const running = [...groups.run].filter((name) => !groups.pause.has(name))
+  return [
+    ...during(
+      groups.stop,
+      'stopped',
+      'Afterward, the same replicas start on the nodes that hold their data.',
+    ),
+    ...during(groups.pause, 'paused', `${pauseReason}Requests wait that long.`),
+    ...(running.length === 0
+      ? []
+      : [
+          consequence(
+            'idle',
+            `${listed(running)} ${running.length === 1 ? 'keeps' : 'keep'} running.`,
+            'Files that change during the copy may be inconsistent. Pause or stop the services if that matters.',
+          ),
+        ]),
+  ]
+}
+
+const dataIdsOf = (items: readonly BackupItem[]): string[] =>
+  items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
+
+/** `asked.tools.copies` must be the rule's view. Errors: those of the destination. */
+export async function previewRetention(action: BackupAction, asked: Asked): Promise<Consequence> {
+  const { items } = await readPlan(action, asked)
+  const { destination, keep } = action
+  const deleted = await asked.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, asked.signal)
+  return deleted.length === 0
+    ? consequence('ok', 'The next run deletes no existing backup.')
+    : consequence(
+        'warn',
+        `The next run deletes ${counted(deleted.length, 'older backup')}.`,
+        listDeletions(deleted),
+      )
+}
+
+/** Reports whether the destination responds, the size of the previous backups, and the backups that are deleted. */
+async function atDestination(
+  items: readonly BackupItem[],
+  { destination, keep }: BackupAction,
+  { tools, signal }: Asked,
+): Promise<Consequence[]> {
+  const dataIds = dataIdsOf(items)
+  try {
+    const copies = await tools.copies.listOwn(destination, signal)
+    const newest = new Map(copies.toReversed().map((copy) => [dataIdOfCopy(copy), copy.storedBytes]))
+    const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
+    const size = bytes === 0 ? '' : `They took ${preciseBytes(bytes)} there last time.`
+    const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
+    return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
+  } catch (error) {
+    if (signal.aborted || !(error instanceof AppError)) throw error
+    return [consequence('bad', `${destination} cannot be used now.`, error.message)]
+  }
+}
+
+function listDeletions(deleted: readonly KeptCopy[]): string {
+  const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, copies]) => {
+    const times = copies
+      .map(({ createdAt }) => createdAt)
+      .sort()
+      .map(dayOf)
+    return times.length <= 3
+      ? `${name}: ${listed(times)}.`
+      : `${name}: ${times.length} backups from ${times[0]} to ${times.at(-1)}.`
+  })
+  return groups.join(' ')
+}
+
+function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
+  if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
+  return consequence(
+    'warn',
+    `${counted(deleted.length, 'older backup')} ${be(deleted.length)} deleted afterward.`,
+    listDeletions(deleted),
+  )
+}

@@ -1,0 +1,164 @@
+// What a restore would do, before it does it.
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import { withoutDigest } from '../../../shared/text/words.ts'
+import { consequence, listed } from '../../core/actions/consequence.ts'
+import type { Asked, PreviewBody } from '../../core/actions/define.ts'
+import { dayOf } from '../cluster/recovery/recoveryScene.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { assessChanges } from '../services/assessChanges.ts'
+import { withStackFiles } from '../storage/migrationPreview.ts'
+import { movedSpec } from '../storage/moveService.ts'
+import {
+  findLostDatabases,
+  moveOf,
+  otherVolumeChanges,
+  pinnedTo,
+  restorePlan,
+  type RestoreAction,
+  type RestorePlan,
+} from './restorePlan.ts'
+import { roomOn } from './roomOn.ts'
+import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
+
+/** Errors: those of `restorePlan`. */
+export async function previewRestore(action: RestoreAction, asked: Asked): Promise<PreviewBody> {
+  const { tools, signal } = asked
+  const state = await tools.picture(signal)
+  const plan = await restorePlan(action, asked)
+  const { copy, node, volume, isInPlace, share, leftShare, server, users, from } = plan
+  const names = listed(users.map(({ name }) => name))
+  const isOne = users.length === 1
+  const day = dayOf(copy.createdAt)
+  const pins = users.flatMap((service) => {
+    const after = pinnedTo(node, service.constraints, state)
+    const removed = service.constraints.filter((each) => !after.includes(each))
+    const added = after.filter((each) => !service.constraints.includes(each))
+    return removed.length + added.length === 0 ? [] : [{ name: service.name, removed, added }]
+  })
+  const loaded = consequence(
+    'busy',
+    !isInPlace
+      ? `The backup is loaded into the new volume ${volume} on ${node.hostname}.`
+      : share === null
+        ? `The backup is first loaded beside ${volume} on ${node.hostname}.`
+        : `The backup is first loaded into a hidden folder on ${share.address}.`,
+    server === null
+      ? ''
+      : `A temporary ${withoutDigest(server.image)} container without network loads it. Roles, users and passwords are those of the backup.`,
+  )
+  const moved = [
+    users.length === 0
+      ? consequence('idle', 'No service uses the new volume yet.')
+      : consequence(
+          'warn',
+          `${names} ${isOne ? 'restarts' : 'restart'} with the new volume.`,
+          `What ${isOne ? 'it has' : 'they have'} written since ${day} is not in it${from === volume ? '.' : `; it stays in ${from ?? ''}.`}`,
+        ),
+    ...(leftShare === null
+      ? []
+      : [
+          consequence(
+            'bad',
+            `${names} ${isOne ? 'leaves' : 'leave'} the share ${leftShare}.`,
+            `The new volume is on the disk of ${node.hostname}, so all replicas run there and fail with that node. To stay on the share, restore in place.`,
+          ),
+        ]),
+    ...pins.map(({ name, removed, added }) =>
+      consequence(
+        'warn',
+        `${name} will run on ${node.hostname} only, where its data is.`,
+        [
+          removed.length === 0 ? '' : `${listed(removed)} is removed from its constraints.`,
+          added.length === 0 ? '' : `${listed(added)} is added.`,
+        ]
+          .filter(Boolean)
+          .join(' '),
+      ),
+    ),
+  ]
+  const replaced = [
+    consequence(
+      'bad',
+      `${volume} gets the data of ${day}.`,
+      share === null
+        ? `All its current files move to a volume named ${volume}-before-DATE. Remove that once you are sure.`
+        : `All current files on the share move to its folder ${SHARE_BEFORE_PREFIX}DATE. Remove that once you are sure.`,
+    ),
+    ...(users.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${names} ${isOne ? 'is' : 'are'} stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end.`,
+            `${isOne ? 'It keeps' : 'They keep'} running while the backup loads.${share === null ? '' : ' Stop clients of the share outside this swarm yourself.'}`,
+          ),
+        ]),
+  ]
+  const lostDatabases = findLostDatabases(plan)
+  const body: PreviewBody = {
+    subject: copy.name,
+    title: isInPlace ? `Restore ${copy.name} in place?` : `Restore ${copy.name} into ${volume}?`,
+    intro: `Backup of ${day}: ${preciseBytes(copy.bytes)} from ${copy.node}.`,
+    consequences: [
+      ...sourceWarnings(plan, tools),
+      loaded,
+      ...(isInPlace ? replaced : moved),
+      // Files go straight to a share. A database is loaded on the node's disk first.
+      ...(share === null || server !== null ? roomOn(node, copy.bytes, tools) : []),
+    ],
+    confirm: !isInPlace
+      ? 'Restore into new volume'
+      : users.length === 0
+        ? 'Restore in place'
+        : `Stop ${names} and restore`,
+    destructive: isInPlace,
+    typedName: isInPlace ? copy.name : null,
+    note: null,
+    ...(lostDatabases.length > 0 && { dataRisks: lostDatabases }),
+  }
+  if (isInPlace) return body
+  const changes = await Promise.all(
+    users.map(async (service) => {
+      const { Spec } = await readService(asked.engine, service.id, signal)
+      return { id: service.id, specs: [Spec, movedSpec(Spec, moveOf(plan, service, state))] as const }
+    }),
+  )
+  const { assessments } = await assessChanges(await otherVolumeChanges(plan, state, asked), {
+    ...asked,
+    state,
+    lastLocation: () => null,
+  })
+  const dataRisks = [...lostDatabases, ...assessments.flatMap(({ risks }) => risks)]
+  return {
+    ...(await withStackFiles(body, asked, action.stackFile, changes, stale)),
+    ...(dataRisks.length > 0 && { dataRisks }),
+  }
+}
+
+/** Reasons why the backup may not be the one that the user means. */
+function sourceWarnings({ copy, from }: RestorePlan, { copies }: Asked['tools']): Consequence[] {
+  const warnings: Consequence[] = []
+  if (!copies.isOwn(copy))
+    warnings.push(
+      consequence(
+        'warn',
+        'This backup is from another swarm.',
+        `It was made in “${copy.cluster}”${copy.swarmId === undefined ? '' : ` (swarm ID ${copy.swarmId})`}. Data with the same name here may be unrelated.`,
+      ),
+    )
+  if (copy.volume !== null && from !== null && from !== copy.volume.name)
+    warnings.push(
+      consequence('warn', `This is a backup of ${copy.volume.name}, which ${from} has since replaced.`),
+    )
+  if (copy.tested?.passed === false)
+    warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))
+  if (copy.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
+  return warnings
+}
+
+const stale = (stack: string) =>
+  [
+    `The file of stack ${stack} does not know of this.`,
+    'Change volume and constraints there too, or its next deploy takes them back.',
+  ] as const

@@ -1,0 +1,418 @@
+// Where a backup is restored to, and which services stop or move. Everything that can be refused is refused here, before any change.
+import { z } from 'zod'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { DatabaseKind, DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Volume } from '../../../shared/model/volume.ts'
+import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { Asked } from '../../core/actions/define.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { SpecChange } from '../services/dataRisk.ts'
+import { movedSpec, type VolumeMove } from '../storage/moveService.ts'
+import { readVolumes } from '../storage/readVolumes.ts'
+import { serviceMounts, type ServiceMounts } from '../storage/serviceMounts.ts'
+import { placedTo, type MadeOf } from '../storage/sharePlace.ts'
+import { nodesOf, volumeScene, type HeldVolume } from '../storage/storageScene.ts'
+import { volumeOn } from '../storage/volumeVerbs.ts'
+import type { KeptCopy } from './copies.ts'
+import type { NewServer } from './loadDatabase.ts'
+import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
+import { isScratch } from './scratch.ts'
+import { notSwappable } from './swapVolumes.ts'
+import { verifyRunningServer } from './verifyRestore.ts'
+
+export type RestoreAction = ActionOf<'backup.restore'>
+
+/** After the restore, the service must read `folder` from `volume`. */
+export interface VolumeUse {
+  readonly serviceId: string
+  readonly volume: string
+  readonly folder: string
+}
+
+export interface RestorePlan {
+  readonly copy: KeptCopy
+  readonly node: SwarmNode
+  /** Holds the backup in the end. */
+  readonly volume: string
+  readonly isInPlace: boolean
+  /** Set if a share is restored in place. */
+  readonly share: { readonly address: string; readonly volume: MadeOf } | null
+  /** The server that loads a dump. */
+  readonly server: Omit<NewServer, 'volume'> | null
+  /** Where the database's service keeps its data. Null if the service is gone. */
+  readonly database: DatabaseStorage | null
+  /** The services that are stopped for the swap, or that move to the new volume. */
+  readonly users: readonly Service[]
+  readonly uses: readonly VolumeUse[]
+  /** The volume that holds the current data, if it is known. */
+  readonly from: string | null
+  /** The address of the share that moving services leave. */
+  readonly leftShare: string | null
+  /** No container may run with these volumes during the swap. */
+  readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
+}
+
+interface Context extends Asked {
+  readonly state: ClusterState
+  readonly mounts: ServiceMounts
+}
+
+type Source = Pick<RestorePlan, 'copy' | 'server' | 'database'>
+type Target = Omit<RestorePlan, keyof Source>
+
+/** Errors: those of the destination, `engine.notFound`, `volume.inUse`, `input.invalid` if the volume cannot take the data. */
+export async function restorePlan(
+  { destination, copy: path, into }: RestoreAction,
+  asked: Asked,
+): Promise<RestorePlan> {
+  const { engine, tools, signal } = asked
+  const state = await tools.picture(signal)
+  const copy = await tools.copies.find({ destination, path }, signal)
+  const context = { ...asked, state, mounts: await serviceMounts(engine, signal) }
+  const service = [...state.services.values()].find(({ name }) => name === copy.service)
+  const server = copy.kind === 'volume' ? null : await serverOf(copy, copy.kind, service, asked)
+  const database = service?.database?.kind === copy.kind ? service.database : null
+  const from =
+    copy.kind === 'volume'
+      ? findCurrentVolume(copy, context.mounts, service !== undefined)
+      : await findDumpVolume(copy, service, context)
+  const target =
+    into.kind === 'newVolume'
+      ? await planNewVolume(copy, into, from, context)
+      : await planInPlace(copy, from, context)
+  for (const user of target.users) refuseDataLoss(user, target, database)
+  const plan = { copy, server, database, ...target }
+  await verifyRunningServer(plan, context)
+  return plan
+}
+
+const mountOptions = z.object({
+  Mounts: list(z.object({ Source: text, VolumeOptions: z.object({ Subpath: text }).nullish() })),
+})
+
+async function findDumpVolume(
+  copy: KeptCopy,
+  service: Service | undefined,
+  { engine, signal }: Asked,
+): Promise<string | AppError> {
+  if (service?.database?.kind !== copy.kind)
+    return new AppError('input.invalid', `No service runs the database ${copy.name}.`, {
+      field: 'into',
+      hint: 'Deploy the service first, or restore into a new volume without moving services.',
+    })
+  const volume = findDatabaseVolume(service.name, service.database)
+  const { Spec } = await readService(engine, service.id, signal)
+  const { Mounts } = parseRecord(mountOptions, Spec.TaskTemplate.ContainerSpec ?? {}, service.name)
+  if (!Mounts.some(({ Source, VolumeOptions }) => Source === volume && Boolean(VolumeOptions?.Subpath)))
+    return volume
+  return new AppError('input.invalid', `${service.name} keeps its data in a subpath of a volume.`, {
+    field: 'into',
+    hint: `Restore into a new volume without moving services, then mount it at ${service.database.mountAt}.`,
+  })
+}
+
+/** The services that mount any of the volumes, and the folders that they read from them. */
+function findUsers(
+  volumes: readonly string[],
+  { state, mounts }: Context,
+): { readonly users: Service[]; readonly uses: VolumeUse[] } {
+  const uses = volumes.flatMap((volume) =>
+    (mounts.get(volume) ?? []).map(({ id, name, target }) => {
+      const service = state.services.get(id)
+      // Mounts come from the manager, which can be a moment ahead of the cluster state.
+      if (service === undefined)
+        throw new AppError('engine.conflict', `${name} was just created and mounts ${volume}.`, {
+          hint: 'Try again in a few seconds.',
+        })
+      const { database } = service
+      const isDataMount = database?.mount?.source === volume && database.mountAt === target
+      return { serviceId: id, volume, folder: isDataMount ? database.folder : target }
+    }),
+  )
+  const ids = new Set(uses.map(({ serviceId }) => serviceId))
+  return { users: [...ids].flatMap((id) => state.services.get(id) ?? []), uses }
+}
+
+async function planNewVolume(
+  copy: KeptCopy,
+  { volume, node: reference, move }: Extract<RestoreAction['into'], { kind: 'newVolume' }>,
+  from: string | AppError,
+  context: Context,
+): Promise<Target> {
+  const { state, mounts, tools, signal } = context
+  const [node] = nodesOf(state, [reference])
+  if (node === undefined)
+    throw new AppError('engine.notFound', `There is no node ${reference} in this swarm.`)
+  const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+  if ((await volumeOn(engine, volume, signal)) !== null) throw volumeExists(node, volume)
+  const common = { node, volume, isInPlace: false, share: null, mounted: [] }
+  if (!move) return { ...common, users: [], uses: [], from: null, leftShare: null }
+  if (from instanceof AppError)
+    throw new AppError(from.code, from.message, { field: 'move', hint: from.hint })
+  const { users, uses } = findUsers([from], context)
+  if (users.length === 0)
+    throw new AppError('input.invalid', `No service mounts a volume with the data of ${copy.name}.`, {
+      field: 'move',
+      hint: 'Restore the volume without moving services, then mount it where it is needed.',
+    })
+  const shareOptions = [...(mounts.get(from) ?? []), ...(copy.volume?.name === from ? [copy.volume] : [])]
+    .map(({ options }) => options)
+    .find((options) => isShare({ driver: 'local', options }))
+  const leftShare = shareOptions === undefined ? null : shareAddress(shareOptions)
+  return { ...common, users, uses: uses.map((use) => ({ ...use, volume })), from, leftShare }
+}
+
+export const volumeExists = ({ hostname }: SwarmNode, volume: string): AppError =>
+  new AppError('input.invalid', `${hostname} has a volume ${volume} already.`, {
+    field: 'volume',
+    hint: 'Choose another name, or restore in place.',
+  })
+
+const isShare = ({ driver, options }: MadeOf): boolean =>
+  ['nfs', 'cifs'].includes(volumeKind(driver, options))
+
+const runningTasks = ({ tasks }: ClusterState, users: readonly Service[]) =>
+  [...tasks.values()].filter(
+    ({ serviceId, phase }) => phase === 'running' && users.some(({ id }) => id === serviceId),
+  )
+
+async function planInPlace(copy: KeptCopy, from: string | AppError, context: Context): Promise<Target> {
+  if (from instanceof AppError) throw from
+  const { engine, state, tools, signal } = context
+  const all = findUsers([from], context)
+  const tasks = runningTasks(state, all.users)
+  const current = findVolumeInUse(await volumeScene(engine, state, from, tools, signal), {
+    volume: from,
+    origin: copy.node,
+    users: all.users,
+    taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
+  })
+  const { node } = current
+  const common = { node, volume: from, from, isInPlace: true, leftShare: null }
+  if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }
+  if (volumeKind(current.driver, current.options) !== 'local') throw notSwappable(from)
+  // A service that runs only on other nodes uses other volumes of this name.
+  const users = all.users.filter(({ id, constraints }) => {
+    const own = tasks.filter(({ serviceId }) => serviceId === id)
+    return own.length === 0
+      ? meetsConstraints(node, constraints)
+      : own.some(({ nodeId }) => nodeId === node.id)
+  })
+  refuseUnstoppable(from, users, await findStandaloneContainers(current, context))
+  return { ...common, users, uses: all.uses, share: null, mounted: [{ nodeId: node.id, volume: from }] }
+}
+
+/** Services can mount a share, or a folder in it, under any volume name and on any node. */
+async function planShare(
+  name: string,
+  { driver, options }: HeldVolume,
+  context: Context,
+): Promise<Pick<Target, 'users' | 'uses' | 'share' | 'mounted'>> {
+  const share = { address: shareAddress(options) ?? name, volume: { driver, options } }
+  const isOnShare = (other: MadeOf): boolean => ['same', 'within'].includes(placedTo(share.volume, other))
+  let volumes: readonly Volume[] = []
+  let unreachable: readonly string[] = []
+  for await (const reading of readVolumes(context, false, context.signal)) {
+    volumes = reading.volumes
+    unreachable = reading.nodes.flatMap(({ nodeId, error }) => (error === null ? [] : nodeId))
+  }
+  const instances = volumes.flatMap((volume) =>
+    volume.on.filter(isOnShare).map((on) => ({ ...on, volume: volume.name })),
+  )
+  const declared = [...context.mounts].flatMap(([volume, services]) =>
+    services.some((service) => isOnShare({ driver: 'local', options: service.options })) ? volume : [],
+  )
+  const { users, uses } = findUsers(
+    [...new Set([name, ...instances.map(({ volume }) => volume), ...declared])],
+    context,
+  )
+  const hidden = runningTasks(context.state, users).find(({ nodeId }) => unreachable.includes(nodeId ?? ''))
+  if (hidden !== undefined)
+    throw new AppError(
+      'volume.inUse',
+      `${hidden.name} uses ${share.address} on a node that cannot be reached, so Swarmdeck cannot verify that it stops.`,
+      { hint: 'Restore the connection to that node, or drain it first.' },
+    )
+  const standalone = instances.flatMap(({ users: containers, hostname }) =>
+    containers.flatMap((each) =>
+      each.running && each.service === null && !isScratch(each) ? `${each.name} on ${hostname}` : [],
+    ),
+  )
+  refuseUnstoppable(name, users, standalone)
+  return { users, uses, share, mounted: instances.map(({ nodeId, volume }) => ({ nodeId, volume })) }
+}
+
+const containerState = z.object({ State: z.object({ Status: text }) })
+
+/** A container that was created but never started has not mounted its volumes. */
+export async function hasStarted(engine: Asked['engine'], id: string, signal: AbortSignal): Promise<boolean> {
+  const about = 'a container'
+  try {
+    const raw = await askJson(engine, { path: `/containers/${id}/json`, about }, signal)
+    return parseRecord(containerState, raw, about).State.Status !== 'created'
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return false
+    throw error
+  }
+}
+
+async function findStandaloneContainers(
+  { holders, node }: HeldVolume,
+  { tools, signal }: Asked,
+): Promise<string[]> {
+  const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+  const names: string[] = []
+  for (const { id, name, running, task } of holders)
+    if (running && !task && (await hasStarted(engine, id, signal))) names.push(`${name} on ${node.hostname}`)
+  return names
+}
+
+/** Only replicated services can be stopped and started again. */
+function refuseUnstoppable(volume: string, users: readonly Service[], containers: readonly string[]): void {
+  const services = users.filter(({ mode }) => mode.kind !== 'replicated').map(({ name }) => name)
+  const names = [...services, ...containers]
+  if (names.length === 0) return
+  throw new AppError(
+    'volume.inUse',
+    `${listed(names)} ${names.length === 1 ? 'uses' : 'use'} ${volume} and cannot be stopped from here.`,
+    {
+      hint:
+        services.length > 0
+          ? 'Global services and jobs cannot be scaled to 0. Remove them for the restore, or restore into a new volume.'
+          : 'Stop the container first, or restore into a new volume.',
+    },
+  )
+}
+
+/** Refuses to restart a database that would lose data which the backup does not hold. */
+function refuseDataLoss(
+  { id, name, database }: Service,
+  { uses }: Target,
+  dumped: DatabaseStorage | null,
+): void {
+  if (database === undefined || database === dumped) return
+  if (database.hiddenMount !== null)
+    throw new AppError(
+      'input.invalid',
+      `Restarting ${name} would delete its database. ${database.whyNoMount ?? ''}`,
+      {
+        field: 'into',
+        hint: `Back up ${name}, restore that backup into a new volume without moving services, and mount it at ${database.mountAt}.`,
+      },
+    )
+  const sharesVolume = uses.some(({ serviceId, folder }) => serviceId === id && folder === database.folder)
+  if (dumped !== null && sharesVolume && database.marker !== dumped.marker)
+    throw new AppError(
+      'input.invalid',
+      `${name} keeps another database in the same volume, and would start empty.`,
+      {
+        field: 'into',
+        hint: 'Restore into a new volume without moving services, then mount it in the restored service only.',
+      },
+    )
+}
+
+/** Databases that the restore restarts, and whose data is in no named volume or bind mount. */
+export function findLostDatabases({ users }: Pick<RestorePlan, 'users'>): DataRisk[] {
+  return users.flatMap(({ name, database, running }) =>
+    database?.mount === null && running > 0
+      ? {
+          service: name,
+          volumes: [],
+          text: `${name} would restart with an empty database.`,
+          detail: `No named volume holds its data folder ${database.folder}, so the data is lost with the task. Back up the database first, or restore into a new volume without moving services.`,
+        }
+      : [],
+  )
+}
+
+const container = z.object({
+  Env: z.array(z.string()).nullish(),
+  Command: z.array(z.string()).nullish(),
+  Args: z.array(z.string()).nullish(),
+  User: z.string().nullish(),
+})
+
+/** Uses the service's current settings, or the backup's image if the service is gone. */
+export async function serverOf(
+  copy: KeptCopy,
+  kind: DatabaseKind,
+  service: Service | undefined,
+  { engine, signal }: Pick<Asked, 'engine' | 'signal'>,
+): Promise<Omit<NewServer, 'volume'>> {
+  if (service === undefined || service.database?.kind !== kind) {
+    if (copy.image !== null) return { kind, image: copy.image, env: [], args: [], user: null }
+    throw new AppError('backup.damaged', `The backup of ${copy.name} does not say which image can load it.`)
+  }
+  const { Spec } = await readService(engine, service.id, signal)
+  const about = `service ${service.name}`
+  const { Env, Command, Args, User } = parseRecord(container, Spec.TaskTemplate.ContainerSpec ?? {}, about)
+  return {
+    kind,
+    image: service.image,
+    env: Env ?? [],
+    args: [...(Command ?? []), ...(Args ?? [])],
+    user: User || null,
+  }
+}
+
+/** What changes of a service that moves to the new volume. Pure. */
+export const moveOf = (
+  { node, from, volume }: RestorePlan,
+  { constraints }: Service,
+  state: Pick<ClusterState, 'nodes'>,
+): VolumeMove => ({
+  from: from ?? volume,
+  to: { name: volume, driver: 'local', options: {}, labels: {} },
+  nodeIds: [node.id],
+  constraints: pinnedTo(node, constraints, state),
+})
+
+const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
+
+/** How moving affects the services' other volumes, which stay on their node. The restored mount is omitted, since it changes on purpose. */
+export async function otherVolumeChanges(
+  plan: RestorePlan,
+  state: ClusterState,
+  { engine, signal }: Asked,
+): Promise<SpecChange[]> {
+  if (plan.isInPlace) return []
+  return Promise.all(
+    plan.users.map(async (service) => {
+      const { id, name } = service
+      const { Spec } = await readService(engine, id, signal)
+      const { ContainerSpec } = Spec.TaskTemplate
+      const Mounts = parseRecord(mountSources, ContainerSpec ?? {}, name).Mounts.filter(
+        ({ Source }) => Source !== plan.from,
+      )
+      const before: RawSpec = {
+        ...Spec,
+        TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Mounts } },
+      }
+      return { id, name, before, after: movedSpec(before, moveOf(plan, service, state)), restarts: true }
+    }),
+  )
+}
+
+/** Keeps the constraints that the node meets. If other nodes meet them too, adds one that names the node. Pure. */
+export function pinnedTo(
+  { id, hostname }: SwarmNode,
+  constraints: readonly string[],
+  { nodes }: Pick<ClusterState, 'nodes'>,
+): string[] {
+  const all = [...nodes.values()]
+  const node = all.filter((each) => each.id === id)
+  const kept = constraints.filter((each) => node.every((one) => meetsConstraints(one, [each])))
+  if (all.every((each) => each.id === id || !meetsConstraints(each, kept))) return kept
+  const isOnly = all.filter((each) => each.hostname === hostname).length === 1
+  return [...kept, isOnly ? `node.hostname==${hostname}` : `node.id==${id}`]
+}

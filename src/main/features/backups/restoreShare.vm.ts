@@ -1,0 +1,83 @@
+// A share that two services mount under different volume names is restored in place on a real NFS server.
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { told } from '../../../testing/lab/labApp.ts'
+import {
+  dockerIn,
+  hasVm,
+  image,
+  inVm,
+  nfsServer,
+  patience,
+  tryInVm,
+  vmApp,
+} from '../../../testing/lab/vmLab.ts'
+
+const FOLDER = '/srv/nfs/restore'
+const services = { 'restore-a': 2, 'restore-b': 3 }
+const onServer = (script: string): string => inVm('sh', '-ec', `cd ${FOLDER}; ${script}`)
+const containers = (): string[] =>
+  Object.entries(services).map(([name, node]) => dockerIn(node, 'ps', '-q', '--filter', `name=${name}.`))
+
+it.skipIf(!hasVm)(
+  'restores a share in place with its services stopped on every node',
+  async () => {
+    const backups = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-'))
+    const lab = await vmApp()
+    onTestFinished(async () => {
+      await lab.close()
+      rmSync(backups, { recursive: true })
+      for (const [name, node] of Object.entries(services)) {
+        tryInVm('lab.sh', 'exec', 'node1', 'docker', 'service', 'rm', name)
+        await eventually(() => void dockerIn(node, 'volume', 'rm', '--force', name), patience)
+      }
+      inVm('rm', '-rf', FOLDER)
+    }, patience)
+    inVm('mkdir', '-p', `${FOLDER}/photos`)
+    onServer('echo backup >photos/note; chown -R 33:33 photos')
+    for (const [name, node] of Object.entries(services)) {
+      const options = `volume-opt=type=nfs,volume-opt=device=:/restore,"volume-opt=o=addr=${nfsServer},nfsvers=4"`
+      const mount = `source=${name},target=/data,volume-nocopy,${options}`
+      const flags = [
+        '--name',
+        name,
+        '--stop-grace-period',
+        '1s',
+        '--constraint',
+        `node.hostname==node${node}`,
+      ]
+      dockerIn(1, 'service', 'create', '-d', ...flags, '--mount', mount, image)
+    }
+    await eventually(() => expect(containers()).not.toContain(''), patience)
+    const place = { kind: 'folder', path: backups } as const
+    await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
+    const source = { kind: 'volume', volume: 'restore-a', node: 'node2' } as const
+    const backup = await lab.ended(
+      { kind: 'backup.create', sources: [source], destination: 'disk' },
+      patience,
+    )
+    expect(backup.state, told(backup)).toBe('converged')
+    onServer('echo later >photos/note; echo later >extra; chown 1026:100 .; chmod 2775 .')
+    const earlier = containers()
+
+    const copy =
+      readdirSync(backups, { recursive: true, encoding: 'utf8' }).find((path) => path.endsWith('.json')) ?? ''
+    const restore = { kind: 'backup.restore', destination: 'disk', copy, name: 'restore-a' } as const
+    const restored = await lab.ended({ ...restore, into: { kind: 'inPlace' } }, patience)
+    expect(restored.state, told(restored)).toBe('converged')
+
+    const current = containers()
+    expect(current.filter((id) => earlier.includes(id))).toEqual([])
+    expect(dockerIn(3, 'exec', current[1] ?? '', 'cat', '/data/photos/note')).toBe('backup')
+    expect(onServer('stat -c %u:%g:%a .; stat -c %u photos/note')).toBe('1026:100:2775\n33')
+    expect(onServer('ls -A').split('\n').sort()).toEqual([
+      expect.stringMatching(/^\.swarmdeck-before-/),
+      'photos',
+    ])
+    expect(onServer('cat .swarmdeck-before-*/photos/note .swarmdeck-before-*/extra')).toBe('later\nlater')
+  },
+  3 * patience,
+)

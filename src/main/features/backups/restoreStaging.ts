@@ -1,0 +1,124 @@
+// The temporary volume that a restore loads into. Its labels describe the restore, so that the next start can clean up after a crash.
+import { randomBytes } from 'node:crypto'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { labelMap, list, parseRecord } from '../../core/docker/fields.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { createVolume, holdersOf, removeVolume, volumeOn } from '../storage/volumeVerbs.ts'
+import { isAbandoned, scratchLabel, scratchLabels } from './scratch.ts'
+import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
+import { BEFORE_IS_UNUSED, describeFileFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
+
+/** Holds a `Staging` as JSON. */
+export const stagingLabel = 'swarmdeck.restore-staging'
+
+const stagingRecord = z.object({
+  staging: z.string(),
+  target: z.string(),
+  /** A volume, or a folder in the share. Null if the target is new. */
+  before: z.string().nullable(),
+  isShare: z.boolean(),
+  /** Runs the scripts. */
+  image: z.string(),
+  createdAt: z.iso.datetime(),
+})
+export type Staging = z.infer<typeof stagingRecord>
+
+/** Staging volumes of the restores that this process is running. */
+const active = new Set<string>()
+
+export const newStaging = (restore: Omit<Staging, 'staging' | 'createdAt'>): Staging => ({
+  ...restore,
+  staging: `${restore.target}-restoring-${randomBytes(4).toString('hex')}`,
+  createdAt: new Date().toISOString(),
+})
+
+export async function createStaging(host: Host, staging: Staging, signal: AbortSignal): Promise<void> {
+  active.add(staging.staging)
+  const labels = { ...scratchLabels(), [stagingLabel]: JSON.stringify(staging) }
+  const volume = { name: staging.staging, driver: 'local', options: {}, labels }
+  await createVolume(await host.engine(signal), volume, signal)
+}
+
+/** From now on, the next restore on the node removes the volume if it is still there. */
+export const releaseStaging = ({ staging }: Staging): void => void active.delete(staging)
+
+/**
+ * Removes only the loaded backup, and a volume for the earlier data that has stayed empty.
+ * @param needsRepair whether a swap may have started and not finished
+ * @returns `isUntouched` if the repair found that the target still has its earlier data
+ */
+export async function removeStaging(
+  host: Host,
+  staging: Staging,
+  { logins, needsRepair }: { readonly logins: RegistryLogins; readonly needsRepair: boolean },
+  signal: AbortSignal,
+): Promise<{ readonly isUntouched: boolean }> {
+  let isUntouched = false
+  const { target, before, image, isShare } = staging
+  const engine = await host.engine(signal)
+  if ((await volumeOn(engine, staging.staging, signal)) === null) return { isUntouched }
+  const job = { host, image, logins, volume: target }
+  const failure = (result: ScriptResult): AppError =>
+    result.status === SHARE_IS_MIXED
+      ? mixedShare(staging)
+      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
+  // Mounting a volume that is gone would create an empty one.
+  if (isShare && (await volumeOn(engine, target, signal)) !== null) {
+    const result = await runShareScript(job, 'clean', staging, signal)
+    if (result.status !== 0) throw failure(result)
+  } else if (!isShare && needsRepair) {
+    const result = await runVolumeScript(job, 'repair', staging, signal)
+    isUntouched = result.status === BEFORE_IS_UNUSED
+    if (isUntouched && before !== null) await removeVolume(engine, before, false, signal)
+    else if (result.status !== 0) throw failure(result)
+  }
+  await removeVolume(engine, staging.staging, false, signal)
+  return { isUntouched }
+}
+
+const mixedShare = ({ staging, target, before }: Staging): AppError =>
+  new AppError(
+    'host.commandFailed',
+    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: the rest of the earlier content is in the share's folder ${before ?? ''}, and the rest of the backup is in ${shareStagingFolder(staging)}.`,
+    { hint: 'Restore in place again, or stop the services and move the files by hand.' },
+  )
+
+const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
+
+/** Tries every staging volume that no running restore uses, then throws the first error. */
+export async function removeAbandonedStaging(
+  host: Host,
+  logins: RegistryLogins,
+  signal: AbortSignal,
+): Promise<void> {
+  const engine = await host.engine(signal)
+  const about = 'the staging volumes of restores'
+  const query = { filters: { label: [stagingLabel] } }
+  const raw = await askJson(engine, { path: '/volumes', query, about }, signal)
+  const errors: unknown[] = []
+  for (const { Name, Labels } of parseRecord(volumeList, raw, about).Volumes) {
+    const staging = parseStaging(Labels[stagingLabel] ?? '')
+    // Labels can be copied to another volume, for example by a backup and a restore of it.
+    if (staging?.staging !== Name || active.has(Name)) continue
+    const isOwn = Labels[scratchLabel] === scratchLabels()[scratchLabel]
+    if (!isOwn && !isAbandoned(Labels, staging.createdAt)) continue
+    try {
+      if ((await holdersOf(engine, Name, signal)).length > 0) continue
+      await removeStaging(host, staging, { logins, needsRepair: true }, signal)
+    } catch (error) {
+      errors.push(error)
+    }
+  }
+  if (errors.length > 0) throw errors[0]
+}
+
+function parseStaging(label: string): Staging | undefined {
+  try {
+    return stagingRecord.parse(JSON.parse(label))
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,93 @@
+// Which volume, on which node, holds the current data that a backup belongs to. Pure.
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { BackupManifest } from '../../../shared/model/backup.ts'
+import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { ServiceMounts } from '../storage/serviceMounts.ts'
+import { placeOf } from '../storage/sharePlace.ts'
+import type { HeldVolume, VolumeScene } from '../storage/storageScene.ts'
+
+const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
+
+/**
+ * The volume that has taken the place of a backed-up volume, which is usually that volume itself.
+ * @param serviceExists whether the manifest's service is still in the swarm
+ */
+export function findCurrentVolume(
+  { name, volume, service, mounts: recorded }: Pick<BackupManifest, 'name' | 'volume' | 'service' | 'mounts'>,
+  mounts: ServiceMounts,
+  serviceExists: boolean,
+): string | AppError {
+  const original = volume?.name ?? name
+  if (mounts.has(original)) return original
+  const all = [...mounts].flatMap(([source, users]) => users.map((user) => ({ source, ...user })))
+  const matches = all.filter((mount) =>
+    recorded === undefined
+      ? mount.name === service
+      : recorded.some((each) => each.service === mount.name && each.target === mount.target),
+  )
+  const [only, ...others] = new Set(matches.map(({ source }) => source))
+  // An older manifest has no mount target. The service's only volume could be an unrelated one, so its name must be derived from the original's.
+  const stem = original.replace(/-\d+$/, '')
+  const isSuccessor = recorded !== undefined || only?.startsWith(`${stem}-`) === true
+  if (only !== undefined && others.length === 0 && isSuccessor) return only
+  if (!serviceExists && only === undefined) return original
+  return new AppError(
+    'input.invalid',
+    `No service mounts ${original} anymore, and it is not clear which volume${service === null ? '' : ` of ${service}`} has replaced it.`,
+    { field: 'into', hint: `${MOUNT_BY_HAND} in the service.` },
+  )
+}
+
+/** The named volume that holds a database's data folder. */
+export function findDatabaseVolume(service: string, storage: DatabaseStorage): string | AppError {
+  const { mount, mountAt, whyNoMount } = storage
+  if (mount?.type === 'volume') return mount.source
+  const reason = whyNoMount ?? `Its data is in a ${mount?.type ?? ''} mount at ${mountAt}, not in a volume.`
+  return new AppError('input.invalid', `The data of ${service} cannot be replaced. ${reason}`, {
+    field: 'into',
+    hint: `${MOUNT_BY_HAND} at ${mountAt}.`,
+  })
+}
+
+interface Usage {
+  readonly volume: string
+  /** The hostname of the node that the backup was read from. */
+  readonly origin: string
+  readonly users: ReadonlyArray<Pick<Service, 'constraints'>>
+  /** The nodes on which the users have running tasks. */
+  readonly taskNodeIds: ReadonlySet<string>
+}
+
+/** Nodes can have outdated volumes of the same name, which a restore in place must not choose. */
+export function findVolumeInUse(
+  { held, unreached }: Pick<VolumeScene, 'held' | 'unreached'>,
+  { volume, origin, users, taskNodeIds }: Usage,
+): HeldVolume {
+  const refuse = (message: string): AppError =>
+    new AppError('input.invalid', message, {
+      field: 'into',
+      hint: 'Restore into a new volume on the node of your choice.',
+    })
+  const running = held.filter(
+    ({ node, holders }) => taskNodeIds.has(node.id) || holders.some((holder) => holder.running),
+  )
+  const hidden = unreached.filter(({ node }) => taskNodeIds.has(node.id)).map(({ node }) => node.hostname)
+  const eligible = held.filter(
+    ({ node }) => users.length === 0 || users.some(({ constraints }) => meetsConstraints(node, constraints)),
+  )
+  const candidates = running.length > 0 || hidden.length > 0 ? running : eligible
+  const [first] = candidates
+  const place = first === undefined ? null : placeOf(first)
+  if (first !== undefined && place !== null && candidates.every((each) => placeOf(each) === place))
+    return first
+  const atOrigin = candidates.find(({ node }) => node.hostname === origin)
+  if (atOrigin !== undefined) return atOrigin
+  if (hidden.length > 0) throw refuse(`${volume} is in use on ${listed(hidden)}, which cannot be reached.`)
+  if (first === undefined)
+    throw refuse(`No reachable node on which its services can run has the volume ${volume}.`)
+  if (candidates.length === 1) return first
+  throw refuse(`${listed(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`)
+}

@@ -1,0 +1,141 @@
+import { describe, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import type { Copies, KeptCopy } from './copies.ts'
+import { copyAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
+import { finishBackup, isTestDue } from './finishBackup.ts'
+import { carriedForward, DAY_MS, expiredBackups, protectedBackups, sizeDrops } from './retention.ts'
+
+const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
+const days = (copies: Iterable<KeptCopy>): number[] =>
+  [...copies].map(({ createdAt }) => (Date.parse(createdAt) - Date.UTC(2026, 0, 0)) / DAY_MS)
+const result = (day: number, passed: boolean) => ({ tested: { at: timeOf(day), passed, detail: '' } })
+const SMALL = { bytes: 1536 }
+
+/** Makes one backup a day and applies retention after each, as a rule does. */
+class History {
+  series: KeptCopy[] = []
+  day = 0
+
+  run(
+    times: number,
+    ruleId: string | undefined,
+    copies: number,
+    change: Partial<KeptCopy> = {},
+    keepDays = 0,
+  ): this {
+    for (let count = 0; count < times; count += 1) {
+      this.day += 1
+      const added = copyAt(timeOf(this.day), { ruleId, ...carriedForward(this.series), ...change })
+      const all = [added, ...this.series]
+      const expired = expiredBackups(all, ruleId, { copies, days: keepDays }, new Date(added.createdAt))
+      this.series = all.filter((copy) => !expired.includes(copy))
+    }
+    return this
+  }
+
+  accept(): this {
+    this.series = this.series.map((copy, index) =>
+      index === 0 ? { ...copy, sizeAcceptedAt: copy.createdAt } : copy,
+    )
+    return this
+  }
+}
+
+describe('retention', () => {
+  test('keeps backups by number and by age', () => {
+    expect(days(new History().run(5, 'a', 2).series)).toEqual([5, 4])
+    expect(days(new History().run(5, 'a', 1, {}, 3).series)).toEqual([5, 4, 3])
+  })
+
+  test('deletes no backup of another rule, and no legacy backup', () => {
+    const history = new History().run(2, undefined, 1, LEGACY).run(3, 'nightly', 30).run(3, 'hourly', 1)
+    expect(days(history.series)).toEqual([8, 5, 4, 3, 2, 1])
+    expect(days(history.run(2, undefined, 1).series)).toEqual([10, 8, 5, 4, 3, 2, 1])
+    expect(days(history.run(1, 'nightly', 1).series)).toEqual([11, 10, 8, 2, 1])
+  })
+
+  test.each([{ fileProblem: 'missing' }, { fileProblem: 'wrongSize' }, result(9, false)] as const)(
+    'does not count an unusable backup as kept: %o',
+    (unusable) => {
+      const history = new History().run(2, 'a', 2).run(3, 'a', 2, unusable)
+      expect(days(history.series)).toEqual([5, 4, 3, 2, 1])
+      expect(days(history.run(2, 'a', 2).series)).toEqual([7, 6])
+    },
+  )
+
+  test('keeps the last backup that passed a test while the latest test failed', () => {
+    const history = new History()
+      .run(1, 'a', 2, result(1, true))
+      .run(1, 'a', 2, result(2, false))
+      .run(4, 'a', 2)
+    expect(days(history.series)).toEqual([6, 5, 1])
+  })
+})
+
+describe('a much smaller backup', () => {
+  test('protects the last full backup, however many small or regrown backups follow', () => {
+    const history = new History().run(3, 'a', 2).run(20, 'a', 2, SMALL)
+    expect(days(history.series)).toEqual([23, 22, 4, 3])
+    expect(days(protectedBackups(history.run(5, 'a', 2).series))).toEqual([3])
+  })
+
+  test('protects the full backup from another rule, too', () => {
+    const history = new History().run(1, 'a', 1).run(1, 'b', 1, SMALL).run(3, 'a', 1, SMALL)
+    expect(days(history.series)).toEqual([5, 2, 1])
+  })
+
+  test('stays accepted after the accepted backup is deleted, and a later drop counts again', () => {
+    const history = new History().run(1, 'monthly', 9).run(1, 'a', 1).run(1, 'a', 1, { bytes: 100_000 })
+    history.accept().run(3, 'a', 1, { bytes: 100_000 })
+    expect([days(history.series), sizeDrops(history.series)]).toEqual([[6, 1], []])
+    expect(days(protectedBackups(history.run(1, 'a', 1, SMALL).series))).toEqual([6])
+  })
+
+  test('keeps a full backup that failed its test, and the usable one before it', () => {
+    const history = new History().run(1, 'a', 1).run(1, 'a', 1, result(2, false)).run(3, 'a', 1, SMALL)
+    expect(days(protectedBackups(history.series))).toEqual([2, 1])
+  })
+
+  test('is any empty backup, but not a small change of small data', () => {
+    const small = () => new History().run(1, 'a', 1, { bytes: 4000 })
+    expect(sizeDrops(small().run(1, 'a', 1, SMALL).series)).toEqual([])
+    expect(days(protectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([1])
+    const alwaysEmpty = new History().run(3, 'a', 1, { empty: true })
+    expect(sizeDrops(alwaysEmpty.series)).toMatchObject([{ full: null }])
+    expect(sizeDrops(alwaysEmpty.accept().run(2, 'a', 1, { empty: true }).series)).toEqual([])
+  })
+})
+
+test('a rule tests a database weekly, even if the tested backup is deleted, and again after a failure', () => {
+  const isDue = ({ series }: History, change: Partial<KeptCopy> = {}, everyDays?: number): boolean =>
+    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, everyDays))
+  const untested = new History().run(1, 'a', 1)
+  expect(isDue(untested)).toBe(true)
+  expect([
+    isDue(untested, {}, 0),
+    isDue(untested, { ruleId: undefined }),
+    isDue(untested, { kind: 'volume' }),
+  ]).toEqual([false, false, false])
+  const history = new History().run(1, 'a', 1, result(1, true))
+  expect(isDue(history.run(6, 'a', 1))).toBe(false)
+  expect(isDue(history.run(1, 'a', 1))).toBe(true)
+  expect(isDue(history.run(1, 'a', 1, result(9, false)).run(1, 'a', 1))).toBe(true)
+})
+
+test('a restore test that does not pass fails the backup and deletes nothing', async () => {
+  const copy = copyAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
+  const prune = vi.fn<Copies['prune']>(async () => [])
+  const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
+  const steps = {
+    engine: () => Promise.reject(new AppError('link.lost', 'The link broke.')),
+    state: () => emptyClusterState({ state: 'idle' }),
+  }
+  const finish = (testEveryDays: number) =>
+    finishBackup(copy, { testEveryDays }, { tools, steps }, new AbortController().signal).next()
+  await expect(finish(7)).rejects.toMatchObject({ code: 'link.lost' })
+  expect(prune).not.toHaveBeenCalled()
+  await finish(0)
+  expect(prune).toHaveBeenCalledOnce()
+})

@@ -1,0 +1,32 @@
+// What is free on the disks of nodes, as far as they are measured, and whether a backup fits there.
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+
+/** Bytes by the id of each node. */
+export const freeDisk = ({ figures }: Pick<ActionTools, 'figures'>): ReadonlyMap<string, number> =>
+  new Map(
+    figures().flatMap(({ nodeId, diskTotal, diskUsed }) =>
+      diskTotal === null || diskUsed === null ? [] : [[nodeId, Math.max(0, diskTotal - diskUsed)] as const],
+    ),
+  )
+
+export function roomOn(
+  { id, hostname }: SwarmNode,
+  bytes: number,
+  tools: Pick<ActionTools, 'figures'>,
+): Consequence[] {
+  const free = freeDisk(tools).get(id)
+  if (free === undefined) return []
+  return free > bytes
+    ? [consequence('ok', `${hostname} has ${preciseBytes(free)} free.`)]
+    : [
+        consequence(
+          'bad',
+          `${hostname} has only ${preciseBytes(free)} free.`,
+          `The backup needs ${preciseBytes(bytes)}.`,
+        ),
+      ]
+}

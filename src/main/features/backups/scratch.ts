@@ -1,0 +1,66 @@
+// Temporary containers of backups and restores. A label names the process that created them, so they can be removed after a crash.
+import { randomBytes } from 'node:crypto'
+import { hostname } from 'node:os'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { labelMap, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
+import { dropContainer } from '../images/makeContainer.ts'
+import { isGone, thisProgram } from '../../core/store/program.ts'
+
+export const scratchLabel = 'swarmdeck.backup-scratch'
+/** Ids of containers that are paused for as long as this one is there. */
+const pausedLabel = 'swarmdeck.backup-paused'
+/** On containers that must run to their end, even if the process that started them is gone. */
+export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
+const own = thisProgram()
+
+export const scratchLabels = (paused: readonly string[] = []): Record<string, string> => ({
+  [scratchLabel]: `${hostname()} ${own}`,
+  ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
+})
+
+const namePrefix = 'swarmdeck-backup-'
+/** For those that mount a volume, so that they do not count as its users. */
+export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
+export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
+
+const record = z.object({ Id: z.string(), Created: whole, State: text, Labels: labelMap })
+
+/** Whether the process that created a container or volume with these labels is gone. */
+export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
+  const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
+  // For a process on another machine, only the age can be checked.
+  const lives = host === hostname() ? undefined : () => true
+  return isGone({ program: program.join(' '), at: createdAt }, own, lives)
+}
+
+/** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
+export async function tidyScratch(engine: Engine, signal: AbortSignal): Promise<void> {
+  const about = 'containers that backups have left'
+  const query = { all: true, filters: { label: [scratchLabel] } }
+  const found = listOf(await askJson(engine, { path: '/containers/json', query, about }, signal), about)
+  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(record, each, about))) {
+    if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
+    if (State === 'running' && uninterruptibleLabel in Labels) continue
+    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await resume(engine, id, signal)
+    await dropContainer(engine, Id, signal)
+  }
+}
+
+const turn = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signal: AbortSignal) => {
+  const request = { method: 'POST', path: `/containers/${id}/${verb}`, about: 'a container' } as const
+  try {
+    await engineRequest(engine, request, signal)
+  } catch (error) {
+    // Done already, by an attempt whose answer was lost; or the container has ended.
+    const isDone =
+      error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
+    if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error
+  }
+}
+/** POST /containers/{id}/pause: its processes stand still, and its health is not checked. */
+export const hold = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'pause', signal)
+export const resume = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'unpause', signal)

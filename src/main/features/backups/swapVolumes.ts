@@ -1,0 +1,159 @@
+// Puts a loaded backup into a local volume by renaming the engine's folders, which takes no time and no disk space.
+// The earlier data goes straight to its own volume. The staging volume never holds it, and is therefore always safe to remove.
+import { dirname } from 'node:path/posix'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { imageMeans } from '../apps/imageMeans.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { parseRecord, text } from '../../core/docker/fields.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { runContainer } from '../images/runContainer.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
+
+/** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
+export const BEFORE_IS_UNUSED = 80
+
+const START = 'cd "$1" || exit 1; staged=$2/_data target=$3/_data before=${4:+$4/_data}'
+
+/** Arguments: the volumes' folder, then the staging volume, the target and the volume for the earlier data (empty for a new target). */
+export const volumeScripts = {
+  probe: [START, '[ -d "$staged" ] && [ -w "$staged/.." ]'].join('\n'),
+  swap: [
+    START,
+    '[ -d "$staged" ] && [ -d "$target" ] || exit 1',
+    // rmdir refuses a folder that has any content.
+    'if [ -n "$before" ]; then rmdir "$before" && mv "$target" "$before"; else rmdir "$target"; fi || exit 1',
+    'mv "$staged" "$target" && exit 0',
+    '[ -e "$target" ] || [ -z "$before" ] || mv "$before" "$target"',
+    'exit 1',
+  ].join('\n'),
+  /** A volume without its folder starts no task, so a swap that was interrupted between its renames can still be completed. */
+  repair: [
+    START,
+    'if [ -d "$3" ] && [ ! -e "$target" ]; then mv "$staged" "$target" || exit 1; fi',
+    '[ -n "$before" ] && [ -d "$4" ] && [ -d "$staged" ] || exit 0',
+    `[ -e "$before" ] && ! rmdir "$before" || exit ${BEFORE_IS_UNUSED}`,
+  ].join('\n'),
+} as const
+
+export interface ScriptJob {
+  readonly host: Host
+  /** Must have a shell. */
+  readonly image: string
+  readonly logins: RegistryLogins
+  /** The volume that errors name. */
+  readonly volume: string
+}
+
+export interface ScriptResult {
+  readonly status: number
+  /** The last lines, if the status is not 0. */
+  readonly output: string
+}
+
+const SYSTEM_REASONS = new RegExp(
+  [
+    'no space left on device',
+    '(?:dis[ck] )?quota exceeded',
+    'permission denied',
+    'operation not (?:permitted|supported)',
+    'read-only file system',
+    '(?:input/output|i/o) error',
+    'stale (?:nfs )?file handle',
+    '(?:device or )?resource busy',
+    'no such (?:file or directory|container|device)',
+    'file (?:exists|too large|name too long)',
+    '(?:is|not) a directory',
+    'directory not empty',
+    'invalid (?:argument|tar header)',
+    'unexpected eof',
+    'connection (?:refused|timed out)',
+    'no route to host',
+    'host is down',
+  ].join('|'),
+  'gi',
+)
+
+/** Keeps only the system's reasons, such as `Permission denied`, because the output also names the user's files. */
+export function describeFileFailure({ status, output }: ScriptResult): string {
+  return [...new Set(output.match(SYSTEM_REASONS))].join('; ') || `status ${status}`
+}
+
+/** Runs a script as root in a container without network. Errors: `image.unresolved`, those of the engine. */
+export async function runScript(
+  { host, image, logins, volume }: ScriptJob,
+  command: readonly [script: string, ...args: string[]],
+  mounts: readonly object[],
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const [script, ...args] = command
+  const body = {
+    Image: image,
+    User: '0',
+    Entrypoint: ['sh', '-c', script, 'restore', ...args],
+    Cmd: [],
+    Tty: true,
+    Labels: { ...scratchLabels(), [uninterruptibleLabel]: '' },
+    Healthcheck: { Test: ['NONE'] },
+    HostConfig: {
+      NetworkMode: 'none',
+      LogConfig: { Type: 'json-file' },
+      // The script needs the engine's own view of the files, also if containers have remapped users or SELinux labels.
+      UsernsMode: 'host',
+      SecurityOpt: ['label=disable'],
+      Mounts: mounts,
+    },
+  }
+  const running = runContainer(host, body, { about: `volume ${volume}`, what: '', logins }, signal)
+  for (;;) {
+    const next = await running.next()
+    if (next.done === true) return { status: next.value.status, output: next.value.said }
+  }
+}
+
+export interface SwapNames {
+  readonly staging: string
+  readonly target: string
+  /** Receives the target's current data. Null if the target is new. */
+  readonly before: string | null
+}
+
+const inspected = z.object({ Mountpoint: text })
+
+/** No running container may use the volumes. */
+export async function runVolumeScript(
+  job: ScriptJob,
+  script: keyof typeof volumeScripts,
+  { staging, target, before }: SwapNames,
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  const about = `volume ${staging}`
+  const path = `/volumes/${encodeURIComponent(staging)}`
+  const raw = await askJson(await job.host.engine(signal), { path, about }, signal)
+  const { Mountpoint } = parseRecord(inspected, raw, about)
+  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappable(target)
+  const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }
+  return runScript(job, [volumeScripts[script], mount.Target, staging, target, before ?? ''], [mount], signal)
+}
+
+export const notSwappable = (volume: string): AppError =>
+  new AppError(
+    'input.invalid',
+    `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
+    { field: 'into', hint: 'Restore into a new volume.' },
+  )
+
+/** The first of the images that the node has and that contains a shell. */
+export async function findImageWithShell(
+  engine: Engine,
+  images: readonly string[],
+  signal: AbortSignal,
+): Promise<string | null> {
+  for (const image of new Set(images)) {
+    const means = await imageMeans(engine, image, signal).catch(() => null)
+    if (means?.hasShell === true) return image
+  }
+  return null
+}

@@ -1,0 +1,229 @@
+// A restore succeeds only if the volume holds the backup's data and the running services read their data from that volume.
+import { z } from 'zod'
+import { mountHolding } from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { passes } from '../../core/actions/follow.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import { insist, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { list, parseRecord, text } from '../../core/docker/fields.ts'
+import { dropContainer } from '../images/makeContainer.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { reachOf } from '../nodes/reach.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { placedTo } from '../storage/sharePlace.ts'
+import { volumeOn } from '../storage/volumeVerbs.ts'
+import { statPath } from '../tasks/files/archive.ts'
+import { checkDataFiles } from './databaseContainer.ts'
+import type { ExpectedFile } from './loadCopy.ts'
+import type { RestorePlan, VolumeUse } from './restorePlan.ts'
+import { makeHolder } from './volumeFiles.ts'
+
+const START_TIMEOUT_MS = 90_000
+const POLL_INTERVAL_MS = 500
+const REMOVE_TIMEOUT_MS = 20_000
+
+interface VolumeContent {
+  readonly volume: string
+  /** The folder in the volume that holds the files. Empty for its root. */
+  readonly folder: string
+  readonly expected: readonly ExpectedFile[]
+  readonly logins: RegistryLogins
+}
+
+const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
+
+/** Nothing may write to the files meanwhile. Errors: `operation.failed`, those of the engine. */
+export async function verifyVolume(
+  engine: Engine,
+  { volume, folder, expected, logins }: VolumeContent,
+  signal: AbortSignal,
+): Promise<void> {
+  if ((await volumeOn(engine, volume, signal)) === null)
+    throw new AppError('operation.failed', `The volume ${volume} was removed during the restore.`)
+  const id = await makeHolder(engine, { volume, readOnly: true, paused: [], logins }, signal)
+  const container = { name: volume, node: '', id, isRunning: false, engine }
+  try {
+    for (const { path, bytes } of expected) {
+      const fullPath = ['/volume', folder, path].filter(Boolean).join('/')
+      const found = await statPath(container, fullPath, signal).catch((error: unknown) => {
+        if (isNotFound(error)) return null
+        throw error
+      })
+      if (found !== null && (bytes === null || found.bytes === bytes)) continue
+      // The names of a volume's files are user data, so only a server's own file is named.
+      throw bytes === null
+        ? new AppError(
+            'operation.failed',
+            `The database did not write its data to ${volume}: ${path} is missing.`,
+            {
+              hint: 'Check that the volume is mounted at the folder in which this image keeps its data.',
+            },
+          )
+        : new AppError('operation.failed', `A file of the backup is missing or incomplete in ${volume}.`, {
+            hint: 'Check the free space, and that nothing else writes there. Then restore again.',
+          })
+    }
+  } finally {
+    await dropContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+      // The next backup or restore removes it.
+    })
+  }
+}
+
+/** Before the restore: a running Redis must read the files that a load writes, whatever its configuration file says. */
+export async function verifyRunningServer(
+  { copy, users }: RestorePlan,
+  { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
+): Promise<void> {
+  const service = users.find(({ name }) => name === copy.service)
+  if (copy.kind !== 'redis' || service === undefined) return
+  const { nodeId = null, containerId = null } =
+    [...state.tasks.values()].find(
+      ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
+    ) ?? {}
+  if (nodeId === null || containerId === null || (await reachOf(tools, nodeId, signal)).kind !== 'reached')
+    return
+  const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
+  await checkDataFiles(engine, { container: containerId, kind: copy.kind, name: service.name }, signal).catch(
+    (error: unknown) => {
+      // A server that does not respond may be the reason for the restore. It is checked again at the end.
+      if (
+        error instanceof AppError &&
+        error.code === 'engine.conflict' &&
+        !/is not running/.test(error.message)
+      )
+        throw error
+    },
+  )
+}
+
+/** The last step of a restore that stops or moves services. */
+export function verifyingServices(plan: RestorePlan, tools: ActionTools): Step {
+  return {
+    title: 'Check that the services use the restored data',
+    async *take(steps: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      const details: string[] = []
+      for (const service of plan.users) {
+        if (runsToCompletion(service)) {
+          details.push(`${service.name} runs as a job, so it was not checked`)
+          continue
+        }
+        if (!shouldRun(service) || !steps.state().services.has(service.id)) {
+          details.push(`${service.name} is not running, so it was not checked`)
+          continue
+        }
+        yield { detail: `Checking ${service.name}` }
+        const detail = yield* verifyService(service, plan, { tools, steps }, signal)
+        if (detail === null) return { state: 'stopped' }
+        details.push(detail)
+      }
+      return { state: 'done', detail: details.join('; ') }
+    },
+  }
+}
+
+const shouldRun = ({ mode }: Service): boolean =>
+  mode.kind === 'global' || (mode.kind === 'replicated' && mode.replicas > 0)
+
+/** @returns null if the user stopped it */
+async function* verifyService(
+  service: Service,
+  plan: RestorePlan,
+  { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, string | null> {
+  const { node, share } = plan
+  const hostnameOf = (id: string): string => steps.state().nodes.get(id)?.hostname ?? id
+  const deadline = Date.now() + START_TIMEOUT_MS + service.healthCheckMs
+  // Read from the manager, because the cluster state can still list the tasks from before the restore.
+  const filters = { service: [service.id], 'desired-state': ['running'] }
+  const names = { service: () => undefined, nodeName: () => undefined }
+  let reason = 'it has no running task'
+  for (;;) {
+    const tasks = (yield* insist(steps, signal, (engine, limit) => readTasks(engine, filters, names, limit)))
+      ?.value
+    if (tasks === undefined) return null
+    const running = tasks.filter(({ state }) => state === 'running')
+    const isSettled = running.length > 0 && running.length === tasks.length
+    // Containers of a service on the same node have the same mounts.
+    const containers = new Map(running.map((task) => [task.nodeId ?? '', task.containerId ?? '']))
+    if (share === null && isSettled && !containers.has(node.id))
+      throw notUsed(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
+    const verified: string[] = []
+    for (const [nodeId, container] of containers) {
+      if (share === null ? nodeId !== node.id : !isSettled && Date.now() < deadline) continue
+      try {
+        const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
+        await verifyContainer(engine, { service, container, hostname: hostnameOf(nodeId) }, plan, signal)
+        verified.push(hostnameOf(nodeId))
+      } catch (error) {
+        if (signal.aborted) return null
+        if (!(error instanceof AppError) || error.code === 'operation.failed') throw error
+        // A server that has just started may not respond yet.
+        if (!passes(error) && !isNotFound(error) && error.code !== 'host.commandFailed') throw error
+        reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
+      }
+    }
+    if (verified.length > 0) return `${service.name} uses it on ${verified.toSorted().join(', ')}`
+    if (Date.now() > deadline) throw notUsed(service, reason, plan)
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+}
+
+const containerRecord = z.object({ Mounts: list(z.object({ Type: text, Name: text, Destination: text })) })
+type ContainerMount = z.infer<typeof containerRecord>['Mounts'][number]
+
+async function verifyContainer(
+  engine: Engine,
+  { service, container, hostname }: { service: Service; container: string; hostname: string },
+  plan: RestorePlan,
+  signal: AbortSignal,
+): Promise<void> {
+  const about = `the container of ${service.name}`
+  const raw = await askJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const { Mounts } = parseRecord(containerRecord, raw, about)
+  for (const use of plan.uses.filter(({ serviceId }) => serviceId === service.id)) {
+    const problem = findMountProblem(Mounts, use)
+    if (problem !== null) throw notUsed(service, problem, plan)
+    if (plan.share === null) continue
+    // A node can have a different volume with the same name.
+    const found = await volumeOn(engine, use.volume, signal)
+    const place = found && placedTo(plan.share.volume, { driver: found.Driver, options: found.Options })
+    if (place !== 'same' && place !== 'within')
+      throw notUsed(service, `${use.volume} on ${hostname} is not on ${plan.share.address}`, plan)
+  }
+  const { kind, service: name } = plan.copy
+  if (kind !== 'volume' && name === service.name)
+    await checkDataFiles(engine, { container, kind, name }, signal)
+}
+
+/** Why a container with these mounts does not read `folder` from `volume`, or null if it does. */
+export function findMountProblem(
+  mounts: readonly ContainerMount[],
+  { volume, folder }: Pick<VolumeUse, 'volume' | 'folder'>,
+): string | null {
+  const trim = (path: string): string => path.replaceAll(/\/+/g, '/').replace(/\/$/, '')
+  const holder = mountHolding(
+    trim(folder),
+    mounts.map((mount) => ({ ...mount, target: trim(mount.Destination) })),
+  )
+  if (holder === undefined) return `it mounts no volume at ${folder}`
+  if (holder.Type === 'volume' && holder.Name === volume) return null
+  const source =
+    holder.Type !== 'volume'
+      ? `a ${holder.Type} mount`
+      : /^[\da-f]{64}$/.test(holder.Name)
+        ? 'an anonymous volume'
+        : `the volume ${holder.Name}`
+  return `it reads ${folder} from ${source} at ${holder.target}`
+}
+
+const notUsed = ({ name }: Service, reason: string, { node, share, volume }: RestorePlan): AppError =>
+  new AppError('operation.failed', `${name} does not use the restored data: ${reason}.`, {
+    hint: `Check the tasks and mounts of ${name}. It must mount ${share === null ? `${volume} and run on ${node.hostname}` : share.address}.`,
+  })

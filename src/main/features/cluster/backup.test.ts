@@ -1,0 +1,66 @@
+// What keeps a manager from being copied while another one is down: by this program, or by anybody else.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
+import { sampleState } from '../../../testing/state/samples.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { backup } from './actions.ts'
+import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+
+const signal = new AbortController().signal
+const machine = 'service systemd\nunit docker.service\nstate 100\n'
+let standIn: SwarmStandIn
+let hosts: Map<string, FakeHost>
+beforeEach(async () => {
+  standIn = await swarmStandIn({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
+  const host = () => fakeHost({ engine: standIn.engine, run: () => ({ stdout: machine }) })
+  hosts = new Map(['node1', 'node2', 'node3'].map((id) => [id, host()]))
+})
+afterEach(() => standIn.close())
+
+const backUp = (connection: string): Promise<Accepted> =>
+  backup.run(
+    { kind: 'swarm.backup', node: 'node1', consent: false },
+    {
+      engine: standIn.engine,
+      tools: toolsWith({
+        connection: { id: connection, name: connection },
+        picture: async () => sampleState({}),
+        nodeHost: async (id) => hosts.get(id) ?? fakeHost({}),
+      }),
+      signal,
+    },
+  )
+function begun({ follow }: Accepted) {
+  if (follow.kind !== 'steps') throw new Error('not in steps')
+  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  return follow.run(around, signal)[Symbol.asyncIterator]()
+}
+
+it('a second backup of the same swarm is refused until the first has ended, through any connection', async () => {
+  const accepted = await backUp('one')
+  const late = await backUp('two')
+  const first = begun(accepted)
+  await first.next()
+  const refusal = { code: 'engine.conflict', message: expect.stringContaining('already, on node1') }
+  await expect(backUp('two')).rejects.toMatchObject(refusal)
+  // One that was accepted in the same moment stops nothing either.
+  await expect(begun(late).next()).rejects.toMatchObject(refusal)
+  await first.return?.()
+  await expect(backUp('two')).resolves.toBeDefined()
+})
+
+it('no engine is stopped where another manager is down that the list still calls reachable', async () => {
+  const stopped = new AppError('docker.notRunning', 'Nobody listens there.')
+  hosts.set('node2', fakeHost({ engine: stopped }))
+  const steps = begun(await backUp('one'))
+  const toTheEnd = async (): Promise<void> => {
+    while ((await steps.next()).done !== true);
+  }
+  await expect(toTheEnd()).rejects.toMatchObject({
+    code: 'swarm.quorumAtRisk',
+    message: expect.stringContaining('1 of 3 managers answer, and 2 are needed'),
+  })
+  expect(hosts.get('node1')?.ran).toHaveLength(1)
+})

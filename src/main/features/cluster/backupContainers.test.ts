@@ -1,0 +1,64 @@
+// What a backup says of the containers that belong to no service: the swarm does not start them again.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { Consequence } from '../../../shared/model/operation.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { sampleState } from '../../../testing/state/samples.ts'
+import type { Recorded } from '../../../testing/docker/engineStandIn.ts'
+import { plainStopping } from './backupContainers.ts'
+import { backupPreview } from './backupPreview.ts'
+import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+
+const signal = new AbortController().signal
+const containers = [
+  { Id: 'c1', Names: ['/proxy'], Labels: {} },
+  { Id: 'c2', Names: ['/web.1.x'], Labels: { 'com.docker.swarm.task.id': 't1' } },
+  { Id: 'c3', Names: ['/try'], Labels: null },
+]
+const answer = ({ path }: Recorded) => {
+  if (path === '/containers/json') return { body: containers }
+  if (path === '/nodes/node2') return { body: managerNode('node2') }
+  if (path === '/tasks' || path === '/services') return { body: [] }
+  const id = /^\/containers\/(\w+)\/json$/.exec(path)?.[1]
+  return id === undefined ? undefined : { body: { HostConfig: { AutoRemove: id === 'c3' } } }
+}
+let standIn: SwarmStandIn
+beforeEach(async () => {
+  standIn = await swarmStandIn({
+    nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)),
+    instead: answer,
+  })
+})
+afterEach(() => standIn.close())
+
+const texts = (all: readonly Consequence[]): string[] => all.map(({ text }) => text)
+
+it('they are named, and those that a stop deletes apart', async () => {
+  const said = await plainStopping(async () => standIn.engine, 'node1', signal)
+  expect(texts(said)).toEqual([
+    '1 container of no service stops on node1: proxy.',
+    'try ends and is deleted.',
+  ])
+})
+
+it('a machine without any has nothing to say', async () => {
+  standIn.scene.instead = ({ path }) =>
+    path === '/containers/json' ? { body: containers.slice(1, 2) } : undefined
+  expect(await plainStopping(async () => standIn.engine, 'node1', signal)).toEqual([])
+})
+
+it('where the node cannot be asked, they are mentioned all the same', async () => {
+  const said = await plainStopping((limit) => fakeHost({}).engine(limit), 'node2', signal)
+  expect(texts(said)).toEqual(['Other containers on node2 stop too.'])
+})
+
+it.each(['node1', 'node2'])('the preview of a backup of %s has them, and is a warning then', async (node) => {
+  const preview = await backupPreview(
+    standIn.engine,
+    async () => sampleState({}),
+    { kind: 'swarm.backup', node, consent: false },
+    signal,
+    { nodeHost: async () => fakeHost({ engine: standIn.engine }) },
+  )
+  expect(texts(preview.consequences)).toContain(`1 container of no service stops on ${node}: proxy.`)
+  expect(preview.destructive).toBe(true)
+})

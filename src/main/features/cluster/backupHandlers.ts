@@ -1,0 +1,55 @@
+// The backups kept here: listed, handed out, deleted. What is done with them is written to the audit log.
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { Backup } from '../../../shared/model/swarm.ts'
+import type { Backups } from './backups/backups.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+import type { BackupKeys, UnlockKeys } from './backups/keptUnlockKeys.ts'
+
+export interface BackupParts {
+  readonly backups: Backups
+  readonly backupKeys: Pick<BackupKeys, 'forget'>
+  readonly clusters: Pick<Clusters, 'connection'>
+  readonly unlockKeys: Pick<UnlockKeys, 'lastSwarm'>
+  readonly audit: Pick<AuditLog, 'add'>
+}
+
+/** 256 KiB once it is base64; without padding in the middle, being a multiple of three. */
+const pieceBytes = 192 * 1024
+
+export function backupHandlers(
+  parts: BackupParts,
+): Pick<Handlers['swarm'], 'backups' | 'readBackup' | 'removeBackup'> {
+  const { backups, backupKeys, clusters, unlockKeys } = parts
+  const record = ({ user: who, via }: Caller, what: string, about: Backup, text: string): void => {
+    const { connectionName, node: target, path: detail } = about
+    const entry = { who, via, what, text, target, connectionName, connectionId: null, command: null, detail }
+    parts.audit.add({ ...entry, outcome: 'done' })
+  }
+  return {
+    backups: async ({ connectionId }) => {
+      const all = await backups.list()
+      if (connectionId === undefined) return all
+      const { name } = clusters.connection(connectionId)
+      const swarmId = unlockKeys.lastSwarm(connectionId)
+      return all.filter((each) =>
+        swarmId === null ? each.connectionName === name : each.swarmId === swarmId,
+      )
+    },
+    readBackup: async function* ({ id }, { signal, caller }) {
+      const about = await backups.get(id)
+      record(caller, 'backup.read', about, 'handed out the copy of its Raft state')
+      for await (const bytes of backups.read(id, signal)) {
+        for (let at = 0; at < bytes.length; at += pieceBytes) {
+          yield Buffer.from(bytes.subarray(at, at + pieceBytes)).toString('base64')
+        }
+      }
+    },
+    removeBackup: async ({ id }, { caller }) => {
+      const about = await backups.get(id).catch(() => null)
+      await backups.remove(id)
+      backupKeys.forget(id)
+      if (about !== null) record(caller, 'backup.remove', about, 'deleted the copy of its Raft state')
+    },
+  }
+}

@@ -1,0 +1,50 @@
+// Copying the Raft state of one manager: what keeps it from that, and what it takes.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import { readUnlockKey } from './unlockKey.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { takeSteps } from '../../core/actions/steps.ts'
+import { guardBackup, meanwhile } from './backupGuard.ts'
+import { backupSteps } from './backupSteps.ts'
+import { inTurn, refuseSecond } from './oneBackup.ts'
+import { isAutolocked, readSwarm } from './rawSwarm.ts'
+
+export type BackupAction = ActionOf<'swarm.backup'>
+
+/** GET /nodes, /swarm, /swarm/unlockkey. Errors: as guardBackup and refuseSecond. What is done on the machine are the steps. */
+export async function backUp(
+  engine: Engine,
+  action: BackupAction,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  // The way to a node is known once it was seen.
+  const [, node, nodes, swarm] = await Promise.all([
+    tools.picture(signal),
+    getNode(engine, action.node, signal),
+    listNodes(engine, signal),
+    readSwarm(engine, signal),
+  ])
+  refuseSecond(swarm.ID)
+  guardBackup(node, meanwhile(nodes, node.id), action.consent)
+  const autolock = isAutolocked(swarm)
+  // It comes back locked, and then this is needed at once. It is held here and nowhere else.
+  const key = autolock ? await readUnlockKey(engine, signal) : ''
+  const { steps, closing, leftovers } = backupSteps(
+    { node, swarmId: swarm.ID, autolock, key, consent: action.consent },
+    tools,
+  )
+  return {
+    target: { kind: 'node', id: node.id, name: node.hostname },
+    follow: {
+      kind: 'steps',
+      run: (around, ending) =>
+        inTurn(swarm.ID, node.hostname, () => takeSteps(steps, closing, around, ending)),
+    },
+    warnings: [],
+    undo: null,
+    leftovers,
+    action: { ...action, node: node.hostname },
+  }
+}

@@ -1,0 +1,174 @@
+import { createHash } from 'node:crypto'
+import { appendFile, mkdir, mkdtemp, readdir, rm, utimes, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Backup } from '../../../../shared/model/swarm.ts'
+import { expectMode } from '../../../../testing/platform/platformFixture.ts'
+import type { Backups } from './backups.ts'
+import { fileBackups } from './fileBackups.ts'
+
+const facts = {
+  swarmId: 'swarm1',
+  connectionName: 'production',
+  node: 'node1',
+  nodeAddress: '10.0.0.11',
+  engineVersion: '20.10.24',
+  autolock: false,
+  at: '2026-01-31T10:00:00.000Z',
+}
+const content = Buffer.alloc(700_000, 'raft')
+const { signal } = new AbortController()
+
+async function* inPieces(bytes: Buffer, pieceBytes = 100_000): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes)
+}
+
+async function allOf(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of bytes) pieces.push(piece)
+  return Buffer.concat(pieces)
+}
+
+describe('backups in a folder', () => {
+  let parent = ''
+  let folder = ''
+  let backups: Backups
+  const kept = (more: Partial<typeof facts> = {}): Promise<Backup> =>
+    backups.add({ ...facts, ...more }, inPieces(content), signal)
+
+  beforeEach(async () => {
+    parent = await mkdtemp(join(tmpdir(), 'swarmdeck-backups-'))
+    folder = join(parent, 'backups')
+    backups = fileBackups(folder, () => null)
+  })
+  afterEach(() => rm(parent, { recursive: true, force: true }))
+
+  it('gives back what was written, with its size and checksum', async () => {
+    const added = await kept()
+    expect(added).toMatchObject({
+      ...facts,
+      bytes: content.length,
+      sha256: createHash('sha256').update(content).digest('hex'),
+      path: join(folder, `${added.id}.tar.gz`),
+    })
+    expect(await allOf(backups.read(added.id, signal))).toEqual(content)
+    expect(await backups.get(added.id)).toEqual(added)
+  })
+
+  it('keeps the files from everybody else', async () => {
+    const { id, path } = await kept()
+    expectMode(folder, 0o700)
+    expectMode(path, 0o600)
+    expectMode(join(folder, `${id}.json`), 0o600)
+  })
+
+  it('lists the newest first, and nothing where none was ever made', async () => {
+    expect(await backups.list()).toEqual([])
+    const [old, young] = [await kept(), await kept({ at: '2026-02-01T10:00:00.000Z' })]
+    expect((await backups.list()).map(({ id }) => id)).toEqual([young.id, old.id])
+  })
+
+  it('names two of the same node and second differently', async () => {
+    const [one, other] = [await kept(), await kept()]
+    expect(one.id).not.toBe(other.id)
+  })
+
+  it('makes a file name of any node’s name', async () => {
+    const { id } = await kept({ node: '../../etc/passwd üü' })
+    expect(id).toMatch(/^[A-Za-z0-9_-]+$/)
+    expect(await allOf(backups.read(id, signal))).toEqual(content)
+  })
+
+  it('leaves nothing of one whose source breaks off, and says why', async () => {
+    async function* breaking(): AsyncGenerator<Uint8Array> {
+      yield content
+      throw new Error('the link broke')
+    }
+    await expect(backups.add(facts, breaking(), signal)).rejects.toThrow('the link broke')
+    expect(await readdir(folder)).toEqual([])
+  })
+
+  it('leaves nothing of one that is stopped', async () => {
+    const stop = new AbortController()
+    async function* stopped(): AsyncGenerator<Uint8Array> {
+      yield content
+      stop.abort()
+      yield content
+    }
+    await expect(backups.add(facts, stopped(), stop.signal)).rejects.toMatchObject({ name: 'AbortError' })
+    expect(await readdir(folder)).toEqual([])
+  })
+
+  it('says that the disk refused it', async () => {
+    await writeFile(folder, 'a file where the folder should be')
+    await expect(kept()).rejects.toMatchObject({ code: 'store.failed' })
+  })
+
+  it('gives no byte of an archive that was changed', async () => {
+    const { id, path } = await kept()
+    await writeFile(path, Buffer.alloc(content.length, 'tfar'))
+    const got: Uint8Array[] = []
+    const reading = (async () => {
+      for await (const piece of backups.read(id, signal)) got.push(piece)
+    })()
+    await expect(reading).rejects.toMatchObject({ code: 'backup.damaged' })
+    expect(got).toEqual([])
+  })
+
+  it('gives no byte of an archive that grew or was cut', async () => {
+    const { id, path } = await kept()
+    await appendFile(path, 'x')
+    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({
+      code: 'backup.damaged',
+      message: expect.stringContaining('700001 bytes instead of 700000'),
+    })
+    await writeFile(path, '')
+    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+  })
+
+  it('lists the others where one manifest is damaged; that one can still be deleted', async () => {
+    const [good, bad] = [await kept(), await kept()]
+    await writeFile(join(folder, `${bad.id}.json`), '{"id":')
+    expect((await backups.list()).map(({ id }) => id)).toEqual([good.id])
+    await expect(backups.get(bad.id)).rejects.toMatchObject({ code: 'backup.damaged' })
+    await backups.remove(bad.id)
+    expect((await readdir(folder)).filter((name) => name.startsWith(bad.id))).toEqual([])
+  })
+
+  it('offers no manifest whose archive is gone', async () => {
+    const { id, path } = await kept()
+    await rm(path)
+    expect(await backups.list()).toEqual([])
+    await expect(backups.get(id)).rejects.toMatchObject({ code: 'backup.notFound' })
+    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.notFound' })
+  })
+
+  it('deletes both files', async () => {
+    const { id } = await kept()
+    await backups.remove(id)
+    expect(await readdir(folder)).toEqual([])
+    await expect(backups.remove(id)).rejects.toMatchObject({ code: 'backup.notFound' })
+  })
+
+  it('touches no file outside its folder, whatever the id', async () => {
+    await mkdir(folder)
+    await writeFile(join(parent, 'other.json'), '{}')
+    await writeFile(join(parent, 'other.tar.gz'), 'x')
+    for (const id of ['../other', '/etc/passwd', '', '.', 'a/../../other']) {
+      await expect(backups.get(id)).rejects.toMatchObject({ code: 'backup.notFound' })
+      await expect(backups.remove(id)).rejects.toMatchObject({ code: 'backup.notFound' })
+    }
+    expect((await readdir(parent)).sort()).toEqual(['backups', 'other.json', 'other.tar.gz'])
+  })
+
+  it('deletes what a killed program left half written, but not what is being written', async () => {
+    await mkdir(folder)
+    const [dead, live] = [join(folder, 'a.tar.gz.part'), join(folder, 'b.tar.gz.part')]
+    for (const path of [dead, live]) await writeFile(path, 'half')
+    const longAgo = new Date(Date.now() - 2 * 86400_000)
+    await utimes(dead, longAgo, longAgo)
+    expect(await backups.list()).toEqual([])
+    expect(await readdir(folder)).toEqual(['b.tar.gz.part'])
+  })
+})

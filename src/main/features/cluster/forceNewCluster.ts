@@ -1,0 +1,27 @@
+// A manager without quorum goes on alone.
+import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { takeSteps } from '../../core/actions/steps.ts'
+import { forceNewSteps } from './forceNewSteps.ts'
+import { readSurvivor, type ForceNewAction } from './survivor.ts'
+
+/** Errors: as readSurvivor. */
+export async function forceNew(
+  engine: Engine,
+  action: ForceNewAction,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const survivor = await readSurvivor(engine, action, tools, signal)
+  const { steps, closing, leftovers } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
+  return {
+    target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
+    follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+    warnings: [],
+    undo: null,
+    leftovers,
+    action,
+    ...(survivor.outside ? { commands: forceExpiredCommands(action.advertiseAddr) } : {}),
+  }
+}

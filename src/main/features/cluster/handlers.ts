@@ -1,0 +1,75 @@
+// The swarm as such, read.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
+import { watchCertificates } from '../../core/nodeLinks/watchCertificates.ts'
+import { refuseGoneAddress } from './recovery/goneAddress.ts'
+import { readRecovery } from './recovery/readRecovery.ts'
+import { machineAddresses } from '../setup/probe/machine/machineAddresses.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { backupHandlers, type BackupParts } from './backupHandlers.ts'
+import { forgetKey, keepPresentKey, readUnlockKey } from './unlockKey.ts'
+import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
+
+export interface SwarmParts
+  extends Pick<ActionTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupParts, 'audit'> {
+  readonly clusters: Clusters
+  readonly nodeLinks: NodeLinks
+}
+
+export function swarmHandlers(parts: SwarmParts): Handlers['swarm'] {
+  const { clusters, nodeLinks, unlockKeys, backups } = parts
+  return {
+    standing: async ({ connectionId }, { signal }) =>
+      standingOf(await clusters.engine(connectionId, signal), signal),
+    addresses: async ({ connectionId }, { signal }) =>
+      machineAddresses(await nodeLinks.connectedHost(connectionId, signal), signal),
+    details: async ({ connectionId }, { signal }) => {
+      const [details, gone] = await Promise.all([
+        swarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
+        clusters.goneAddress(connectionId, signal),
+      ])
+      return { ...details, goneAddress: gone }
+    },
+    joinToken: async ({ connectionId, role }, { signal }) => {
+      guardSecrets(clusters.connection(connectionId), 'its join tokens are')
+      refuseGoneAddress(await clusters.goneAddress(connectionId, signal))
+      return joinTokenOf(await clusters.engine(connectionId, signal), role, signal)
+    },
+    unlockKey: async ({ connectionId }, { signal }) => {
+      guardSecrets(clusters.connection(connectionId), 'its unlock key is')
+      return { key: await readUnlockKey(await clusters.engine(connectionId, signal), signal) }
+    },
+    keepUnlockKey: async ({ connectionId, keep }, { signal }) =>
+      keep
+        ? keepPresentKey(await clusters.engine(connectionId, signal), unlockKeys, signal)
+        : forgetKey(unlockKeys, unlockKeys.lastSwarm(connectionId)),
+    hasKeptUnlockKey: async ({ connectionId }) => {
+      const swarmId = unlockKeys.lastSwarm(connectionId)
+      return swarmId !== null && unlockKeys.kept(swarmId) !== null
+    },
+    certificates: ({ connectionId }, { signal }) => {
+      const engine = (until: AbortSignal) => clusters.engine(connectionId, until)
+      return watchCertificates(connectionId, { engine, links: nodeLinks }, signal)
+    },
+    recovery: async ({ connectionId }, { signal }) => {
+      const engine = await clusters.engine(connectionId, signal)
+      const { id, name } = clusters.connection(connectionId)
+      return readRecovery({ connection: { id, name }, engine, nodeLinks, unlockKeys, backups }, signal)
+    },
+    knownManagers: async ({ connectionId }) =>
+      nodeLinks
+        .known(connectionId)
+        .filter(({ manager, connected }) => manager && connected !== true)
+        .map(({ nodeId, hostname, address }) => ({ nodeId, name: hostname, address })),
+    ...backupHandlers(parts),
+  }
+}
+
+/** Whoever holds a token or the key can change everything: through a read-only connection none is given out. */
+function guardSecrets({ name, readOnly }: Connection, which: string): void {
+  if (readOnly)
+    throw new AppError('connection.readOnly', `${name} is read-only: ${which} not given out there.`)
+}

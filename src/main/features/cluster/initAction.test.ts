@@ -1,0 +1,70 @@
+// Making a swarm on the connected engine: what is sent, what is said before, and where it is refused.
+import { describe, expect, it } from 'vitest'
+import { made, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
+
+const leaderless = {
+  Name: 'node1',
+  Swarm: {
+    NodeID: 'node1',
+    NodeAddr: '10.0.0.11',
+    LocalNodeState: 'pending',
+    ControlAvailable: true,
+    Error: 'rpc error: code = Unknown desc = The swarm does not have a leader.',
+    RemoteManagers: [{ NodeID: 'node1', Addr: '10.0.0.11:2377' }],
+  },
+}
+const init = { kind: 'swarm.init', advertiseAddr: '10.0.0.11' } as const
+
+describe('making a swarm', () => {
+  it('sends what docker swarm init would, and is about the new swarm', async () => {
+    const on = await made({ state: 'inactive' })
+    const accepted = await run(on, {
+      ...init,
+      dataPathPort: 4790,
+      defaultAddrPool: ['10.20.0.0/16'],
+      subnetSize: 26,
+      autolock: true,
+      availability: 'drain',
+    })
+    expect(on.sent('/swarm/init')[0]?.body).toMatchObject({
+      AdvertiseAddr: '10.0.0.11',
+      ListenAddr: '0.0.0.0:2377',
+      DataPathPort: 4790,
+      DefaultAddrPool: ['10.20.0.0/16'],
+      SubnetSize: 26,
+      AutoLockManagers: true,
+      Availability: 'drain',
+      ForceNewCluster: false,
+    })
+    expect(accepted).toMatchObject({
+      target: { kind: 'cluster', id: 'swarm1', name: 'prod' },
+      follow: { kind: 'nothing', detail: 'node1 is the first manager of a new swarm' },
+      undo: null,
+    })
+  })
+
+  it('is refused on a manager that waits for a leader, as one that is in a swarm', async () => {
+    const on = await made({ instead: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
+    await expect(run(on, init)).rejects.toMatchObject({ message: 'node1 is in a swarm already.' })
+  })
+
+  it.each(['active', 'locked', 'pending'] as const)('is refused on an engine that is %s', async (state) => {
+    const on = await made({ state })
+    await expect(run(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
+    expect(on.sent('/swarm/init')).toEqual([])
+  })
+
+  it('says before what it means, and that live-restore keeps it from being', async () => {
+    const on = await made({ state: 'inactive', containers: 2 })
+    const shown = await preview(on, { ...init, autolock: true, defaultAddrPool: ['10.20.0.0/16'] })
+    expect(texts(shown)).toEqual([
+      'node1 becomes the first manager of a new swarm.',
+      'Overlay networks get their addresses from 10.20.0.0/16.',
+      'Its managers are locked whenever their engine starts.',
+      '2 containers that run here go on.',
+    ])
+    on.scene.liveRestore = true
+    await expect(preview(on, init)).rejects.toMatchObject({ code: 'engine.invalid' })
+  })
+})

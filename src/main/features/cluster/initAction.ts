@@ -1,0 +1,28 @@
+// Making a swarm with the connected engine as its first manager.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { initSwarm, readStanding } from '../../core/docker/membership.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { inOne } from './joinAction.ts'
+
+export type InitAction = ActionOf<'swarm.init'>
+
+/** POST /swarm/init. With autolock, the key is asked for afterwards: it is not part of this. Errors: `swarm.already`. */
+export async function makeSwarm(
+  engine: Engine,
+  action: InitAction,
+  { connection }: Pick<ActionTools, 'connection'>,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const before = await readStanding(engine, signal)
+  if (before.state !== 'inactive') throw inOne(before)
+  await initSwarm(engine, action, signal)
+  const { name, swarmId, error } = await readStanding(engine, signal)
+  return {
+    target: { kind: 'cluster', id: swarmId, name: connection.name },
+    follow: { kind: 'nothing', detail: `${name} is the first manager of a new swarm` },
+    warnings: error === '' ? [] : [error],
+    undo: null,
+    action,
+  }
+}

@@ -1,0 +1,136 @@
+// Joining a swarm with the connected engine: what is sent, what is refused, and that no machine is left trying.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
+import { tokens } from '../../../testing/cluster/swarmStandIn.ts'
+
+afterEach(() => void vi.useRealTimers())
+
+const join: ActionInput = {
+  kind: 'swarm.join',
+  remoteAddrs: ['10.0.0.1:2377'],
+  joinToken: tokens.Worker,
+}
+
+describe('joining a swarm', () => {
+  it('is done when the engine says so, as what the token makes of it', async () => {
+    const on = await made({ state: 'inactive' })
+    const accepted = await run(on, join)
+    expect(on.sent('/swarm/join')[0]?.body).toMatchObject({
+      RemoteAddrs: ['10.0.0.1:2377'],
+      JoinToken: tokens.Worker,
+    })
+    expect(accepted.follow).toEqual({ kind: 'nothing', detail: 'node1 is a worker of the swarm' })
+    expect(accepted.target).toEqual({ kind: 'cluster', id: null, name: 'prod' })
+  })
+
+  it.each([
+    [
+      400,
+      'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster',
+      'swarm.tokenRefused',
+    ],
+    [500, 'remote CA does not match fingerprint. Expected: 35c6947827ca', 'swarm.tokenRefused'],
+    [
+      503,
+      'rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp 10.0.0.1:2377: connect: connection refused"',
+      'docker.unreachable',
+    ],
+  ])('is refused with %i %s as %s', async (status, message, code) => {
+    const on = await made({
+      state: 'inactive',
+      instead: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
+    })
+    await expect(run(on, join)).rejects.toMatchObject({ code })
+    expect(on.scene.state).toBe('inactive')
+  })
+
+  it('leaves no machine behind that goes on trying after a refusal', async () => {
+    const on = await made({ state: 'inactive' })
+    on.scene.instead = ({ path }) => {
+      if (path !== '/swarm/join') return undefined
+      on.scene.state = 'error'
+      return { status: 500, body: { message: 'manager stopped: something' } }
+    }
+    await expect(run(on, join)).rejects.toMatchObject({ code: 'engine.failed' })
+    expect(on.sent('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    expect(on.scene.state).toBe('inactive')
+  })
+
+  it.each(['active', 'locked', 'error'] as const)('is refused on an engine that is %s', async (state) => {
+    const on = await made({ state })
+    await expect(run(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
+  })
+
+  it('is refused with a shortened token, before anything is sent', async () => {
+    const on = await made({ state: 'inactive' })
+    const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
+    await expect(run(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    await expect(preview(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    expect(on.sent('/swarm/join')).toEqual([])
+  })
+
+  describe('that takes longer than the engine answers', () => {
+    const goesOn = {
+      status: 503,
+      body: {
+        message:
+          'Timeout was reached before node joined. The attempt to join the swarm will continue in the background. Use the "docker info" command to see the current swarm status of your node.',
+      },
+    }
+    const slow = async () => {
+      const on = await made({ state: 'inactive' })
+      on.scene.instead = ({ path }) => {
+        if (path !== '/swarm/join') return undefined
+        on.scene.state = 'pending'
+        return goesOn
+      }
+      return { on, accepted: await run(on, join) }
+    }
+
+    it('is followed until it is in', async () => {
+      const { on, accepted } = await slow()
+      setTimeout(() => Object.assign(on.scene, { state: 'active', manager: true }), 100)
+      const seen = await follow(on, accepted)
+      expect(seen[0]).toMatchObject({ state: 'running', steps: [{ state: 'running' }] })
+      expect(seen.at(-1)).toMatchObject({
+        state: 'converged',
+        detail: 'node1 is a manager of the swarm',
+        steps: [{ title: 'Join the swarm at 10.0.0.1:2377', state: 'done' }],
+      })
+    })
+
+    it('is given up and taken back where no manager answers', async () => {
+      const { on, accepted } = await slow()
+      const began = Date.now()
+      // Only the clock: the requests are real.
+      vi.useFakeTimers({ toFake: ['Date'], now: began })
+      setTimeout(() => vi.setSystemTime(began + 61_000), 50)
+      await expect(follow(on, accepted)).rejects.toMatchObject({
+        code: 'docker.unreachable',
+        message:
+          'node1 got no answer from 10.0.0.1:2377. The attempt was taken back: the machine is in no swarm.',
+      })
+      expect(on.scene.state).toBe('inactive')
+    })
+
+    it('ends with the engine’s reason where it gives up', async () => {
+      const { on, accepted } = await slow()
+      Object.assign(on.scene, { state: 'error', error: 'remote CA does not match fingerprint' })
+      await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
+      expect(on.scene.state).toBe('inactive')
+    })
+
+    it('is taken back when it is stopped', async () => {
+      const { on, accepted } = await slow()
+      const ending = new AbortController()
+      setTimeout(() => ending.abort(), 100)
+      expect((await follow(on, accepted, ending.signal)).at(-1)).toMatchObject({
+        state: 'stopped',
+        detail: 'Stopped: the machine is in no swarm, as before',
+      })
+      expect(on.scene.state).toBe('inactive')
+    })
+  })
+})

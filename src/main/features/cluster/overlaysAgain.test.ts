@@ -1,0 +1,65 @@
+// A manager that was stopped and unlocked, and lost its part in overlay networks with that.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import type { RaftMachine } from './raftState/look.ts'
+import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
+import { sampleState } from '../../../testing/state/samples.ts'
+import type { Outcome } from '../../core/actions/steps.ts'
+import { overlaysAgain } from './overlaysAgain.ts'
+import { swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+
+const { signal } = new AbortController()
+const machine: RaftMachine = {
+  service: { kind: 'sysv' },
+  rootDir: '/var/lib/docker',
+  stateBytes: 100,
+  freeBytes: 1e9,
+  missing: [],
+  member: true,
+  locked: true,
+  expired: false,
+  addresses: [],
+  saved: null,
+}
+let standIn: SwarmStandIn
+let starts: number
+beforeEach(async () => {
+  standIn = await swarmStandIn({ overlays: false })
+  starts = 0
+})
+afterEach(() => standIn.close())
+
+async function taken(mayStop: boolean): Promise<Outcome> {
+  const onStart = (): void => {
+    starts += 1
+    standIn.scene.overlays = starts === 2
+  }
+  const run = (script: string) => ({ stdout: restartAnswer(script, onStart) })
+  const host = fakeHost({ engine: standIn.engine, run })
+  const { step } = overlaysAgain({
+    name: 'node1',
+    host: async () => host,
+    stopped: () => machine,
+    mayStop: async () => mayStop,
+  })
+  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const taking = step.take(around, signal)
+  for (;;) {
+    const next = await taking.next()
+    if (next.done === true) return next.value
+  }
+}
+
+it('has its engine started again until it makes them', async () => {
+  expect(await taken(true)).toEqual({ state: 'done', detail: 'It does' })
+  expect(starts).toBe(2)
+})
+
+it('is left as it is where the swarm cannot do without it, and says what is to be done', async () => {
+  expect(await taken(false)).toMatchObject({
+    state: 'failed',
+    detail: 'node1 is unlocked, but its engine makes no overlay networks',
+    error: { hint: expect.stringContaining('Start Docker again') },
+  })
+  expect(starts).toBe(0)
+})

@@ -1,0 +1,132 @@
+// A change that the machine undoes by itself, unless it is told to keep it: whoever began it may have ended meanwhile.
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { ended, playedMachine, type PlayedMachine } from '../../../../testing/cluster/jobFixture.ts'
+import { changes } from './stateChanges.ts'
+import { keepScript } from './workplace.ts'
+
+describe('a restored state on trial', () => {
+  let machine: PlayedMachine
+  const replace = changes.replace('swarm.before')
+  const wal = (): string => machine.text('swarm', 'raft', 'wal')
+  const onTrial = (): Promise<number> => eventually(() => expect(machine.status().phase).toBe('trying'))
+  const isBack = (): void => {
+    expect(wal()).toBe('present')
+    expect(existsSync(machine.at('swarm.before'))).toBe(false)
+    expect(existsSync(join(machine.dir, 'tried'))).toBe(false)
+    expect(machine.runs()).toBe(true)
+  }
+
+  beforeEach(() => {
+    machine = playedMachine()
+    mkdirSync(join(machine.dir, 'new', 'swarm', 'raft'), { recursive: true })
+    writeFileSync(join(machine.dir, 'new', 'swarm', 'raft', 'wal'), 'restored')
+  })
+  afterEach(() => machine.close())
+
+  it('stays where the machine is told to keep it, and can still be put back', async () => {
+    const guard = machine.start(replace)
+    await onTrial()
+    expect(machine.runs()).toBe(true)
+    expect(wal()).toBe('restored')
+    machine.shell(keepScript)
+    await ended(guard)
+    expect(machine.status()).toEqual({ phase: 'started' })
+    expect(wal()).toBe('restored')
+    expect(machine.text('swarm.before', 'raft', 'wal')).toBe('present')
+    expect(readdirSync(machine.root).sort()).toEqual(['swarm', 'swarm.before', 'swarmdeck-abcdef'])
+    await machine.run(changes.putBack('swarm.before'))
+    isBack()
+  })
+
+  it('is undone where nobody says anything in time, with the engine down', async () => {
+    await machine.run({ ...replace, trial: 1 })
+    expect(machine.status()).toMatchObject({
+      phase: 'failed',
+      reason: expect.stringContaining('not heard of'),
+    })
+    isBack()
+    expect(machine.calls().map((call) => call.split(' ')[0])).toEqual(['stop', 'start', 'stop', 'start'])
+    // A word that comes too late changes nothing.
+    machine.shell(keepScript)
+    expect(machine.ask().phase).toBe('failed')
+    isBack()
+  })
+
+  it('stays where the machine leads a swarm by then, though nobody said so', async () => {
+    writeFileSync(join(machine.fake, 'leads'), '')
+    await machine.run({ ...replace, trial: 1 })
+    expect(machine.status()).toEqual({ phase: 'started' })
+    expect(wal()).toBe('restored')
+    expect(machine.calls()).toHaveLength(2)
+    expect(existsSync(machine.at('swarmdeck.lock'))).toBe(false)
+  })
+
+  it('is undone at once when that is asked for, even where the machine leads', async () => {
+    writeFileSync(join(machine.fake, 'leads'), '')
+    const guard = machine.start(replace)
+    await onTrial()
+    writeFileSync(join(machine.dir, 'stop'), '')
+    await ended(guard)
+    expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
+    isBack()
+  })
+
+  it('keeps other work away, which would be undone with it', async () => {
+    machine.start(replace)
+    await onTrial()
+    expect(existsSync(machine.at('swarmdeck.lock', 'who'))).toBe(true)
+  })
+
+  it('is undone where the job is killed', async () => {
+    const guard = machine.start(replace)
+    await onTrial()
+    process.kill(Number(machine.workerId()), 'SIGKILL')
+    await ended(guard)
+    expect(machine.status().phase).toBe('failed')
+    isBack()
+  })
+
+  it('that was told to stay is not undone by a machine that lost its power in that moment', async () => {
+    const guard = machine.start(replace)
+    await onTrial()
+    const worker = Number(machine.workerId())
+    guard.kill('SIGKILL')
+    await ended(guard)
+    process.kill(worker, 'SIGSTOP')
+    machine.shell(keepScript)
+    process.kill(worker, 'SIGKILL')
+    await eventually(() => expect(machine.ask()).toEqual({ phase: 'started' }))
+    expect(wal()).toBe('restored')
+    expect(machine.calls()).toHaveLength(2)
+  })
+})
+
+describe('a key that lies open on trial', () => {
+  let machine: PlayedMachine
+  const key = (): string => machine.text('swarm', 'certificates', 'swarm-node.key')
+  beforeEach(() => {
+    machine = playedMachine()
+    writeFileSync(join(machine.dir, 'new.key'), 'open')
+  })
+  afterEach(() => machine.close())
+
+  it('is locked again where nobody says anything in time', async () => {
+    await machine.run({ ...changes.ready({ locked: true, outside: false }), trial: 1 })
+    expect(key()).toBe('locked')
+    expect(readdirSync(machine.dir).filter((name) => name.includes('key'))).toEqual([])
+  })
+
+  it('is left as it is where swarm has locked it meanwhile, with newer keys in it', async () => {
+    const newer = 'Proc-Type: 4,ENCRYPTED'
+    const file = machine.at('swarm', 'certificates', 'swarm-node.key')
+    const guard = machine.start(changes.ready({ locked: true, outside: false }))
+    await eventually(() => expect(machine.status().phase).toBe('trying'))
+    writeFileSync(file, newer)
+    writeFileSync(join(machine.dir, 'stop'), '')
+    await ended(guard)
+    expect(key()).toBe(newer)
+  })
+})

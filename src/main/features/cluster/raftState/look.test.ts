@@ -1,0 +1,148 @@
+import { execFileSync } from 'node:child_process'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { serviceCommand } from './engineService.ts'
+import { guardScript, jobScript, keeperScript } from './jobScript.ts'
+import { changes } from './stateChanges.ts'
+import { lookAt, readLook, roomFor, stoppable } from './look.ts'
+import { lives, lookScript } from './lookScript.ts'
+import { breakingShell } from '../../../../testing/cluster/shellFixture.ts'
+
+const { signal } = new AbortController()
+const shells = ['sh', 'bash --posix', 'busybox sh'].filter((shell) =>
+  ['/bin', '/usr/bin'].some((place) => existsSync(join(place, shell.split(' ')[0] ?? ''))),
+)
+const certificate = join(import.meta.dirname, '../../../../testing/data/raft', 'locked-node.crt')
+const saved =
+  '{"LocalAddr":"","ListenAddr":"0.0.0.0:2377","AdvertiseAddr":"10.0.0.11:2377","DataPathAddr":""}'
+
+describe.each(shells)('looking at a machine with %s', { timeout: 30_000 }, (shell) => {
+  let root = ''
+  const look = async () => lookAt(await breakingShell(shell).shell(signal), root, signal)
+  beforeEach(() => {
+    root = join(mkdtempSync(join(tmpdir(), 'swarmdeck-look-')), 'a docker root')
+    mkdirSync(root)
+  })
+  afterEach(() => rmSync(join(root, '..'), { recursive: true, force: true }))
+
+  it('finds the state of a manager, its size, its addresses and whether its key is locked', async () => {
+    for (const folder of ['raft', 'certificates']) mkdirSync(join(root, 'swarm', folder), { recursive: true })
+    writeFileSync(join(root, 'swarm', 'raft', 'wal'), Buffer.alloc(300_000, 1))
+    copyFileSync(certificate, join(root, 'swarm', 'certificates', 'swarm-node.crt'))
+    writeFileSync(
+      join(root, 'swarm', 'certificates', 'swarm-node.key'),
+      '-----BEGIN ENCRYPTED PRIVATE KEY-----',
+    )
+    writeFileSync(join(root, 'swarm', 'docker-state.json'), `${saved}\n`)
+    const machine = await look()
+    expect(machine).toMatchObject({
+      rootDir: root,
+      member: true,
+      locked: true,
+      expired: Date.now() > Date.parse('2027-02-18T17:26:00Z'),
+      missing: [],
+      saved: { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' },
+    })
+    expect(machine.stateBytes).toBeGreaterThan(300_000)
+    expect(machine.freeBytes).toBeGreaterThan(0)
+  })
+
+  it('finds nothing where there is no swarm, nor in the empty folder that every engine makes', async () => {
+    mkdirSync(join(root, 'swarm'))
+    expect(await look()).toMatchObject({ member: false, locked: false, stateBytes: null, saved: null })
+  })
+
+  it('deletes what a job left that died long ago, and nothing else', async () => {
+    const old = new Date(Date.now() - 5 * 3600_000)
+    for (const name of ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes']) {
+      mkdirSync(join(root, name))
+      writeFileSync(join(root, name, 'swarm'), 'keys')
+    }
+    const name = execFileSync('sh', ['-c', `${lives}\nwho ${process.pid}`])
+    writeFileSync(join(root, 'swarmdeck-bbbbbb', 'busy'), name)
+    for (const name of ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'volumes'])
+      utimesSync(join(root, name), old, old)
+    await look()
+    const left = ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'].filter((name) =>
+      existsSync(join(root, name)),
+    )
+    expect(left).toEqual(['swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'])
+  })
+
+  it.each([
+    ['the look', lookScript('/var/lib/docker')],
+    ['the guard', guardScript],
+    ['the keeper', keeperScript],
+    ...(['nothing', 'copy', 'unready'] as const).map((name) => [
+      name,
+      jobScript({ rootDir: "/a'b", service: { kind: 'sysv' }, ...changes[name] }),
+    ]),
+    [
+      'ready',
+      jobScript({
+        rootDir: '/d',
+        service: { kind: 'openrc' },
+        ...changes.ready({ locked: true, outside: true }),
+      }),
+    ],
+    [
+      'replace',
+      jobScript({ rootDir: '/d', service: { kind: 'openrc' }, ...changes.replace('swarm.before') }),
+    ],
+    ['putBack', jobScript({ rootDir: '/d', service: { kind: 'initd' }, ...changes.putBack('swarm.before') })],
+  ])('reads the script of %s', (_, script) => {
+    const [program = 'sh', ...flags] = shell.split(' ')
+    execFileSync(program, [...flags, '-n'], { input: script })
+  })
+})
+
+describe('what was found on a machine', () => {
+  const found = (said: string) => readLook('/var/lib/docker', said)
+
+  it('has an expired certificate by its own clock, whatever the time is here', () => {
+    const pem = readFileSync(certificate, 'utf8').replaceAll('\n', '|')
+    const at = (date: string): boolean =>
+      found(`member yes\ncertificate ${pem}\nclock ${Date.parse(date) / 1000}\n`).expired
+    expect([at('2027-02-18T17:25:00Z'), at('2027-02-18T17:27:00Z')]).toEqual([false, true])
+    expect(found('member yes\ncertificate x|\nclock 1\n').expired).toBe(false)
+  })
+
+  it('is how its engine is stopped: sockets first, and started: the same way', () => {
+    const machine = found('service systemd\nunit snap.docker.dockerd.service\nunit docker.socket\n')
+    const service = stoppable(machine, 'node1')
+    expect(serviceCommand(service, 'stop')).toBe('systemctl stop docker.socket snap.docker.dockerd.service')
+    expect(serviceCommand(stoppable(found('service openrc'), 'node1'), 'start')).toBe(
+      'rc-service docker start',
+    )
+    expect(serviceCommand(stoppable(found('service sysv'), 'node1'), 'stop')).toBe('service docker stop')
+  })
+
+  it('keeps it from being touched where nobody knows how its engine is started, or a tool is missing', () => {
+    expect(() => stoppable(found(''), 'node1')).toThrow('How the engine of node1 is stopped')
+    expect(() => stoppable(found('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow('tar, gzip')
+  })
+
+  it('says that the disk is full before anything is begun', () => {
+    expect(() => roomFor(found('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free; 2 MiB are needed')
+    expect(() => roomFor(found('free 2048'), 2_000_000, 'node1')).not.toThrow()
+    expect(() => roomFor(found(''), 2_000_000, 'node1')).not.toThrow()
+  })
+
+  it('names the address of the default route first, and each once', () => {
+    expect(found('address 10.0.0.11\naddress 192.168.1.2\naddress 10.0.0.11').addresses).toEqual([
+      '10.0.0.11',
+      '192.168.1.2',
+    ])
+  })
+})

@@ -1,0 +1,85 @@
+// The script that looks at a machine before its engine is stopped: how that is done there, what lies on its disk, which
+// addresses it has. It changes nothing but what a broken-off job left behind. One fact a line.
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+
+/** @param rootDir DockerRootDir, as in `/var/lib/docker` */
+export const lookScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`
+
+/**
+ * `who PID` names a process so that no later one with its number, after a restart for instance, is taken for it; `lives NAME`
+ * tells whether that very one still runs.
+ */
+export const lives = String.raw`
+who() {
+  facts=$(sed 's/^.*) //' "/proc/$1/stat" 2>/dev/null)
+  case $facts in ''|Z*) return 1 ;; esac # gone, or only its parent does not know yet
+  echo "$1 $(echo "$facts" | cut -d' ' -f20)"
+}
+lives() { [ -n "$1" ] && [ "$(who "${'$'}{1%% *}")" = "$1" ]; }
+`
+
+/** The engine of this machine, not one in a container of it: the oldest, where no pid file names it. */
+export const findEngine = String.raw`
+is_engine() { [ -n "$1" ] && { read -r comm <"/proc/$1/comm"; } 2>/dev/null && [ "$comm" = dockerd ]; }
+find_engine() {
+  for file in /var/run/docker.pid /run/docker.pid /run/snap.docker/docker.pid; do
+    found=$(cat "$file" 2>/dev/null)
+    is_engine "$found" && { echo "$found"; return; }
+  done
+  oldest=
+  for found in /proc/[0-9]*; do
+    found=${'$'}{found#/proc/}
+    is_engine "$found" && { [ -z "$oldest" ] || [ "$found" -lt "$oldest" ]; } && oldest=$found
+  done
+  echo "$oldest"
+}
+`
+
+const body = String.raw`
+say() { printf '%s %s\n' "$1" "$2"; }
+${lives}
+${findEngine}
+pid=$(find_engine)
+if [ -d /run/systemd/system ] && command -v systemctl >/dev/null 2>&1; then
+  unit=
+  [ -z "$pid" ] || unit=$(sed -n 's#^.*/\([A-Za-z0-9@:._-]*\.service\)$#\1#p' "/proc/$pid/cgroup" 2>/dev/null | head -n 1)
+  [ -n "$unit" ] || unit=docker.service
+  if systemctl cat "$unit" >/dev/null 2>&1; then
+    say service systemd
+    say unit "$unit"
+    for socket in $(systemctl show -p TriggeredBy "$unit" 2>/dev/null | sed 's/^TriggeredBy=//'); do
+      systemctl is-active "$socket" >/dev/null 2>&1 && say unit "$socket"
+    done
+  fi
+elif command -v rc-service >/dev/null 2>&1 && rc-service -e docker 2>/dev/null; then say service openrc
+elif [ -x /etc/init.d/docker ] && command -v service >/dev/null 2>&1; then say service sysv
+elif [ -x /etc/init.d/docker ]; then say service initd
+fi
+for tool in tar gzip cp dd mktemp setsid; do command -v "$tool" >/dev/null 2>&1 || say missing "$tool"; done
+command -v sha256sum >/dev/null 2>&1 || command -v openssl >/dev/null 2>&1 || say missing sha256sum
+set -- $(df -Pk "$root" 2>/dev/null | tail -n 1)
+case ${'$'}{4:-} in ''|*[!0-9]*) ;; *) say free "$4" ;; esac
+if [ -d "$root/swarm/raft" ]; then
+  set -- $(du -sk "$root/swarm" 2>/dev/null)
+  say state "${'$'}{1:-0}"
+fi
+if [ -f "$root/swarm/certificates/swarm-node.crt" ]; then
+  say member yes
+  say certificate "$(tr '\n' '|' <"$root/swarm/certificates/swarm-node.crt")"
+  say clock "$(date +%s)"
+fi
+if grep -q ENCRYPTED "$root/swarm/certificates/swarm-node.key" 2>/dev/null; then say locked yes; fi
+[ ! -f "$root/swarm/docker-state.json" ] || say saved "$(tr -d '\n' <"$root/swarm/docker-state.json")"
+if command -v ip >/dev/null 2>&1; then
+  device=$(ip -o -4 route show default 2>/dev/null | sed -n 's/.* dev \([^ ]*\).*/\1/p' | head -n 1)
+  [ -z "$device" ] || ip -o -4 addr show dev "$device" scope global 2>/dev/null | sed -n 's#.* inet \([0-9.]*\).*#address \1#p'
+  ip -o addr show scope global 2>/dev/null | sed -n 's#.* inet6\{0,1\} \([0-9a-fA-F.:]*\).*#address \1#p'
+else
+  for address in $(hostname -I 2>/dev/null || hostname -i 2>/dev/null); do say address "$address"; done
+fi
+for left in "$root"/swarmdeck-??????; do
+  [ -d "$left" ] && [ -n "$(find "$left" -prune -mmin +180 2>/dev/null)" ] || continue
+  lives "$(cat "$left/busy" 2>/dev/null)" || rm -rf "$left"
+done
+:
+`

@@ -1,0 +1,281 @@
+// Backups put back on a fresh machine after every manager died, with and without autolock; and what a failure leaves.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import type { Backup } from '../../../../shared/model/swarm.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { told } from '../../../../testing/lab/labApp.ts'
+import {
+  at,
+  freshFolder,
+  openLabProgram,
+  removeFolder,
+  type LabProgram,
+} from '../../../../testing/lab/raftApp.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a backup put back, on the lab', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram
+  let fresh = ''
+  let open: Backup
+  let locked: Backup
+  let key = ''
+  let swarmId = ''
+  const docker = async (node: string, ...words: string[]): Promise<string> =>
+    (await lab.exec(node, 'docker', ...words)).trim()
+  const managers = (node: string): Promise<string> =>
+    docker(node, 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')
+  const state = (node: string): Promise<string> =>
+    docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
+  const inRoot = async (node: string): Promise<string[]> =>
+    (await lab.exec(node, 'sh', '-c', 'ls /var/lib/docker'))
+      .split('\n')
+      .filter((name) => name.startsWith('swarm'))
+  const nodeKey = (node: string): Promise<string> =>
+    lab.exec(node, 'head', '-n', '1', '/var/lib/docker/swarm/certificates/swarm-node.key')
+  async function backedUp(connection: string): Promise<Backup> {
+    const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(ended.state, told(ended)).toBe('converged')
+    const [newest] = await program.app.handlers.swarm.backups({}, program.context)
+    if (newest === undefined) throw new Error('no backup was kept')
+    return newest
+  }
+  /** Out of whatever swarm it is in. */
+  const leave = (node: string): Promise<string> =>
+    lab.exec(node, 'sh', '-c', 'docker swarm leave --force || :')
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3, managers: 3 })
+    program = await openLabProgram(lab, folder)
+    const connection = await program.connect('node1')
+    await docker(
+      'node1',
+      'service',
+      'create',
+      '--detach',
+      '--name',
+      'web',
+      '--replicas',
+      '2',
+      'registry.lab:5000/web:1.0',
+    )
+    swarmId = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
+    open = await backedUp(connection)
+    await docker('node1', 'swarm', 'update', '--autolock=true')
+    key = await docker('node1', 'swarm', 'unlock-key', '-q')
+    await eventually(async () => {
+      const format = '{{.Status.State}} {{.ManagerStatus.Reachability}}'
+      expect(await docker('node1', 'node', 'inspect', '--format', format, 'node2')).toBe('ready reachable')
+    })
+    locked = await backedUp(connection)
+    for (const node of ['node1', 'node2', 'node3']) await lab.lab('kill', node)
+    await lab.lab('add', 'node4')
+    fresh = await program.connect('node4')
+  })
+  afterAll(async () => {
+    await program.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('says before what becomes of the machine and of the other nodes', async () => {
+    const preview = await program.preview(fresh, { kind: 'swarm.restore', backup: open.id })
+    expect(preview).toMatchObject({ typedName: 'node4', destructive: true, title: 'Restore node1 on node4?' })
+    const said = preview.consequences.map(({ text }) => text)
+    expect(said).toContain('node4 is in no swarm: nothing is replaced there.')
+    expect(said).toContain('The other nodes have to leave and join again.')
+  })
+
+  it('brings the swarm back on a fresh machine, with its services, at another address', async () => {
+    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: open.id })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await managers('node4')).toContain('node4 Leader')
+    expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
+    expect(await docker('node4', 'info', '--format', '{{.Swarm.NodeAddr}} {{.Swarm.Cluster.ID}}')).toBe(
+      `${lab.address('node4')} ${swarmId}`,
+    )
+    const here = `${lab.address('node4')}:2377`
+    // Docker itself still prints the address of the machine that was backed up.
+    const old = `${lab.address('node2')}:2377`
+    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(old)
+    for (const role of ['manager', 'worker'] as const) {
+      const line = await program.app.handlers.swarm.joinToken({ connectionId: fresh, role }, program.context)
+      expect(line.command).toContain(` ${here}`)
+    }
+    expect(told(ended)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
+    expect(told(ended)).toContain(` ${here}`)
+    expect(await inRoot('node4')).toEqual(['swarm'])
+    expect(told(ended)).toContain('docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ')
+  })
+
+  it('lets the old workers and managers join again as it says', async () => {
+    await lab.lab('start', 'node3')
+    await leave('node3')
+    const token = await docker('node4', 'swarm', 'join-token', '-q', 'manager')
+    const oldAddress = (verb: string): Promise<string> =>
+      lab.exec(
+        'node4',
+        'sh',
+        '-c',
+        `ip addr ${verb} ${lab.address('node2')}/32 dev "$(ip -o addr | awk '/ ${lab.address('node4')}\\//{print $2; exit}')"`,
+      )
+    await oldAddress('add')
+    await docker('node3', 'swarm', 'join', '--token', token, `${lab.address('node4')}:2377`)
+    await eventually(async () => expect(await managers('node4')).toContain('node3 Reachable'))
+    await eventually(async () => void (await docker('node3', 'node', 'demote', 'node4')))
+    await eventually(async () => expect(await managers('node3')).toMatch(/^node4 *$/m))
+    // Its change of roles may still be written down meanwhile.
+    await eventually(async () => void (await docker('node3', 'node', 'promote', 'node4')))
+    const its = async (): Promise<string> =>
+      docker(
+        'node3',
+        'node',
+        'inspect',
+        '--format',
+        '{{with .ManagerStatus}}{{.Addr}} {{.Reachability}}{{end}}',
+        'node4',
+      )
+    await eventually(async () => expect(await its()).toBe(`${lab.address('node4')}:2377 reachable`))
+    await oldAddress('del')
+    await eventually(async () => expect(await managers('node4')).toContain('node3'))
+    // By its id: the entry it had before bears its name, too.
+    const id = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
+    await eventually(async () => void (await docker('node4', 'node', 'demote', id)))
+    await eventually(async () => expect(await managers('node4')).toContain('node4 Leader'))
+    await leave('node3')
+    await lab.lab('kill', 'node3')
+  })
+
+  it('keeps what the machine was in before, under the name it tells', async () => {
+    await leave('node4')
+    await docker('node4', 'swarm', 'init', '--advertise-addr', lab.address('node4'))
+    const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
+    const preview = await program.preview(fresh, { kind: 'swarm.restore', backup: open.id })
+    expect(preview.consequences).toContainEqual(
+      expect.objectContaining({ tone: 'bad', text: 'node4 leaves the swarm that it manages now.' }),
+    )
+    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: open.id })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(swarmId)
+    const [, kept = ''] = await inRoot('node4')
+    expect(kept).toMatch(/^swarm\.before-restore-\d{8}T\d{6}Z$/)
+    expect(told(ended)).toContain(`/var/lib/docker/${kept}`)
+    // By hand, as the note says.
+    await lab.exec(
+      'node4',
+      'sh',
+      '-c',
+      `service docker stop; cd /var/lib/docker && rm -r swarm && mv ${kept} swarm && service docker start`,
+    )
+    await eventually(async () =>
+      expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
+    )
+  })
+
+  it('puts back what was there where the machine does not come to lead it', async () => {
+    const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
+    const ended = await program.ended(fresh, {
+      kind: 'swarm.restore',
+      backup: open.id,
+      advertiseAddr: 'nosuch0',
+    })
+    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.detail).toContain('node4 is as it was before')
+    await eventually(async () =>
+      expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
+    )
+    expect(await inRoot('node4')).toEqual(['swarm'])
+  })
+
+  it('puts back what was there when the user stops it', async () => {
+    const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
+    const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
+    await program.until(operation, at(/^(?:Put it in place|Wait for the engine)/))
+    const stopped = await program.stop(operation)
+    expect(stopped.state, told(stopped)).toBe('stopped')
+    await eventually(async () =>
+      expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
+    )
+    expect(await inRoot('node4')).toEqual(['swarm'])
+  })
+
+  it('goes on where the link is cut in the middle', async () => {
+    const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
+    await program.until(operation, at(/^Put it in place/))
+    await lab.lab('cut', 'node4')
+    await new Promise((resolve) => setTimeout(resolve, 15_000))
+    await lab.lab('heal', 'node4')
+    const ended = await program.until(operation, ({ state: now }) => now !== 'running', 240_000)
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await managers('node4')).toContain('node4 Leader')
+  })
+
+  it('lets no manager join at the old address, and renews it through a worker', async () => {
+    const details = async () => program.app.handlers.swarm.details({ connectionId: fresh }, program.context)
+    const old = `${lab.address('node2')}:2377`
+    const here = `${lab.address('node4')}:2377`
+    expect((await details()).oldAddress).toMatchObject({ name: 'node4', told: old, now: here })
+    await expect(program.run(fresh, { kind: 'swarm.renewAddress', node: 'node4' })).rejects.toMatchObject({
+      code: 'swarm.oldAddress',
+    })
+    await lab.lab('start', 'node3')
+    await leave('node3')
+    const token = await docker('node4', 'swarm', 'join-token', '-q', 'worker')
+    await docker('node3', 'swarm', 'join', '--token', token, here)
+    const node3 = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
+    const promotion = { kind: 'node.role', node: node3, role: 'manager' } as const
+    await expect(program.preview(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
+    await expect(program.run(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
+
+    const preview = await program.preview(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
+    expect(preview.consequences.map(({ text }) => text)).toContain('node3 is a manager for that time.')
+    const ended = await program.ended(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(here)
+    expect(await docker('node4', 'node', 'inspect', '--format', '{{.Spec.Role}}', node3)).toBe('worker')
+    expect(await lab.exec('node3', 'iptables', '-t', 'nat', '-S', 'OUTPUT')).not.toContain('swarmdeck')
+    expect((await details()).oldAddress).toBeNull()
+
+    const promoted = await program.ended(fresh, promotion)
+    expect(promoted.state, told(promoted)).toBe('converged')
+    const demoted = await program.ended(fresh, { kind: 'node.role', node: node3, role: 'worker' })
+    expect(demoted.state, told(demoted)).toBe('converged')
+    await leave('node3')
+    await lab.lab('kill', 'node3')
+  })
+
+  it('with autolock is refused without the key, at that field', async () => {
+    await leave('node4')
+    await expect(program.run(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'key',
+    })
+    await expect(program.preview(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
+      code: 'input.invalid',
+    })
+  })
+
+  it('with autolock and another key stops before anything is changed', async () => {
+    const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
+    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
+    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.error?.code).toBe('swarm.unlockKeyWrong')
+    expect(await state('node4')).toBe('inactive')
+    expect(await inRoot('node4')).toContain('swarm')
+    expect((await inRoot('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
+  })
+
+  it('with autolock and its key leads again, and is locked again', async () => {
+    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await managers('node4')).toContain('node4 Leader')
+    expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
+    expect(await docker('node4', 'swarm', 'unlock-key', '-q')).toBe(key)
+    expect(await nodeKey('node4')).toContain('ENCRYPTED')
+    expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
+    await lab.exec('node4', 'sh', '-c', 'service docker restart')
+    await eventually(async () => expect(await state('node4')).toBe('locked'))
+  })
+})

@@ -1,0 +1,107 @@
+// A backup unpacked on a machine, beside the state it will replace: looked through, and made to fit that machine.
+import { createGunzip } from 'node:zlib'
+import { pipeline } from 'node:stream/promises'
+import { AppError } from '../../../../shared/errors.ts'
+import { isExpired } from './look.ts'
+import { fitting, savedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
+import { isLocked, unlockedKey } from './unlockedKey.ts'
+import type { Workplace } from './workplace.ts'
+
+/** How many bytes an archive unpacks to. @throws AppError `backup.damaged` where it is no gzip */
+export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
+  let total = 0
+  try {
+    await pipeline(
+      bytes,
+      createGunzip(),
+      async (source: AsyncIterable<Uint8Array>) => {
+        for await (const piece of source) total += piece.length
+      },
+      { signal },
+    )
+  } catch (error) {
+    signal.throwIfAborted()
+    if (error instanceof AppError) throw error
+    throw new AppError('backup.damaged', 'The backup is no archive.', { cause: error })
+  }
+  return total
+}
+
+/** Unpacks `archive` of the workplace into `new`. @throws AppError `backup.damaged` where it is none of a manager's state */
+export async function unpack(place: Workplace, signal: AbortSignal): Promise<void> {
+  const said = await place.run(
+    String.raw`
+cd "$dir" || exit 1
+tar -tzf archive >names || { echo broken; exit 0; }
+if grep -q -v -e '^swarm/' -e '^swarm$' names || grep -q -e '/\.\.$' -e '/\.\./' names; then echo foreign; exit 0; fi
+rm -rf new; mkdir new || exit 1
+options=
+tar --help 2>&1 | grep -q -e --numeric-owner && options=--numeric-owner
+tar -C new $options -xpzf archive || exit 1
+for file in docker-state.json raft certificates/swarm-node.crt certificates/swarm-node.key; do
+  [ -e "new/swarm/$file" ] || { echo "without $file"; exit 0; }
+done
+rm -f archive names
+echo whole`,
+    signal,
+  )
+  if (said.trim() === 'whole') return
+  throw new AppError('backup.damaged', 'The archive does not hold the Raft state of a manager.', {
+    details: { said: said.trim() },
+  })
+}
+
+/** What the unpacked state needs on its new machine. */
+export interface Fit {
+  /** Its own addresses. */
+  readonly own: readonly string[]
+  readonly advertise: string
+  /** Opens the node's key where it is locked; null where none is known. */
+  readonly key: string | null
+}
+
+export interface Fitted extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
+  /** Its key was locked, and is open now. */
+  readonly locked: boolean
+  /** Its certificate has expired: those of the other nodes may have, too. */
+  readonly expired: boolean
+}
+
+/**
+ * Opens the key of the unpacked state, and takes from it what would lead the engine back into its swarm: that would meet the
+ * managers of today, and not take an expired certificate at all. A new cluster is forced from there.
+ * @throws AppError `swarm.locked` without a key, `swarm.unlockKeyWrong`
+ */
+export async function fit(
+  place: Workplace,
+  { own, advertise, key }: Fit,
+  signal: AbortSignal,
+): Promise<Fitted> {
+  const text = await place.run('cat "$dir/new/swarm/docker-state.json"', signal)
+  const kept = savedAddresses(text)
+  if (kept === null)
+    throw new AppError('backup.damaged', 'What the engine kept of its addresses cannot be read.')
+  const { listen, dataPath } = fitting(kept, own, advertise)
+  const nodeKey = await place.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
+  const locked = isLocked(nodeKey)
+  if (locked) {
+    if (key === null) throw keyNeeded()
+    await overwrite(place, 'certificates/swarm-node.key', unlockedKey(nodeKey, key), signal)
+  }
+  const said = await place.run('date +%s; cat "$dir/new/swarm/certificates/swarm-node.crt"', signal)
+  const expired = isExpired(said.slice(said.indexOf('\n') + 1), Number.parseInt(said, 10))
+  await place.run('rm "$dir/new/swarm/docker-state.json"', signal)
+  return { listen, dataPath, locked, expired }
+}
+
+export const keyNeeded = (): AppError =>
+  new AppError('input.invalid', 'The swarm had autolock: its unlock key of that time is needed.', {
+    field: 'key',
+    hint: 'Enter the key that docker swarm unlock-key printed.',
+  })
+
+/** With the owner and rights of the file that is there. */
+async function overwrite(place: Workplace, file: string, text: string, signal: AbortSignal): Promise<void> {
+  await place.write('over', text, signal)
+  await place.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)
+}

@@ -1,0 +1,48 @@
+// A manager that came back with another address, against a machine that is stood in for.
+import { afterEach, expect, it } from 'vitest'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { fakeEngine, type FakeEngine } from '../../../../testing/state/fakeEngine.ts'
+import { goneAddress, refuseGoneAddress } from './goneAddress.ts'
+
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
+const never = new AbortController().signal
+
+/** @param own the machine's address @param answers whether something answers at the advertised one */
+async function look(own: string, answers = false) {
+  const swarm = {
+    NodeID: 'n1',
+    NodeAddr: '10.0.0.11',
+    LocalNodeState: 'active',
+    ControlAvailable: true,
+    RemoteManagers: [{ NodeID: 'n1', Addr: '10.0.0.11:2377' }],
+  }
+  fake = await fakeEngine({ '/info': { Name: 'node1', Swarm: swarm } })
+  const host = fakeHost({
+    run: (script) =>
+      script.includes('/dev/tcp')
+        ? { code: answers ? 0 : 1 }
+        : {
+            stdout: `addr 2: eth0    inet ${own}/24 brd 10.0.0.255 scope global eth0\\       valid_lft forever\n`,
+          },
+  })
+  return goneAddress(fake.engine, host, never)
+}
+
+it('is told with the way to renew it, and no join line is given out', async () => {
+  const gone = await look('10.0.0.61')
+  expect(gone).toEqual({
+    name: 'node1',
+    old: '10.0.0.11',
+    now: '10.0.0.61',
+    commands: ['# on node1', 'docker swarm init --force-new-cluster --advertise-addr 10.0.0.61'],
+  })
+  expect(() => refuseGoneAddress(gone)).toThrow('node1 still advertises the old address 10.0.0.11')
+})
+
+it.each([
+  ['has the address', '10.0.0.11', false],
+  ['is reached at it through a NAT', '192.168.1.5', true],
+])('is nothing where the machine %s', async (_, own, answers) => {
+  expect(await look(own, answers)).toBeNull()
+})

@@ -1,0 +1,250 @@
+// A quorum that is really lost: what is told of each manager, and a survivor that goes on alone, with and without autolock.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { told } from '../../../../testing/lab/labApp.ts'
+import {
+  freshFolder,
+  openLabProgram,
+  removeFolder,
+  type LabProgram,
+} from '../../../../testing/lab/raftApp.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a lost quorum, on the lab', { timeout: 420_000 }, () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram
+  let connection = ''
+  const docker = async (node: string, ...words: string[]): Promise<string> =>
+    (await lab.exec(node, 'docker', ...words)).trim()
+  const states = async (): Promise<string[]> =>
+    (await program.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
+  const kinds = async (): Promise<string[]> =>
+    (await program.recovery(connection)).steps.map(({ kind }) => kind)
+  const noLeader = (): Promise<number> =>
+    eventually(async () => {
+      expect(await lab.exec('node1', 'sh', '-c', 'docker node ls 2>&1 || :')).toContain(
+        'does not have a leader',
+      )
+    })
+  const listed = (): Promise<string> =>
+    docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.ManagerStatus}}')
+  const linked = async (): Promise<void> => {
+    const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
+    expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready', 'ready'])
+  }
+  /** Managers that were apart for a while took up to two minutes to find each other (Engine 20.10). */
+  const allThere = (): Promise<number> =>
+    eventually(async () => {
+      const now = await docker('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
+      expect(now.split('\n').filter((line) => /^Ready (?:Leader|Reachable)$/.test(line))).toHaveLength(3)
+    }, 180_000)
+  /** The leader may be unable to decide a moment after another change of roles. */
+  const promoteBoth = (): Promise<number> =>
+    eventually(async () => void (await docker('node1', 'node', 'promote', 'node2', 'node3')))
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3, managers: 3 })
+    program = await openLabProgram(lab, folder)
+    connection = await program.connect('node1')
+    await docker(
+      'node1',
+      'service',
+      'create',
+      '--detach',
+      '--name',
+      'web',
+      '--replicas',
+      '3',
+      'registry.lab:5000/web:1.0',
+    )
+    // The nodes are known once the picture was read whole.
+    await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
+    await eventually(linked)
+  })
+  afterAll(async () => {
+    await program.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('is none while the managers decide: nothing to recover, and nothing may be forced', async () => {
+    expect(await program.recovery(connection)).toMatchObject({ quorum: true, needed: 2, up: 3 })
+    expect(await kinds()).toEqual(['done'])
+    await expect(program.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
+  })
+
+  it('names each manager’s trouble, and what brings it back', async () => {
+    await lab.exec('node2', 'service', 'docker', 'stop')
+    await lab.lab('kill', 'node3')
+    await noLeader()
+    expect(await states()).toEqual(['node1 connected', 'node2 engineDown', 'node3 unreachable'])
+    expect(await program.recovery(connection)).toMatchObject({ quorum: false, needed: 2, up: 1 })
+    expect(await kinds()).toEqual(['reach', 'start', 'force', 'rejoin'])
+  })
+
+  it('says why an engine does not start, with the end of its log', async () => {
+    const { managers } = await program.recovery(connection)
+    const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
+    await lab.exec(
+      'node2',
+      'sh',
+      '-c',
+      'cd /etc/docker && cp -p daemon.json kept && echo nonsense >daemon.json',
+    )
+    const ended = await program.ended(connection, { kind: 'swarm.startEngine', node, name: 'node2' })
+    await lab.exec('node2', 'sh', '-c', 'cd /etc/docker && mv kept daemon.json')
+    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.error?.code).toBe('docker.notRunning')
+    expect(ended.error?.message).toContain('The engine of node2 does not start')
+    expect(told(ended)).toContain('daemon.json')
+    expect(await states()).toContain('node2 engineDown')
+  })
+
+  it('is over once the engine that it names is started from here, over the link', async () => {
+    const { managers } = await program.recovery(connection)
+    const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
+    const action = { kind: 'swarm.startEngine', node, name: 'node2' } as const
+    const preview = await program.preview(connection, action)
+    expect(preview.consequences.map(({ text }) => text)).toContain(
+      'There it is started with service docker start.',
+    )
+    const ended = await program.ended(connection, action)
+    expect(ended.state, told(ended)).toBe('converged')
+    // Its engine runs; the managers may have to find each other yet.
+    await eventually(async () => {
+      expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
+    })
+    const [audited] = await program.app.handlers.actions.audit({ limit: 1 }, program.context)
+    expect(audited).toMatchObject({ what: 'swarm.startEngine' })
+    await eventually(async () => expect((await program.recovery(connection)).quorum).toBe(true))
+    await lab.lab('start', 'node3')
+    await allThere()
+  })
+
+  it('says after a fresh start of the program which managers there were', async () => {
+    await lab.lab('kill', 'node2')
+    await lab.lab('kill', 'node3')
+    await noLeader()
+    await program.close()
+    program = await openLabProgram(lab, folder)
+    connection = await program.connect('node1')
+    expect(await states()).toEqual(['node1 connected', 'node2 unreachable', 'node3 unreachable'])
+  })
+
+  it('is told of by the preview of going on alone', async () => {
+    const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
+    expect(preview).toMatchObject({ typedName: 'node1', destructive: true })
+    expect(preview.consequences[0]?.text).toContain(`${lab.address('node2')}:2377`)
+  })
+
+  it('is over when the survivor goes on alone: its nodes and services are there', async () => {
+    const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await listed()).toContain('node1 Ready Leader')
+    expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
+    expect(await docker('node1', 'info', '--format', '{{.Swarm.Managers}}')).toBe('1')
+    expect(told(ended)).toContain('managers again within two minutes')
+    await eventually(async () => expect(await kinds()).toEqual(['rejoin']))
+  })
+
+  it('lets the others come back as managers by themselves, as it says', async () => {
+    await lab.lab('start', 'node2')
+    await lab.lab('start', 'node3')
+    await eventually(async () => {
+      const now = await listed()
+      expect(now).toContain('node2 Ready')
+      expect(now).toContain('node3 Ready')
+    })
+    await allThere()
+    expect(await kinds()).toEqual(['done'])
+  })
+
+  it('is no quorum lost where only this manager is cut off: the others lead, and nothing is to be forced', async () => {
+    const drop = (verb: string): Promise<string> =>
+      lab.exec(
+        'node1',
+        'sh',
+        '-c',
+        [2, 3]
+          .map(
+            (n) =>
+              `iptables ${verb} INPUT -s ${lab.address(`node${n}`)} -p tcp --dport 2377 -j DROP; iptables ${verb} OUTPUT -d ${lab.address(`node${n}`)} -p tcp --dport 2377 -j DROP; iptables ${verb} INPUT -s ${lab.address(`node${n}`)} -p tcp --sport 2377 -j DROP`,
+          )
+          .join('; '),
+      )
+    await drop('-I')
+    await noLeader()
+    const recovery = await program.recovery(connection)
+    expect(recovery.steps.map(({ kind, manager }) => [kind, manager])).toEqual([['reach', 1]])
+    await drop('-D')
+    await allThere()
+  })
+
+  it('under autolock needs the key; with it the survivor goes on alone and is locked again', async () => {
+    await docker('node1', 'swarm', 'update', '--autolock=true')
+    const key = await docker('node1', 'swarm', 'unlock-key', '-q')
+    await eventually(async () => {
+      const head = await lab.exec(
+        'node1',
+        'head',
+        '-n',
+        '1',
+        '/var/lib/docker/swarm/certificates/swarm-node.key',
+      )
+      expect(head).toContain('ENCRYPTED')
+    })
+    await lab.lab('kill', 'node2')
+    await lab.lab('kill', 'node3')
+    await noLeader()
+    await expect(program.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'key',
+    })
+    const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
+    const refused = await program.ended(connection, { kind: 'swarm.forceNew', key: other })
+    expect(refused.error?.code, told(refused)).toBe('swarm.unlockKeyWrong')
+    const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await listed()).toContain('node1 Ready Leader')
+    expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
+    expect(await docker('node1', 'swarm', 'unlock-key', '-q')).toBe(key)
+    const head = await lab.exec(
+      'node1',
+      'head',
+      '-n',
+      '1',
+      '/var/lib/docker/swarm/certificates/swarm-node.key',
+    )
+    expect(head).toContain('ENCRYPTED')
+    expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
+  })
+
+  it('after a restart of a locked survivor is told as locked, and is recovered with the key as well', async () => {
+    await lab.lab('start', 'node2')
+    await lab.lab('start', 'node3')
+    const key = await docker('node1', 'swarm', 'unlock-key', '-q')
+    for (const node of ['node2', 'node3']) {
+      await eventually(
+        async () => void (await lab.exec(node, 'sh', '-c', `echo '${key}' | docker swarm unlock`)),
+      )
+    }
+    await eventually(async () => expect(await listed()).toMatch(/node2 Ready[^]*node3 Ready/))
+    await promoteBoth()
+    await allThere()
+    await lab.lab('kill', 'node2')
+    await lab.lab('kill', 'node3')
+    await lab.exec('node1', 'sh', '-c', 'service docker restart')
+    await eventually(async () =>
+      expect(await states()).toEqual(['node1 locked', 'node2 unreachable', 'node3 unreachable']),
+    )
+    expect(await kinds()).toEqual(['reach', 'reach', 'unlock', 'force', 'rejoin'])
+    const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await listed()).toContain('node1 Ready Leader')
+  })
+})

@@ -1,0 +1,266 @@
+import { describe, expect, it } from 'vitest'
+import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
+import type { RecoveryScene, RecoveryStep, SeenManager } from './recoveryScene.ts'
+import { recoverySteps } from './recoverySteps.ts'
+
+const manager = (
+  number: number,
+  state: ManagerOutlook['state'],
+  more: Partial<SeenManager> = {},
+): SeenManager => ({
+  nodeId: `n${number}`,
+  name: `node${number}`,
+  address: `10.0.0.1${number}:2377`,
+  state,
+  detail: `It is ${state}`,
+  error: null,
+  leads: false,
+  ...more,
+})
+const scene = (managers: readonly SeenManager[], more: Partial<RecoveryScene> = {}): RecoveryScene => ({
+  quorum: false,
+  connected: 'manager',
+  name: 'node1',
+  address: '10.0.0.11:2377',
+  managers,
+  away: [],
+  backup: null,
+  ...more,
+})
+const kinds = (steps: readonly RecoveryStep[]): string[] =>
+  steps.map(({ kind, manager: index }) => (index === null ? kind : `${kind} ${index}`))
+const kindsOf = (managers: readonly SeenManager[], more: Partial<RecoveryScene> = {}): string[] =>
+  kinds(recoverySteps(scene(managers, more)))
+const backup = { id: 'b1', at: '2026-01-31T10:00:00.000Z', node: 'node2' }
+const here = manager(1, 'connected')
+
+describe('what to do about a lost quorum', () => {
+  it('begins with what loses nothing, and forces last', () => {
+    expect(
+      kindsOf([
+        here,
+        manager(2, 'locked'),
+        manager(3, 'engineDown'),
+        manager(4, 'unreachable'),
+        manager(5, 'unknown'),
+      ]),
+    ).toEqual(['reach 3', 'reach 4', 'start 2', 'unlock 1', 'force 0', 'rejoin'])
+  })
+
+  it.each<[string, SeenManager[], string[]]>([
+    [
+      'both others are off',
+      [here, manager(2, 'unreachable'), manager(3, 'unreachable')],
+      ['reach 1', 'reach 2', 'force 0', 'rejoin'],
+    ],
+    [
+      'one engine is down',
+      [here, manager(2, 'engineDown'), manager(3, 'running')],
+      ['start 1', 'force 0', 'rejoin'],
+    ],
+    [
+      'two are locked after a power loss',
+      [here, manager(2, 'locked'), manager(3, 'locked')],
+      ['unlock 1', 'unlock 2', 'force 0', 'rejoin'],
+    ],
+    ['one of two is off', [here, manager(2, 'unreachable')], ['reach 1', 'force 0', 'rejoin']],
+    ['the others left', [here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')], ['force 0', 'rejoin']],
+    ['it is the only one', [here], ['force 0']],
+  ])('where %s', (_, managers, expected) => {
+    expect(kindsOf(managers)).toEqual(expected)
+  })
+
+  it('unlocks the connected manager like any other, and says that forcing needs the key', () => {
+    const managers = [manager(1, 'locked'), manager(2, 'locked'), manager(3, 'unreachable')]
+    const steps = recoverySteps(scene(managers, { connected: 'locked' }))
+    expect(kinds(steps)).toEqual(['reach 2', 'unlock 0', 'unlock 1', 'force 0', 'rejoin'])
+    expect(steps[1]?.commands).toEqual(['docker swarm unlock'])
+    expect(steps[2]?.commands).toEqual(['ssh -t 10.0.0.12 docker swarm unlock'])
+    expect(steps[3]?.detail).toContain('Its unlock key is needed')
+  })
+
+  it('restores a backup only where the connected machine cannot go on by itself', () => {
+    const others = [manager(2, 'unreachable'), manager(3, 'unreachable')]
+    expect(kindsOf([here, ...others], { backup })).not.toContain('restore')
+    expect(kindsOf([manager(1, 'partDown'), ...others], { connected: 'broken', backup })).toEqual([
+      'reach 1',
+      'reach 2',
+      'start 0',
+      'restore',
+      'rejoin',
+    ])
+    expect(kindsOf(others, { connected: 'outside', backup })).toEqual([
+      'reach 0',
+      'reach 1',
+      'restore',
+      'rejoin',
+    ])
+  })
+
+  it('restores with the engine stopped, and keeps what was there', () => {
+    const steps = recoverySteps(scene([manager(1, 'partDown')], { connected: 'broken', backup }))
+    expect(steps[0]).toMatchObject({ title: 'Restart the engine of node1' })
+    expect(steps[0]?.commands[0]).toBe('sudo systemctl restart docker')
+    expect(steps.find(({ kind }) => kind === 'restore')?.commands).toEqual([
+      'sudo systemctl stop docker.socket docker.service',
+      'sudo mv /var/lib/docker/swarm /var/lib/docker/swarm.before-restore',
+      'sudo tar -C /var/lib/docker -xzf b1.tar.gz',
+      'sudo rm /var/lib/docker/swarm/docker-state.json',
+      'sudo systemctl start docker.socket docker.service',
+      'docker swarm init --force-new-cluster',
+    ])
+  })
+
+  it('has nothing to force or restore on a machine outside, without a backup', () => {
+    expect(kindsOf([manager(2, 'unreachable')], { connected: 'outside' })).toEqual(['reach 0'])
+    expect(kindsOf([], { connected: 'outside' })).toEqual([])
+  })
+
+  it('mentions the backup beside forcing, as what is left should that fail', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'unreachable')], { backup }))
+    expect(steps.find(({ kind }) => kind === 'force')?.detail).toContain('2026-01-31 10:00 UTC')
+  })
+
+  it('forces nothing where other managers still have a leader', () => {
+    const cut = [here, manager(2, 'running', { leads: true }), manager(3, 'running', { leads: true })]
+    const steps = recoverySteps(scene(cut, { backup }))
+    expect(kinds(steps)).toEqual(['reach 1'])
+    expect(steps[0]?.detail).toContain('force nothing here')
+    expect(kindsOf([manager(1, 'locked'), ...cut.slice(1)], { connected: 'locked' })).toEqual(['unlock 0'])
+    expect(kindsOf(cut.slice(1), { connected: 'outside', backup })).toEqual(['reach 0'])
+    const broken = recoverySteps(
+      scene([manager(1, 'partDown'), ...cut.slice(1)], { connected: 'broken', backup }),
+    )
+    expect(kinds(broken)).toEqual(['reach 1', 'start 0'])
+    expect(broken[0]?.detail).toContain('let it leave by force and join again')
+  })
+
+  it('counts what each manager that comes back means', () => {
+    const five = [
+      here,
+      manager(2, 'engineDown'),
+      manager(3, 'engineDown'),
+      manager(4, 'unreachable'),
+      manager(5, 'otherSwarm'),
+    ]
+    const [first] = recoverySteps(scene(five))
+    expect(first?.detail).toBe(
+      'It is unreachable. Power it on, or mend its network. With it 2 of 5 managers are up; 3 are needed.',
+    )
+    const three = [here, manager(2, 'engineDown'), manager(3, 'unreachable')]
+    expect(recoverySteps(scene(three))[1]?.detail).toBe(
+      'It is engineDown. With it 2 of 3 managers are up: the swarm works again, and nothing is lost.',
+    )
+  })
+
+  it('says whether the managers that could come back are enough', () => {
+    const force = (managers: readonly SeenManager[]): string =>
+      recoverySteps(scene(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
+    expect(force([here, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Only where too few')
+    expect(force([here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
+      'Too few managers are left',
+    )
+  })
+
+  it('gives commands that can be pasted, on the machine they are for', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'unreachable'), manager(3, 'engineDown')]))
+    expect(steps.map(({ commands }) => commands)).toEqual([
+      ['ping -c 3 10.0.0.12', 'ssh 10.0.0.12'],
+      ['ssh 10.0.0.13 sudo systemctl start docker', 'ssh 10.0.0.13 sudo journalctl -u docker -n 50'],
+      ['docker swarm init --force-new-cluster --advertise-addr 10.0.0.11'],
+      [
+        '# on node2',
+        'docker swarm leave --force',
+        'docker swarm join --token SWMTKN-1-… 10.0.0.11:2377',
+        '# on node3',
+        'docker swarm leave --force',
+        'docker swarm join --token SWMTKN-1-… 10.0.0.11:2377',
+      ],
+    ])
+  })
+
+  it('restarts an engine that answers, and starts one that does not', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'partDown'), manager(3, 'engineDown')]))
+    expect(steps.slice(0, 2).map(({ title, commands }) => [title, commands[0]])).toEqual([
+      ['Start the engine of node3', 'ssh 10.0.0.13 sudo systemctl start docker'],
+      ['Restart the engine of node2', 'ssh 10.0.0.12 sudo systemctl restart docker'],
+    ])
+  })
+
+  it('lets no machine join again that the new cluster begins on', () => {
+    const steps = recoverySteps(
+      scene([manager(1, 'locked'), manager(2, 'unreachable')], { connected: 'locked' }),
+    )
+    expect(steps.at(-1)?.commands.filter((line) => line.startsWith('#'))).toEqual(['# on node2'])
+  })
+
+  it('has nothing to do where the swarm has a leader and all are there', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'running'), manager(3, 'running')], { quorum: true }))
+    expect(kinds(steps)).toEqual(['done'])
+  })
+
+  it('brings back who is missing though the swarm has a leader, and neither forces nor restores', () => {
+    const managers = [here, manager(2, 'running'), manager(3, 'locked')]
+    expect(kindsOf(managers, { quorum: true, backup })).toEqual(['unlock 2'])
+  })
+
+  it('warns of forcing beside a manager that refuses the login: it may run', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'loginRefused'), manager(3, 'unreachable')]))
+    expect(kinds(steps)).toEqual(['reach 2', 'reach 1', 'force 0', 'rejoin'])
+    expect(steps[1]?.detail).not.toContain('Power it on')
+    expect(steps[1]?.detail).toContain('let it accept that login and look again')
+    expect(steps[2]?.detail).toContain('Not before somebody looked at node2')
+  })
+
+  it('takes the former managers in again after a new cluster was forced', () => {
+    const away = [{ id: 'n2', hostname: 'node2' }]
+    const steps = recoverySteps(scene([here], { quorum: true, away }))
+    expect(kinds(steps)).toEqual(['rejoin'])
+    expect(steps[0]).toMatchObject({ title: 'Add node2 again' })
+    expect(steps[0]?.commands.at(-1)).toBe('docker node rm --force n2')
+  })
+
+  it('names every step differently, so that lists can tell them apart', () => {
+    const managers = [here, manager(2, 'unreachable'), manager(3, 'unknown'), manager(4, 'engineDown')]
+    const titles = recoverySteps(scene(managers)).map(({ kind, title }) => kind + title)
+    expect(new Set(titles).size).toBe(titles.length)
+  })
+})
+
+describe('managers whose certificates have expired', () => {
+  const expired = (number: number): SeenManager =>
+    manager(number, 'expired', { detail: 'Its certificate expired in April' })
+
+  it('go on from the connected one, which takes it out of its swarm first; a restart would not help', () => {
+    const steps = recoverySteps(scene([expired(1), expired(2), expired(3)], { connected: 'broken', backup }))
+    expect(kinds(steps)).toEqual(['force 0', 'rejoin'])
+    expect(steps[0]?.detail).toMatch(/^Its certificate expired in April\. If that clock is wrong, set it /)
+    expect(steps[0]?.detail).toContain('Too few managers are left')
+    expect(steps[0]?.commands).toEqual([
+      'sudo systemctl stop docker.socket docker.service',
+      'sudo mv /var/lib/docker/swarm/docker-state.json /var/lib/docker/docker-state.before-force.json',
+      'sudo systemctl start docker.socket docker.service',
+      'docker swarm init --force-new-cluster --advertise-addr 10.0.0.11',
+    ])
+  })
+
+  it('are not said to be the last ones where nothing is known of their swarm', () => {
+    const stranger = { ...expired(1), nodeId: '' }
+    const [step] = recoverySteps(scene([stranger], { connected: 'broken' }))
+    expect(step?.detail).toContain(
+      'Only where none of them leads; else let node1 leave by force and join again',
+    )
+    expect(step?.detail).not.toContain('Too few managers')
+  })
+
+  it('join again where the others have a leader, and nothing is forced', () => {
+    const steps = recoverySteps(scene([here, manager(2, 'running'), expired(3)], { quorum: true }))
+    expect(kinds(steps)).toEqual(['rejoin 2'])
+    expect(steps[0]?.title).toBe('Let node3 join again')
+    expect(steps[0]?.commands).toContain('docker swarm leave --force')
+    const leading = manager(2, 'running', { leads: true })
+    const cut = recoverySteps(scene([expired(1), leading, manager(3, 'running')], { connected: 'broken' }))
+    expect(kinds(cut)).toEqual(['reach 1'])
+    expect(cut[0]?.detail).toContain('Its certificate expired in April')
+  })
+})

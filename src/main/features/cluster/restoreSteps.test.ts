@@ -1,0 +1,204 @@
+// A restore on a machine that is played: who undoes it when, and that nobody does once it may have worked.
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Backup } from '../../../shared/model/swarm.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
+import { keepScript } from './raftState/workplace.ts'
+import { sampleState } from '../../../testing/state/samples.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { restore } from './restoreSwarm.ts'
+import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+
+const archive = gzipSync('a state')
+const sha256 = createHash('sha256').update(archive).digest('hex')
+const backup: Backup = {
+  id: 'b1',
+  swarmId: 'swarm1',
+  connectionName: 'prod',
+  node: 'node9',
+  nodeAddress: '10.0.0.9',
+  engineVersion: '26.1.0',
+  autolock: false,
+  at: '2026-01-01T10:00:00.000Z',
+  bytes: archive.length,
+  sha256,
+  path: '',
+}
+const machine = 'service systemd\nunit docker.service\nmember yes\naddress 10.0.0.11\n'
+const nodeKey = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n'
+
+/** It ends in 2027. */
+const certificate = readFileSync(
+  join(import.meta.dirname, '../../../testing/data/raft/locked-node.crt'),
+  'utf8',
+)
+
+let standIn: SwarmStandIn
+let host: FakeHost
+/** What the machine’s job says when it is asked. */
+let status = ''
+/** What was asked of the machine and its engine that changes something, in order. */
+let asked: string[] = []
+/** What the job says once it was told to keep the state. */
+let afterKeep = 'started'
+/** The other connections that led to the swarm of the backup. */
+let elsewhere: Array<{ name: string; engine: Engine }> = []
+
+beforeEach(async () => {
+  status = ''
+  asked = []
+  afterKeep = 'started'
+  elsewhere = []
+  standIn = await swarmStandIn({ state: 'inactive', nodes: [managerNode('node1')] })
+  standIn.scene.instead = ({ path }) => {
+    if (path === '/services') return { body: [] }
+    if (path !== '/swarm/init') return undefined
+    asked.push('force a new cluster')
+    return undefined
+  }
+  host = fakeHost({ engine: standIn.engine, run: (script) => ({ stdout: answer(script) }) })
+})
+afterEach(() => standIn.close())
+
+function answer(script: string): string {
+  if (script.startsWith('root=')) return machine
+  if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
+  if (script.includes('detach guard')) {
+    asked.push('begin a job')
+    // The first one has a trial, what puts back has none.
+    status = asked.filter((each) => each === 'begin a job').length === 1 ? 'trying' : 'started'
+  }
+  if (script.endsWith(keepScript)) {
+    asked.push('keep it')
+    status = afterKeep
+  }
+  if (script.endsWith(': >"$dir/stop"')) {
+    asked.push('undo it')
+    if (status === 'trying') status = 'failed stopped'
+  }
+  if (script.includes('echo waiting')) return `${status}\n`
+  if (script.includes('cat >"$dir/"archive')) return sha256
+  if (script.includes('echo whole')) return 'whole'
+  if (script.includes('date +%s')) return `${Date.UTC(2027) / 1000}\n${certificate}`
+  if (script.endsWith('rm "$dir/new/swarm/docker-state.json"')) asked.push('start it in no swarm')
+  if (script.includes('cat "$dir/new/swarm/docker-state.json"')) return '{"ListenAddr":"0.0.0.0:2377"}'
+  return script.includes('cat "$dir/new/swarm/certificates') ? nodeKey : ''
+}
+
+/** Takes all steps; stops as soon as the one titled so is under way. */
+async function taken(
+  stopAt?: string,
+): Promise<{ readonly last: StepSighting; readonly log: string; readonly error: unknown }> {
+  const never = new AbortController().signal
+  const tools = toolsWith({
+    connectedHost: async () => host,
+    elsewhere: () => elsewhere,
+    backups: {
+      ...toolsWith({}).backups,
+      get: async () => backup,
+      read: async function* () {
+        yield archive
+      },
+    },
+  })
+  const { follow } = await restore(standIn.engine, { kind: 'swarm.restore', backup: 'b1' }, tools, never)
+  if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
+  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const end = new AbortController()
+  let last: StepSighting | undefined
+  let log = ''
+  let error: unknown = null
+  try {
+    for await (const sighting of follow.run(around, end.signal)) {
+      last = sighting
+      log += sighting.log.join('\n')
+      if (sighting.steps.some(({ title, state }) => title === stopAt && state === 'running')) end.abort()
+    }
+  } catch (failure) {
+    error = failure
+  }
+  if (last === undefined) throw new Error('nothing was seen')
+  return { last, log, error }
+}
+
+it('starts the engine in no swarm, and has the machine keep the state just before that may lead', async () => {
+  const { last } = await taken()
+  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('which leads it') })
+  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'force a new cluster'])
+})
+
+it('forces nothing where the machine has put back what it had by then', async () => {
+  afterKeep = 'failed Swarmdeck was not heard of for 5 minutes'
+  const { error } = await taken()
+  expect(error).toMatchObject({
+    message: expect.stringMatching(/not heard of for 5 minutes.*node1 is as it was before/),
+  })
+  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it'])
+})
+
+it('stopped while the engine starts has the machine undo it itself', async () => {
+  const { last } = await taken('Wait for the engine of node1')
+  expect(last).toMatchObject({
+    state: 'stopped',
+    detail: expect.stringContaining('node1 is as it was before'),
+  })
+  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'undo it'])
+})
+
+it('puts back what was there where the engine refuses to go on alone', async () => {
+  standIn.scene.instead = ({ path }) =>
+    path === '/swarm/init'
+      ? { status: 400, body: { message: 'must specify a listening address' } }
+      : undefined
+  const { error } = await taken()
+  expect(error).toMatchObject({ message: expect.stringContaining('node1 is as it was before') })
+  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'begin a job'])
+})
+
+describe('while the swarm of the backup still works', () => {
+  let prod: SwarmStandIn
+  beforeEach(async () => {
+    prod = await swarmStandIn()
+    elsewhere = [{ name: 'prod', engine: prod.engine }]
+  })
+  afterEach(() => prod.close())
+  /** As its engine answers GET /info. */
+  const managedAt = (address: string): void => {
+    prod.scene.instead = ({ path }) =>
+      path === '/info'
+        ? {
+            body: {
+              ID: 'engine of prod',
+              Name: 'node9',
+              Swarm: {
+                LocalNodeState: 'active',
+                ControlAvailable: true,
+                RemoteManagers: [{ NodeID: 'node9', Addr: `${address}:2377` }],
+                Cluster: { ID: 'swarm1' },
+              },
+            },
+          }
+        : undefined
+  }
+
+  it('makes a copy on a spare machine, and sends none of its nodes there', async () => {
+    managedAt('10.0.0.9')
+    standIn.scene.nodes = [managerNode('node1'), managerNode('node9')]
+    const { log } = await taken()
+    expect(asked).toContain('force a new cluster')
+    expect(log).toContain('prod sees its leader. Its nodes stay there')
+    expect(log).not.toContain('docker swarm join')
+  })
+
+  it('changes nothing on a machine that its managers know', async () => {
+    managedAt('10.0.0.11')
+    const { error } = await taken()
+    expect(error).toMatchObject({ message: expect.stringContaining('still works: prod sees its leader') })
+    expect(asked).toEqual([])
+  })
+})

@@ -1,0 +1,35 @@
+// A new root CA for the swarm: the managers then renew every node's certificate by themselves.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readCaRotation } from '../../core/state/caRotation.ts'
+import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import { changeSwarm } from './rawSwarm.ts'
+
+export type RotateCaAction = ActionOf<'swarm.rotateCa'>
+
+/** POST /swarm/update with CAConfig.ForceRotate one higher, as `docker swarm ca --rotate` does. */
+export async function rotateCa(
+  engine: Engine,
+  action: RotateCaAction,
+  { connection }: Pick<ActionTools, 'connection'>,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const { issuer } = await readCaRotation(engine, signal)
+  let round = 0
+  const before = await changeSwarm(
+    engine,
+    ({ Spec }) => {
+      round = (Spec.CAConfig?.ForceRotate ?? 0) + 1
+      return { ...Spec, CAConfig: { ...Spec.CAConfig, ForceRotate: round } }
+    },
+    {},
+    signal,
+  )
+  return {
+    target: { kind: 'cluster', id: before.ID, name: connection.name },
+    follow: { kind: 'caRotates', round, issuerBefore: issuer },
+    warnings: [],
+    undo: null,
+    action,
+  }
+}

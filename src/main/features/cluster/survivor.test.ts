@@ -1,0 +1,114 @@
+// Which manager may go on alone: above all, none whose key may be locked without anyone having looked.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { readSurvivor, type Survivor } from './survivor.ts'
+import {
+  swarmStandIn,
+  unlockKey,
+  type SwarmScene,
+  type SwarmStandIn,
+} from '../../../testing/cluster/swarmStandIn.ts'
+
+const { signal } = new AbortController()
+const noRoot = new AppError('host.rootNeeded', 'ops may not run commands as root on node1.')
+let standIn: SwarmStandIn
+afterEach(() => standIn.close())
+
+interface Scene {
+  /** What the look at the disk prints; an error where nothing can be run there. */
+  readonly disk: string | AppError
+  readonly kept?: string
+  readonly typed?: string
+  readonly engine?: Partial<SwarmScene>
+  /** Another manager that sees a leader. */
+  readonly other?: string
+}
+
+async function survivor({ disk, kept, typed, engine, other }: Scene): Promise<Survivor> {
+  standIn = await swarmStandIn({ error: 'The swarm does not have a leader.', ...engine })
+  const host: Host = fakeHost({
+    engine: standIn.engine,
+    run: () => {
+      if (disk instanceof AppError) throw disk
+      return { stdout: disk }
+    },
+  })
+  const { unlockKeys } = toolsWith({})
+  const tools = toolsWith({
+    connectedHost: async () => host,
+    seesLeader: async () => other ?? null,
+    unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', kept: () => kept ?? null },
+  })
+  const action = { kind: 'swarm.forceNew', ...(typed === undefined ? {} : { key: typed }) } as const
+  return readSurvivor(standIn.engine, action, tools, signal)
+}
+
+describe('a manager that runs without a leader', () => {
+  it.each([
+    ['no key is known', {}],
+    ['a key was typed', { typed: unlockKey }],
+    ['a key is kept', { kept: unlockKey }],
+  ])('is not forced where its disk cannot be looked at: %s', async (_, keys) => {
+    await expect(survivor({ disk: noRoot, ...keys })).rejects.toMatchObject({
+      code: 'host.rootNeeded',
+      message: expect.stringContaining('cannot be told whether autolock is on'),
+      hint: expect.stringContaining('sudo without a password'),
+    })
+    expect(standIn.sent('/swarm/init')).toEqual([])
+  })
+
+  it('goes on without a key where its disk says that autolock is off, whatever is kept', async () => {
+    expect((await survivor({ disk: 'member\n', kept: unlockKey })).key).toBeNull()
+  })
+
+  it('needs the key where its disk says that autolock is on', async () => {
+    await expect(survivor({ disk: 'member\nlocked\n' })).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'key',
+    })
+    await standIn.close()
+    expect((await survivor({ disk: 'member\nlocked\n', kept: unlockKey })).key).toBe(unlockKey)
+  })
+})
+
+it.each([
+  ['is locked', { state: 'locked', manager: false, error: '' }],
+  ['is cut off from the others', {}],
+] as const)('a manager that %s is not forced while another one sees a leader', async (_, engine) => {
+  await expect(
+    survivor({ disk: 'member\n', typed: unlockKey, other: 'node2', engine }),
+  ).rejects.toMatchObject({
+    code: 'engine.conflict',
+    message: 'The swarm has a leader: node2 sees it, though node1 does not.',
+  })
+})
+
+describe('an engine that takes no part in its swarm', () => {
+  const pem = readFileSync(join(import.meta.dirname, '../../../testing/data/raft/locked-node.crt'), 'utf8')
+  /** What the disk of a manager says in that year; its certificate ends in 2027. */
+  const diskIn = (year: number): string =>
+    `member yes\ncertificate ${pem.replaceAll('\n', '|')}\nclock ${Date.UTC(year) / 1000}\n`
+  const engine = { state: 'error', manager: false, error: 'x509' } as const
+
+  it('may go on where its disk says that it is a manager with an expired certificate', async () => {
+    expect((await survivor({ disk: diskIn(2028), engine })).outside).toBe(true)
+  })
+
+  it.each([
+    ['its certificate is good', diskIn(2027)],
+    ['it was no manager', 'member yes\n'],
+  ])('may not where %s', async (_, disk) => {
+    await expect(survivor({ disk, engine })).rejects.toMatchObject({ code: 'swarm.notManager' })
+  })
+
+  it('steps out of its swarm only where its engine has to be started again', async () => {
+    expect((await survivor({ disk: diskIn(2028) })).outside).toBe(false)
+    await standIn.close()
+    expect((await survivor({ disk: `${diskIn(2028)}locked\n`, kept: unlockKey })).outside).toBe(true)
+  })
+})

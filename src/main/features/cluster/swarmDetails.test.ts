@@ -1,0 +1,172 @@
+// The swarm as such, read from an engine that answers as a real one did.
+import { afterEach, describe, expect, it } from 'vitest'
+import { swarmDetails as detailsModel } from '../../../shared/model/swarm.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import info from '../../../testing/data/engine/info.json' with { type: 'json' }
+import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
+import swarm from '../../../testing/data/engine/swarmWhole.json' with { type: 'json' }
+import { masked, rootCertificate } from './swarmRecord.ts'
+import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
+import { keepPresentKey, readUnlockKey } from './unlockKey.ts'
+
+const signal = new AbortController().signal
+const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
+let standIn: EngineStandIn | undefined
+afterEach(() => standIn?.close())
+
+/** What GET answers by path; undefined is a 404. */
+async function engineWith(answers: Readonly<Record<string, unknown>>) {
+  standIn = await standInEngine(({ path }) => {
+    const all: Record<string, unknown> = {
+      '/info': info,
+      '/swarm': swarm,
+      [`/nodes/${info.Swarm.NodeID}`]: own,
+      ...answers,
+    }
+    const body = all[path]
+    return body === undefined ? undefined : { body }
+  })
+  return standIn.engine
+}
+const keeping = (...keys: string[]) => ({ all: () => keys })
+const autolocked = { ...swarm, Spec: { ...swarm.Spec, EncryptionConfig: { AutoLockManagers: true } } }
+
+describe('the details of a swarm', () => {
+  it('hold its settings, its CA and where nodes join, and no whole token', async () => {
+    const details = await swarmDetails(await engineWith({}), keeping(), signal)
+    expect(detailsModel.parse(details)).toEqual(details)
+    expect(details).toMatchObject({
+      swarmId: swarm.ID,
+      settings: {
+        taskHistory: 5,
+        heartbeatSeconds: 5,
+        snapshotInterval: 10_000,
+        keepOldSnapshots: 0,
+        certificateSeconds: 90 * 86_400,
+        externalCas: [],
+      },
+      electionTicks: 10,
+      heartbeatTicks: 1,
+      autolock: false,
+      subnetSize: 24,
+      joinAddress: own?.ManagerStatus?.Addr,
+      ca: { rotating: false },
+    })
+    expect(details.ca.fingerprint).toMatch(/^[0-9a-f]{64}$/)
+    expect(Date.parse(details.ca.validUntil ?? '')).toBeGreaterThan(Date.parse(swarm.CreatedAt))
+    for (const token of Object.values(swarm.JoinTokens)) expect(JSON.stringify(details)).not.toContain(token)
+    expect(details.maskedTokens.worker).toMatch(/^SWMTKN-1-[a-z0-9]{4}…[a-z0-9]{4}$/)
+  })
+
+  it('show settings that the CLI set beyond what the form takes', async () => {
+    const odd = {
+      ...swarm,
+      Spec: {
+        ...swarm.Spec,
+        Orchestration: { TaskHistoryRetentionLimit: -1 },
+        Dispatcher: { HeartbeatPeriod: 1000 },
+        CAConfig: { NodeCertExpiry: 36e11, ExternalCAs: [{ Protocol: 'cfssl', URL: 'ca:1', CACert: 'PEM' }] },
+      },
+    }
+    const details = await swarmDetails(await engineWith({ '/swarm': odd }), keeping(), signal)
+    expect(detailsModel.parse(details).settings).toMatchObject({
+      taskHistory: -1,
+      heartbeatSeconds: 1e-6,
+      externalCas: [{ url: 'ca:1', caCert: 'PEM' }],
+    })
+  })
+
+  it('call a kept key kept only while it is the one that unlocks', async () => {
+    const key = { '/swarm': autolocked, '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-new' } }
+    const same = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-new'), signal)
+    expect(same).toMatchObject({ autolock: true, unlockKeyKept: true })
+    await standIn?.close()
+    const other = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-old'), signal)
+    expect(other.unlockKeyKept).toBe(false)
+  })
+
+  it.each([
+    [{ LocalNodeState: 'inactive' }, 'swarm.none'],
+    [{ LocalNodeState: 'locked', ControlAvailable: false }, 'swarm.locked'],
+    [{ LocalNodeState: 'active', ControlAvailable: false }, 'swarm.notManager'],
+  ])('say why there are none where the engine says %j', async (swarmPart, code) => {
+    const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...swarmPart } } })
+    await expect(swarmDetails(engine, keeping(), signal)).rejects.toMatchObject({ code })
+  })
+})
+
+describe('the way in', () => {
+  it('is the token with the very line that docker prints', async () => {
+    const token = await joinTokenOf(await engineWith({}), 'worker', signal)
+    expect(token).toEqual({
+      role: 'worker',
+      token: swarm.JoinTokens.Worker,
+      address: own?.ManagerStatus?.Addr,
+      command: `docker swarm join --token ${swarm.JoinTokens.Worker} ${own?.ManagerStatus?.Addr}`,
+    })
+  })
+
+  it('leads to this machine where the swarm still tells the address of the one it was restored from', async () => {
+    const stale = { ...own?.ManagerStatus, Addr: '10.9.9.8:4377' }
+    const engine = await engineWith({ [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: stale } })
+    const { address, command } = await joinTokenOf(engine, 'manager', signal)
+    expect(address).toBe(`${info.Swarm.NodeAddr}:4377`)
+    expect(command).toMatch(new RegExp(` ${info.Swarm.NodeAddr}:4377$`))
+  })
+
+  it('leads to another manager where this one does not say its address', async () => {
+    const engine = await engineWith({
+      [`/nodes/${info.Swarm.NodeID}`]: { ...own, ManagerStatus: null },
+      '/info': {
+        ...info,
+        Swarm: { ...info.Swarm, RemoteManagers: [{ NodeID: 'other', Addr: '10.9.9.9:2377' }] },
+      },
+    })
+    expect((await joinTokenOf(engine, 'manager', signal)).address).toBe('10.9.9.9:2377')
+  })
+})
+
+it.each([
+  [{}, 'manager', info.Swarm.Cluster.ID],
+  [{ LocalNodeState: 'inactive', Cluster: null }, 'none', null],
+  [{ LocalNodeState: 'locked', Cluster: null }, 'locked', null],
+  [{ ControlAvailable: false, Cluster: null }, 'worker', null],
+  [{ LocalNodeState: 'pending', ControlAvailable: false, Cluster: { ID: '' } }, 'worker', null],
+])('an engine that says %j stands as %s', async (part, stands, swarmId) => {
+  const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...part } } })
+  expect(await standingOf(engine, signal)).toEqual({ nodeName: 'node1', swarm: stands, swarmId })
+})
+
+describe('the unlock key', () => {
+  it('is read, and empty where autolock is off', async () => {
+    const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: '' } })
+    expect(await readUnlockKey(engine, signal)).toBe('')
+    const keep = () => Promise.reject(new Error('kept nothing'))
+    await expect(keepPresentKey(engine, { keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
+  })
+
+  it('is kept for the swarm it opens', async () => {
+    const kept: string[][] = []
+    const keep = async (...each: [string, string]) => {
+      kept.push(each)
+      return { persistent: true }
+    }
+    const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-a' } })
+    expect(await keepPresentKey(engine, { keep }, signal)).toEqual({ persistent: true })
+    expect(kept).toEqual([[info.Swarm.Cluster.ID, 'SWMKEY-1-a']])
+  })
+})
+
+it('a masked token cannot be used, and one that is no token is hidden whole', () => {
+  expect(masked('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
+  expect(masked('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
+  expect(masked('hunter2')).toBe('SWMTKN-…')
+  expect(masked('')).toBe('')
+})
+
+it('a root that is no certificate has no date', () => {
+  expect(rootCertificate('-----BEGIN CERTIFICATE-----\nbm9uZQ==\n-----END CERTIFICATE-----\n')).toEqual({
+    validUntil: null,
+    fingerprint: '',
+  })
+})

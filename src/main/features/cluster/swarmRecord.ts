@@ -1,0 +1,70 @@
+// GET /swarm, and how it becomes the details of a swarm. Tokens are masked here.
+import { createHash, X509Certificate } from 'node:crypto'
+import { z } from 'zod'
+import type { SwarmDetails } from '../../../shared/model/swarm.ts'
+import { settingsOf } from './swarmSettings.ts'
+import { flag, list, parseRecord, text, whole } from '../../core/docker/fields.ts'
+
+const swarmRecord = z.object({
+  ID: z.string().min(1),
+  CreatedAt: text,
+  UpdatedAt: text,
+  Spec: z.looseObject({
+    Raft: z.looseObject({ ElectionTick: whole, HeartbeatTick: whole }).nullish(),
+    EncryptionConfig: z.looseObject({ AutoLockManagers: flag }).nullish(),
+  }),
+  TLSInfo: z.object({ TrustRoot: text }).nullish(),
+  RootRotationInProgress: flag,
+  DefaultAddrPool: list(z.string()),
+  SubnetSize: whole,
+  DataPathPort: whole,
+  JoinTokens: z.object({ Worker: text, Manager: text }).nullish(),
+})
+
+/** @param raw GET /swarm @param around what another answer tells @throws AppError `engine.failed` */
+export function normalizeSwarmDetails(
+  raw: unknown,
+  around: Pick<SwarmDetails, 'joinAddress' | 'oldAddress' | 'unlockKeyKept'>,
+): SwarmDetails {
+  const swarm = parseRecord(swarmRecord, raw, 'the swarm')
+  return {
+    swarmId: swarm.ID,
+    createdAt: swarm.CreatedAt,
+    updatedAt: swarm.UpdatedAt,
+    settings: settingsOf(swarm.Spec),
+    electionTicks: swarm.Spec.Raft?.ElectionTick ?? 0,
+    heartbeatTicks: swarm.Spec.Raft?.HeartbeatTick ?? 0,
+    autolock: swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false,
+    defaultAddressPool: swarm.DefaultAddrPool,
+    subnetSize: swarm.SubnetSize,
+    dataPathPort: swarm.DataPathPort,
+    maskedTokens: {
+      worker: masked(swarm.JoinTokens?.Worker ?? ''),
+      manager: masked(swarm.JoinTokens?.Manager ?? ''),
+    },
+    ca: { ...rootCertificate(swarm.TLSInfo?.TrustRoot ?? ''), rotating: swarm.RootRotationInProgress },
+    ...around,
+  }
+}
+
+/** `SWMTKN-1-3p9k…x7q2`: enough to tell two apart, the beginning being no secret; empty for none. */
+export function masked(token: string): string {
+  const parts = /^(SWMTKN-(?:1|2-[01])-[a-z0-9]{4})[a-z0-9]*-[a-z0-9]*([a-z0-9]{4})$/.exec(token)
+  if (parts === null) return token === '' ? '' : 'SWMTKN-…'
+  return `${parts[1]}…${parts[2]}`
+}
+
+const firstCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/
+
+/** While roots are exchanged there may be several; the first is the one that signs. @param pem TLSInfo.TrustRoot */
+export function rootCertificate(pem: string): Pick<SwarmDetails['ca'], 'validUntil' | 'fingerprint'> {
+  try {
+    const certificate = new X509Certificate(firstCertificate.exec(pem)?.[0] ?? '')
+    return {
+      validUntil: new Date(certificate.validTo).toISOString(),
+      fingerprint: createHash('sha256').update(certificate.raw).digest('hex'),
+    }
+  } catch {
+    return { validUntil: null, fingerprint: '' }
+  }
+}

@@ -1,0 +1,168 @@
+// Unlocking the connected engine: which keys are tried, and that it is done once the swarm has a leader.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { follow, keysWith, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
+import { nextUnlockKey, unlockKey } from '../../../testing/cluster/swarmStandIn.ts'
+
+afterEach(() => void vi.useRealTimers())
+
+const unlocking = { kind: 'swarm.unlock', key: unlockKey } as const
+const locked = () => made({ state: 'locked', unlockKey })
+/** With these keys of swarm1, the newest first. */
+const keeping = (...keys: readonly string[]) => ({
+  unlockKeys: keysWith({
+    kept: (id) => (id === 'swarm1' ? (keys[0] ?? null) : null),
+    all: (id) => (id === 'swarm1' ? keys : []),
+  }),
+})
+
+describe('unlocking', () => {
+  it('takes the key that is given', async () => {
+    const on = await locked()
+    expect((await preview(on, unlocking)).confirm).toBe('Unlock swarm')
+    const accepted = await run(on, unlocking)
+    expect(accepted.target).toMatchObject({ id: 'swarm1' })
+    expect((await follow(on, accepted)).at(-1)).toMatchObject({
+      state: 'converged',
+      detail: 'Unlocked; the swarm has a leader',
+    })
+  })
+
+  it('says so where the engine then makes no overlay networks, as happens now and then', async () => {
+    const on = await made({ state: 'locked', unlockKey, overlays: false })
+    const last = (await follow(on, await run(on, unlocking))).at(-1)
+    expect(last?.state).toBe('converged')
+    expect(last?.detail).toMatch(
+      /has a leader, but this engine makes no overlay networks\. .*Start Docker again/,
+    )
+  })
+
+  it('takes the kept one where none is given', async () => {
+    const on = await locked()
+    await run(on, { kind: 'swarm.unlock' }, keeping(unlockKey))
+    expect(on.sent('/swarm/unlock')[0]?.body).toEqual({ UnlockKey: unlockKey })
+  })
+
+  it('tries the keys that are kept one after the other: it may have been away when the key was rotated', async () => {
+    const on = await locked()
+    await run(on, { kind: 'swarm.unlock' }, keeping(nextUnlockKey, unlockKey))
+    expect(on.sent('/swarm/unlock').map(({ body }) => body)).toEqual([
+      { UnlockKey: nextUnlockKey },
+      { UnlockKey: unlockKey },
+    ])
+    expect(on.scene.state).toBe('active')
+  })
+
+  it('says that a wrong key is wrong, whose ever it is', async () => {
+    const on = await locked()
+    await expect(run(on, { kind: 'swarm.unlock', key: 'SWMKEY-1-wrong' })).rejects.toMatchObject({
+      code: 'swarm.unlockKeyWrong',
+      field: 'key',
+      message: 'This key does not open the swarm.',
+    })
+    await expect(run(on, { kind: 'swarm.unlock' }, keeping('SWMKEY-1-old'))).rejects.toMatchObject({
+      code: 'swarm.unlockKeyWrong',
+      message: 'The kept key does not open this swarm (any more).',
+    })
+    expect(on.scene.state).toBe('locked')
+  })
+
+  it('needs a key', async () => {
+    const on = await made({ state: 'locked' })
+    await expect(run(on, { kind: 'swarm.unlock' })).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'key',
+    })
+    await expect(preview(on, { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'input.invalid' })
+    await expect(run(on, { kind: 'swarm.unlock', key: 'SWMKEY-1-…' })).rejects.toMatchObject({ field: 'key' })
+    expect(on.sent('/swarm/unlock')).toEqual([])
+  })
+
+  it.each([
+    ['active', 'engine.conflict'],
+    ['inactive', 'swarm.none'],
+  ] as const)('is refused on an engine that is %s with %s', async (state, code) => {
+    const on = await made({ state })
+    await expect(run(on, unlocking)).rejects.toMatchObject({ code })
+  })
+
+  it('is tried again where the engine is still busy with the key before', async () => {
+    const on = await locked()
+    let stumbles = 1
+    on.scene.instead = ({ path }) => {
+      if (path !== '/swarm/unlock' || stumbles === 0) return undefined
+      stumbles -= 1
+      return { status: 500, body: { message: 'swarm component could not be started: context canceled' } }
+    }
+    const accepted = await run(on, unlocking)
+    expect(on.sent('/swarm/unlock')).toHaveLength(2)
+    expect((await follow(on, accepted)).at(-1)?.state).toBe('converged')
+  })
+
+  it('is refused at once where the engine fails for another reason', async () => {
+    const on = await locked()
+    on.scene.instead = ({ path }) =>
+      path === '/swarm/unlock' ? { status: 500, body: { message: 'no space left on device' } } : undefined
+    await expect(run(on, unlocking)).rejects.toMatchObject({
+      message: expect.stringContaining('no space left on device'),
+    })
+    expect(on.sent('/swarm/unlock')).toHaveLength(1)
+  })
+
+  it('is done although the engine does not answer before the swarm has a leader', async () => {
+    const on = await locked()
+    let answer: () => void = () => {}
+    on.scene.instead = ({ path }) => {
+      if (path !== '/swarm/unlock') return undefined
+      on.scene.state = 'pending'
+      return new Promise((resolve) => {
+        answer = () => resolve({ body: '' })
+      })
+    }
+    const accepted = await run(on, unlocking)
+    expect(accepted.follow.kind).toBe('steps')
+    setTimeout(() => Object.assign(on.scene, { state: 'active', manager: true }), 500)
+    const seen = await follow(on, accepted)
+    expect(seen[0]?.detail).toBe('Unlocked; waiting for the swarm to have a leader')
+    expect(seen.at(-1)?.state).toBe('converged')
+    answer()
+  })
+
+  it('waits for a busy engine that seemed unlocked before it had looked at the key', async () => {
+    const on = await locked()
+    let look: () => void = () => {}
+    on.scene.instead = ({ path }) => {
+      if (path !== '/swarm/unlock') return undefined
+      on.scene.state = 'pending'
+      return new Promise((resolve) => {
+        look = () => resolve(undefined)
+      })
+    }
+    const accepted = await run(on, unlocking)
+    on.scene.state = 'locked'
+    setTimeout(() => look(), 500)
+    expect((await follow(on, accepted)).at(-1)).toMatchObject({
+      state: 'converged',
+      detail: 'Unlocked; the swarm has a leader',
+    })
+  })
+
+  it('is done where nobody leads for long, and says what is missing', async () => {
+    const on = await locked()
+    const accepted = await run(on, unlocking)
+    on.scene.state = 'pending'
+    const began = Date.now()
+    vi.useFakeTimers({ toFake: ['Date'], now: began })
+    setTimeout(() => vi.setSystemTime(began + 31_000), 50)
+    expect((await follow(on, accepted)).at(-1)).toMatchObject({
+      state: 'converged',
+      detail: expect.stringContaining('unlock or start its other managers'),
+    })
+  })
+
+  it('does not call it done where the engine falls back into being locked', async () => {
+    const on = await locked()
+    const accepted = await run(on, unlocking)
+    on.scene.state = 'locked'
+    await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.unlockKeyWrong' })
+  })
+})

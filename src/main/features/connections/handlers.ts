@@ -1,0 +1,137 @@
+// Saved connections and their links. Every change of the list is written to the audit log.
+import { maySee } from '../../../shared/access/access.ts'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { TroubleSince } from '../alerts/troubleSince.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { glance as glanceAt, type LiveGlance } from '../../core/state/health/glance.ts'
+import { pictureFor } from '../../core/state/ownPicture.ts'
+import { configuredUsers } from '../../core/ssh/sshConfig.ts'
+import { findPlaces } from '../../core/docker/foundPlaces.ts'
+import { trustHostKey } from '../../core/ssh/hostKeys.ts'
+import { keyFiles } from '../../core/ssh/keyFiles.ts'
+import type { LinkDeps } from '../../core/docker/linkDeps.ts'
+import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
+import type { Metrics } from '../metrics/metrics.ts'
+import type { Operations } from '../operations/operations.ts'
+import type { Terminals } from '../terminals/terminals.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+
+interface Parts {
+  readonly clusters: Clusters
+  readonly operations: Operations
+  readonly terminals: Pick<Terminals, 'hangUpAll'>
+  readonly audit: AuditLog
+  readonly linkDeps: LinkDeps
+  readonly nodeLinks: Pick<NodeLinks, 'retryUntrusted'>
+  readonly metrics: Pick<Metrics, 'forget' | 'fullestDisk'>
+  readonly troubleSince: TroubleSince
+}
+
+export function connectionsHandlers({
+  clusters,
+  operations,
+  terminals,
+  audit,
+  linkDeps,
+  nodeLinks,
+  metrics,
+  troubleSince,
+}: Parts): Handlers['connections'] {
+  const record = (
+    caller: Caller,
+    what: string,
+    about: Connection | null,
+    target: string,
+    text: string,
+  ): void => {
+    audit.add({
+      connectionId: about?.id ?? null,
+      connectionName: about?.name ?? '',
+      who: caller.user,
+      via: caller.via,
+      what,
+      target,
+      text,
+      command: null,
+      outcome: 'done',
+      detail: '',
+    })
+  }
+  const ownGlance = (caller: Caller, { connectionId, link, problem }: LiveGlance): ConnectionGlance => {
+    const state = pictureFor(caller, clusters.picture(connectionId) ?? emptyClusterState(link))
+    return { ...glanceAt(connectionId, state), link, problem, since: null, fullestDisk: null }
+  }
+  return {
+    list: async () => clusters.all(),
+    get: async ({ id }) => clusters.connection(id),
+    add: async (draft, { caller }) => {
+      const added = await clusters.add(draft)
+      record(caller, 'connection.add', added, added.name, `added ${added.address}`)
+      return added
+    },
+    update: async ({ id, ...patch }, { caller }) => {
+      const before = clusters.connection(id)
+      const after = await clusters.update(id, patch)
+      record(caller, 'connection.update', after, after.name, changesBetween(before, after))
+      return after
+    },
+    remove: async ({ id }, { caller }) => {
+      const removed = clusters.connection(id)
+      operations.detachAll(id)
+      await terminals.hangUpAll(id)
+      await clusters.remove(id)
+      metrics.forget(id)
+      record(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`)
+    },
+    test: (what, { signal }) => clusters.test(what, signal),
+    connect: async ({ id }) => clusters.connect(id),
+    connectAll: (_, { caller: { access } }) =>
+      clusters.connectEvery((id) => access === undefined || maySee(access, id)),
+    disconnect: async ({ id }) => {
+      await terminals.hangUpAll(id)
+      await clusters.disconnect(id)
+    },
+    provideSecret: ({ id, secret, hop }) => clusters.provideSecret(id, secret, hop),
+    answer: async ({ id, askId, answers }) => clusters.answer(id, askId, answers),
+    trustHostKey: async (key, { caller }) => {
+      await trustHostKey(key, linkDeps)
+      record(caller, 'connection.trustHostKey', null, `${key.host}:${key.port}`, `trusted its host key`)
+      clusters.retryUntrusted()
+      nodeLinks.retryUntrusted()
+    },
+    found: () => findPlaces(linkDeps, (endpoint) => clusters.savedAs(endpoint)),
+    configuredUsers: ({ hosts }) => configuredUsers(hosts, linkDeps),
+    keyFiles: () => keyFiles(linkDeps),
+    openDemo: async (size, { caller }) => {
+      const known = new Set(clusters.all().map(({ id }) => id))
+      const demo = await clusters.openDemo(size ?? {})
+      if (!known.has(demo.id)) record(caller, 'connection.add', demo, demo.name, `added ${demo.address}`)
+      return demo
+    },
+    watch: async function* (_, { signal, caller }) {
+      for await (const all of clusters.watch(signal))
+        yield all.map(({ connection, glance }) => ({
+          connection,
+          glance: caller.access?.stacks
+            ? ownGlance(caller, glance)
+            : {
+                ...glance,
+                since: troubleSince(glance),
+                fullestDisk: metrics.fullestDisk(connection.id),
+              },
+        }))
+    },
+  }
+}
+
+function changesBetween(before: Connection, after: Connection): string {
+  const changes = [
+    ...(before.name === after.name ? [] : [`renamed from ${before.name}`]),
+    ...(before.readOnly === after.readOnly ? [] : [after.readOnly ? 'made read-only' : 'allowed changes']),
+    ...(before.address === after.address ? [] : [`moved from ${before.address} to ${after.address}`]),
+  ]
+  return changes.length === 0 ? 'changed its settings' : changes.join(', ')
+}

@@ -1,0 +1,121 @@
+// The services that can write to a database, and how they are kept from it while it is dumped.
+import { reaches } from '../../../shared/databases/databaseRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { fromServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import type { StoppedService } from '../storage/stopServices.ts'
+import { tasksOf, type FoundDatabase } from './findDatabase.ts'
+
+/** All that share a network with it. */
+export const clientsOf = (
+  database: FoundDatabase['service'],
+  { services }: Pick<ClusterState, 'services'>,
+): Service[] => [...services.values()].filter((each) => each.id !== database.id && reaches(each, database))
+
+/** From the engine: the live picture may not know yet that one was just started or attached. */
+export async function readClients(
+  engine: Engine,
+  database: FoundDatabase['service'],
+  { services }: Pick<ClusterState, 'services'>,
+  signal: AbortSignal,
+): Promise<Service[]> {
+  const all = await fromServices(engine, normalizeService, signal)
+  return clientsOf(database, { services: new Map(all.map((each) => [each.id, each])) }).map((each) => ({
+    ...each,
+    running: services.get(each.id)?.running ?? each.running,
+  }))
+}
+
+/** Errors: `engine.conflict` where something could write that cannot be stopped. */
+export function clientsToStop(
+  { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
+  clients: readonly Service[],
+): StoppedService[] {
+  const lost = 'What is written during the dump would be lost.'
+  if (service.ports.length > 0)
+    throw new AppError(
+      'engine.conflict',
+      `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
+      {
+        hint: `${lost} Remove the port until the version is raised.`,
+      },
+    )
+  const others = clients.filter(({ mode, running }) => mode.kind !== 'replicated' && running > 0)
+  if (others.length > 0)
+    throw new AppError(
+      'engine.conflict',
+      `${listed(others.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
+      { hint: `${lost} Wait until jobs have ended, and take global services off its network.` },
+    )
+  return clients
+    .filter((each) => !isIdleRunOnce(each))
+    .flatMap(({ id, name: client, mode }) =>
+      mode.kind === 'replicated' && mode.replicas > 0 ? [{ id, name: client, replicas: mode.replicas }] : [],
+    )
+}
+
+const isAlive = ({ phase }: Task): boolean => ['running', 'starting', 'stopping'].includes(phase)
+/** Milliseconds. */
+const stoppingMs = 5 * 60_000
+const everyMs = 1000
+
+/**
+ * Waits until no client runs, then does the work. Errors: `engine.conflict` if one starts meanwhile, as by a deploy or a rule: the
+ * work's signal aborts then.
+ */
+export async function* whileQuiet<T>(
+  { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
+  tools: StepTools,
+  signal: AbortSignal,
+  work: (signal: AbortSignal) => AsyncGenerator<Glimpse, T>,
+): AsyncGenerator<Glimpse, T> {
+  const read = async (): Promise<Task[]> => {
+    const ids = clientsOf(service, tools.state()).map(({ id }) => id)
+    return tasksOf(await tools.engine(signal), ids, signal)
+  }
+  const refusal = (tasks: readonly Task[], what: string): AppError => {
+    const names = tasks.map(({ serviceId }) => tools.state().services.get(serviceId)?.name ?? serviceId)
+    return new AppError(
+      'engine.conflict',
+      `${listed([...new Set(names)])} ${what} and could write to ${name}.`,
+      {
+        hint: 'Pause the rules and deploys that start it, then try again.',
+      },
+    )
+  }
+  const until = Date.now() + stoppingMs
+  let before = await read()
+  while (before.some(isAlive)) {
+    if (Date.now() > until) throw refusal(before.filter(isAlive), 'did not stop')
+    yield { detail: 'Waiting until its clients have stopped' }
+    await pause(everyMs, signal)
+    before = await read()
+  }
+  const known = new Set(before.map(({ id }) => id))
+  const over = new AbortController()
+  const look = async (): Promise<void> => {
+    const started = (await read()).filter((task) => isAlive(task) || !known.has(task.id))
+    if (started.length > 0) over.abort(refusal(started, 'started during the dump'))
+  }
+  // A job, such as the migration of a deploy, may be gone again by the end. A look that fails is made up by the next one.
+  const timer = setInterval(() => void look().catch(() => {}), everyMs)
+  try {
+    const result = yield* work(AbortSignal.any([signal, over.signal]))
+    await look()
+    over.signal.throwIfAborted()
+    return result
+  } catch (error) {
+    over.signal.throwIfAborted()
+    throw error
+  } finally {
+    clearInterval(timer)
+  }
+}

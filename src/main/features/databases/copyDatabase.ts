@@ -1,0 +1,53 @@
+// Dumps a running database straight into a new server that fills a volume.
+import { mkdtemp, open, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import { databaseTools } from '../backups/databaseTools.ts'
+import { dumpDatabase } from '../backups/dumpDatabase.ts'
+import { loadDatabase, type NewServer } from '../backups/loadDatabase.ts'
+import { tidyScratch } from '../backups/scratch.ts'
+import { whileReading } from '../backups/whileReading.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { Running } from './findDatabase.ts'
+
+/** @returns what the new server holds, as in `1 database, 42 tables`. Errors: those of the dump and the load. */
+export const copyDatabase = (
+  { engine, container, name }: Running & { readonly name: string },
+  server: NewServer,
+  logins: RegistryLogins,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, string> =>
+  whileReading(`Copying ${name}`, null, async (reading) => {
+    // A dump that nobody reads any more would keep its locks.
+    const ended = new AbortController()
+    const until = AbortSignal.any([signal, ended.signal])
+    const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
+      loadDatabase(engine, server, { data, bytes }, logins, signal)
+    try {
+      await tidyScratch(engine, signal)
+      const dump = reading.count(dumpDatabase(engine, { container, kind: server.kind, name }, until))
+      return await (databaseTools[server.kind].loadsFile ? withSize(dump, load) : load(dump, 0))
+    } finally {
+      ended.abort()
+    }
+  })
+
+/** A dump that is loaded as a file travels in an archive, which begins with its size. */
+async function withSize<T>(
+  data: AsyncIterable<Uint8Array>,
+  load: (data: AsyncIterable<Uint8Array>, bytes: number) => Promise<T>,
+): Promise<T> {
+  const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-dump-'))
+  const file = await open(join(folder, 'dump'), 'w+', 0o600)
+  try {
+    // Where the system allows it, the file has no name from here on: a crash leaves nothing.
+    await rm(folder, { recursive: true }).catch(() => {})
+    for await (const piece of data) await file.appendFile(piece)
+    const { size } = await file.stat()
+    return await load(file.createReadStream({ start: 0, autoClose: false }), size)
+  } finally {
+    await file.close()
+    await rm(folder, { recursive: true, force: true })
+  }
+}

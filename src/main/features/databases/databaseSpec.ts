@@ -1,0 +1,126 @@
+// The service of a database: made anew, or with another volume and its image. Pure.
+import { z } from 'zod'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
+import {
+  databaseLabel,
+  passwordFile,
+  secretOf,
+  type DatabaseRecord,
+  type StoredData,
+} from '../../../shared/databases/databaseRecord.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
+import { labelsOf, variablesOf, withContainer, withEnv } from '../apps/appSpec.ts'
+import { healthCheckOf, paceOf } from '../apps/healthCheck.ts'
+import { backupLabel, databaseStorage } from '../backups/databaseImages.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { servers } from './servers.ts'
+
+const second = 1e9
+/** PostgreSQL's parallel queries need more than Docker's 64 MiB, and a service has no `shm_size`. */
+const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 ** 20 }
+
+export const layoutOf = (engine: DatabaseEngine, image: string) =>
+  servers[engine].layout(majorOf(engine, image) ?? '')
+
+/** Also on the only node of a swarm: more may join. */
+const placedOn = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
+  nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
+    ? `node.hostname==${hostname}`
+    : `node.id==${id}`
+
+export interface NewDatabase extends Pick<StoredData, 'image' | 'volume'> {
+  readonly name: string
+  readonly record: DatabaseRecord
+  readonly node: SwarmNode
+}
+
+export function databaseDraft(
+  { name, record, image, volume, node }: NewDatabase,
+  nodes: readonly SwarmNode[],
+): ServiceDraft {
+  const server = servers[record.engine]
+  const file = passwordFile(name)
+  const layout = layoutOf(record.engine, image)
+  const pace = paceOf([node])
+  const check = healthCheckOf(server.check(file), engines[record.engine].port, pace)
+  return serviceDraft.parse({
+    name,
+    image,
+    mode: { kind: 'replicated', replicas: 1 },
+    // Two servers on one volume would corrupt it.
+    maxPerNode: 1,
+    args: server.args?.(file) ?? [],
+    env: Object.entries({ ...server.env(file), ...layout.env }).map(([key, value]) => ({ name: key, value })),
+    labels: { ...databaseLabel(record), [backupLabel]: server.kind },
+    mounts: [
+      { type: 'volume', source: volume, target: layout.folder },
+      ...(record.engine === 'postgres' ? [SHARED_MEMORY] : []),
+    ],
+    networks: [name],
+    constraints: [placedOn(node, nodes)],
+    update: {
+      parallelism: 1,
+      delayNs: 0,
+      order: 'stop-first',
+      onFailure: 'rollback',
+      monitorNs: 5 * second,
+      maxFailureRatio: 0,
+    },
+    // Swarm kills an unhealthy task, so a recovery after a crash and a busy minute must not count.
+    healthcheck: {
+      kind: 'command',
+      command: check?.Test[1],
+      intervalNs: 5 * second,
+      timeoutNs: 10 * second,
+      startPeriodNs: 1800 * second,
+      retries: 12,
+    },
+    settings: [
+      { field: 'secrets', to: [{ name: secretOf(name), target: secretOf(name) }] },
+      // A virtual IP drops connections that are idle for 15 minutes, as those of a pool are.
+      { field: 'endpointMode', to: 'dnsrr' },
+      { field: 'stopGraceNs', to: 60 * second },
+    ],
+  })
+}
+
+const mounts = z
+  .array(z.looseObject({ Type: z.string().nullish(), Source: z.string().nullish(), Target: z.string() }))
+  .nullish()
+  .transform((list) => list ?? [])
+const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+
+/** From the spec, since a restore or a migration may have changed it. Null where its data lies in no volume. */
+export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {
+  const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: servers[engine].kind } })?.mount
+  return mount?.type === 'volume' ? mount.source : null
+}
+
+export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => ({
+  ...spec,
+  Labels: { ...labelsOf(spec), ...databaseLabel(record) },
+})
+
+/** With this volume, where this image expects it, and on its node. The image itself is set by the caller. */
+export function withData(
+  spec: RawSpec,
+  { record, image, volume, node }: Omit<NewDatabase, 'name'>,
+  nodes: readonly SwarmNode[],
+): RawSpec {
+  const { folder, env } = layoutOf(record.engine, image)
+  const present = volumeOf(spec, record.engine)
+  const Mounts = [
+    { Type: 'volume', Source: volume, Target: folder },
+    ...mountsOf(spec).filter(({ Source }) => Source !== present),
+  ]
+  const next = withEnv(withContainer(withDatabase(spec, record), { Mounts }), {
+    ...variablesOf(spec),
+    ...env,
+  })
+  const { Placement } = next.TaskTemplate
+  const met = (Placement?.Constraints ?? []).filter((each) => meetsConstraints(node, [each]))
+  const Constraints = [...new Set([...met, placedOn(node, nodes)])]
+  return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement: { ...Placement, Constraints } } }
+}

@@ -1,0 +1,66 @@
+// What the actions of databases share: steps that change one service and wait for it.
+import type { Action } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import { followService } from '../../core/actions/followService.ts'
+import {
+  insist,
+  takeSteps,
+  watch,
+  type Closing,
+  type Glimpse,
+  type Outcome,
+  type Step,
+} from '../../core/actions/steps.ts'
+import { changeService, type SpecChange } from '../services/changeService.ts'
+
+interface Named {
+  readonly id: string
+  readonly name: string
+}
+
+/** Errors: `engine.failed` where its tasks do not come to run. */
+export async function* untilRunning(
+  { id, name }: Named,
+  tools: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, Outcome> {
+  const ended = yield* watch(tools, signal, followService(id, false))
+  if (ended === null) return { state: 'stopped' }
+  if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
+  const what = ended.state === 'rolledBack' ? 'was rolled back' : 'did not start'
+  throw new AppError('engine.failed', `${name} ${what}. ${ended.detail}.`, {
+    hint: `The log of this operation, or that of ${name}, may say why.`,
+  })
+}
+
+/** @param change must take being applied twice */
+export async function* updating(
+  service: Named,
+  change: SpecChange,
+  tools: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, Outcome> {
+  const sent = yield* insist(tools, signal, (engine, until) =>
+    changeService(engine, service.id, change, until),
+  )
+  return sent === null ? { state: 'stopped' } : yield* untilRunning(service, tools, signal)
+}
+
+export const inSteps = (
+  { id, name }: { readonly id: string | null; readonly name: string },
+  {
+    action,
+    undo,
+    steps,
+    closing,
+    leftovers = () => [],
+  }: Pick<Accepted, 'undo' | 'leftovers'> & { action: Action; steps: readonly Step[]; closing: Closing },
+): Accepted => ({
+  target: { kind: 'service', id, name },
+  follow: { kind: 'steps', run: (tools, signal) => takeSteps(steps, closing, tools, signal) },
+  warnings: [],
+  undo,
+  action,
+  leftovers,
+})

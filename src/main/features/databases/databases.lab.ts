@@ -1,0 +1,312 @@
+// Real databases beside an app: added, filled, backed up, raised by a major version while a client writes, and removed.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { labRepository } from '../../../testing/lab/labRepository.ts'
+
+const app = 'store'
+const image = (name: string): string => `registry.lab:5000/${name}`
+const soon = <T>(look: () => T): Promise<T> => vi.waitFor(look, { timeout: 90_000, interval: 1000 })
+
+/** An earlier task may still be stopping beside it. */
+function inTask(service: string, ...words: string[]): string {
+  const format = ['--no-trunc', '-f', 'desired-state=running', '--format', '{{.Node}} {{.Name}}.{{.ID}}']
+  const [, node, container] = /^node(\d) (\S+)/.exec(dockerOn(1, 'service', 'ps', ...format, service)) ?? []
+  if (container === undefined) throw new Error(`${service} does not run`)
+  return dockerOn(Number(node), 'exec', container, ...words)
+}
+const variable = (name: string): string => inTask(app, 'sh', '-c', `echo "$${name}"`)
+/** Of this test. */
+const left = (): string[] =>
+  [
+    ...['service', 'secret', 'network'].map((kind) => dockerOn(1, kind, 'ls', '--format', '{{.Name}}')),
+    dockerOn(2, 'volume', 'ls', '-q'),
+  ]
+    .flatMap((names) => names.split('\n'))
+    .filter((name) => name.startsWith(`${app}-`))
+
+describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }, () => {
+  let lab: LabApp
+  const repository = labRepository(app, () => lab)
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-databases-'))
+  const done = async (action: ActionInput): Promise<Operation> => {
+    const operation = await lab.ended(action, 400_000)
+    expect(operation.state, told(operation)).toBe('converged')
+    return operation
+  }
+  const clear = (): Promise<void> =>
+    soon(() => {
+      for (const kind of ['service', 'secret', 'network', 'volume'])
+        for (const node of kind === 'volume' ? [2, 3] : [1])
+          tryOn(
+            node,
+            'sh',
+            '-c',
+            `docker ${kind} ls --format '{{.Name}}' | grep ^${app} | xargs -r docker ${kind} rm`,
+          )
+      expect(left()).toEqual([])
+    })
+  beforeAll(async () => {
+    labScript('databases')
+    labScript('databases', 'newer')
+    await clear()
+    lab = await labApp()
+    repository.write('first')
+    await repository.deploy({ replicas: 1, env: { OWN: 'stays' } })
+  }, 1_800_000)
+  afterAll(async () => {
+    await lab?.close()
+    await clear()
+    repository.remove()
+    rmSync(folder, { recursive: true })
+  })
+
+  it('leaves nothing of a database that does not start', async () => {
+    const failed = await lab.ended({
+      kind: 'database.add',
+      app,
+      engine: 'postgres',
+      image: image('crash:1.0'),
+      node: 'node2',
+    })
+    expect(failed.error?.message, told(failed)).toMatch(/did not start.* Nothing was added\.$/)
+    expect(told(failed)).toContain('about to fail')
+    expect(left()).toEqual([])
+  })
+
+  describe('PostgreSQL', () => {
+    const service = `${app}-postgres`
+    const writer = `${app}-writer`
+    const raise = { kind: 'database.raise', service, image: image('postgres:17') } as const
+    let url = ''
+    const sql = (query: string, as = url): string => inTask(service, 'psql', as, '-qAtc', query)
+    const major = (): string => sql('SHOW server_version').slice(0, 2)
+    const content = (): string => sql('SELECT count(*), md5(string_agg(name, $$,$$ ORDER BY id)) FROM items')
+    let filled = ''
+
+    it('is added, answers the app at its variables, and is backed up', async () => {
+      const add = {
+        kind: 'database.add',
+        app,
+        engine: 'postgres',
+        image: image('postgres:15'),
+        node: 'node2',
+      } as const
+      const added = await done(add)
+      expect(added.steps[1]?.detail).toBe('The one task runs')
+      url = variable('DATABASE_URL')
+      expect(url).toMatch(/^postgresql:\/\/app:[\da-f]{48}@store-postgres:5432\/app$/)
+      expect(variable('OWN')).toBe('stays')
+      inTask(app, 'sh', '-c', 'nc -w 5 "$DATABASE_HOST" "$DATABASE_PORT" </dev/null')
+      expect(dockerOn(1, 'service', 'inspect', service)).toMatch(/postgres:15@sha256:/)
+      sql(
+        `CREATE TABLE items AS SELECT id, 'ü' || md5(id::text) AS name FROM generate_series(1, 50000) AS id`,
+      )
+      sql(
+        `CREATE TABLE writes (token text); CREATE ROLE report LOGIN PASSWORD 'other'; GRANT SELECT ON items TO report`,
+      )
+      filled = content()
+      expect(inTask(service, 'df', '-m', '--output=size', '/dev/shm')).toMatch(/\b256$/)
+
+      const place = { kind: 'folder', path: folder } as const
+      await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
+      await done({ kind: 'backup.create', sources: [{ kind: 'database', service }], destination: 'disk' })
+
+      const password = variable('DATABASE_PASSWORD')
+      const rollback = await lab.preview({ kind: 'service.rollback', service: app })
+      expect(JSON.stringify([added, rollback, await lab.preview(raise)])).not.toContain(password)
+      expect(dockerOn(1, 'service', 'inspect', service)).not.toContain(password)
+      expect(lab.wroteDown(password)).toBe(false)
+    })
+
+    it('goes on with the old version where the load fails', async () => {
+      dockerOn(3, 'pull', '--quiet', image('postgres:15'))
+      // It notes each write that the database has confirmed.
+      const writes = `trap exit TERM; while :; do t=$(cat /proc/sys/kernel/random/uuid); psql "$URL" -qc "INSERT INTO writes VALUES ('$t')" && echo $t >>/log/confirmed; sleep 0.2; done`
+      const where = [
+        '--network',
+        service,
+        '--constraint',
+        'node.hostname==node3',
+        '--mount',
+        `source=${writer},target=/log`,
+      ]
+      dockerOn(
+        1,
+        'service',
+        'create',
+        '-d',
+        '--name',
+        writer,
+        ...where,
+        '-e',
+        `URL=${url}`,
+        image('postgres:15'),
+        'sh',
+        '-c',
+        writes,
+      )
+      await soon(() => expect(sql('SELECT count(*) > 0 FROM writes')).toBe('t'))
+      // PostgreSQL 17 no longer has this column.
+      sql('CREATE VIEW old AS SELECT checkpoints_timed FROM pg_stat_bgwriter')
+      const failed = await lab.ended(raise, 400_000)
+      expect(failed.error?.message, told(failed)).toMatch(
+        /checkpoints_timed.* still runs PostgreSQL 15, with all its data\.$/,
+      )
+      expect([major(), content()]).toEqual(['15', filled])
+      expect(left()).not.toContain(`${service}-17`)
+      await soon(() => expect(variable('DATABASE_URL')).toBe(url))
+      sql('DROP VIEW old')
+    })
+
+    it('goes on with the old version after a stop, a client that starts, and a login that fails', async () => {
+      const copying = async (): Promise<Operation> =>
+        lab.until(await lab.run(raise), ({ detail }) => detail.startsWith('Copying'), 400_000)
+      const stopped = await lab.stop(await copying())
+      expect(stopped.detail, told(stopped)).toBe(
+        `Stopped. ${service} still runs PostgreSQL 15, with all its data`,
+      )
+      await soon(() => inTask(writer, 'true'))
+
+      const disturbed = await copying()
+      dockerOn(1, 'service', 'scale', '-d', `${writer}=1`)
+      const refused = await lab.until(disturbed, ({ state }) => state !== 'running')
+      expect(refused.error?.message, told(refused)).toMatch(/^store-writer started during the dump/)
+
+      const setPassword = (password: string): string =>
+        sql(`ALTER ROLE app PASSWORD '${password}'`, 'user=app')
+      setPassword('changed')
+      const failed = await lab.ended(raise, 400_000)
+      expect(failed.error?.message, told(failed)).toMatch(/failed its check.* still runs PostgreSQL 15/)
+      setPassword(new URL(url).password)
+      expect([major(), content()]).toEqual(['15', filled])
+      expect(left()).not.toContain(`${service}-17`)
+    })
+
+    it('is raised with its content, its logins and every confirmed write, and switches back', async () => {
+      await soon(() => inTask(writer, 'true'))
+      const raised = await done(raise)
+      expect(raised.detail).toBe(`${service} runs PostgreSQL 17 with 1 database, 2 tables`)
+      expect([major(), content()]).toEqual(['17', filled])
+      expect(sql('SELECT count(*) FROM items', `postgresql://report:other@${service}/app`)).toBe('50000')
+      const count = (): number => Number(sql('SELECT count(*) FROM writes'))
+      const before = count()
+      await soon(() => expect(count()).toBeGreaterThan(before))
+      const confirmed = inTask(writer, 'cat', '/log/confirmed').split('\n')
+      expect(sql('SELECT token FROM writes').split('\n')).toEqual(expect.arrayContaining(confirmed))
+      dockerOn(1, 'service', 'rm', writer)
+
+      sql('CREATE TABLE later ()')
+      const back = await done(raised.undo ?? raise)
+      expect([major(), content(), sql(`SELECT to_regclass('later')`)]).toEqual(['15', filled, ''])
+      await done(back.undo ?? raise)
+      expect([major(), sql(`SELECT to_regclass('later')`)]).toEqual(['17', 'later'])
+      await done({ kind: 'database.prune', service, volume: `${service}-15` })
+      expect(left()).not.toContain(`${service}-15`)
+    })
+
+    it('is removed, comes back with its data and its password, and goes for good', async () => {
+      const removed = await done({ kind: 'database.remove', service })
+      expect(left()).toEqual([`${service}-password`, `${service}-17`])
+      expect([variable('DATABASE_URL'), variable('OWN')]).toEqual(['', 'stays'])
+      await done(removed.undo ?? raise)
+      expect([variable('DATABASE_URL'), content()]).toEqual([url, filled])
+      await done({ kind: 'database.remove', service, withData: true })
+      expect(left()).toEqual([])
+    })
+  })
+
+  it('raises MariaDB with its content and its login', { tags: 'data' }, async () => {
+    const service = `${app}-mariadb`
+    await done({
+      kind: 'database.add',
+      app,
+      engine: 'mariadb',
+      image: image('mariadb:10.11'),
+      node: 'node2',
+      passwordAs: 'file',
+    })
+    expect(variable('DATABASE_URL')).toBe(`mysql://app@${service}:3306/app`)
+    const password = inTask(app, 'sh', '-c', 'cat "$DATABASE_PASSWORD_FILE"')
+    const sql = (query: string): string =>
+      inTask(
+        service,
+        'mariadb',
+        '--default-character-set=utf8mb4',
+        `-h${service}`,
+        '-uapp',
+        `-p${password}`,
+        'app',
+        '-Ne',
+        query,
+      )
+    sql("CREATE TABLE posts AS SELECT seq AS id, CONCAT('ü😀', MD5(seq)) AS text FROM seq_1_to_20000")
+    sql('CREATE FUNCTION total() RETURNS BIGINT READS SQL DATA RETURN (SELECT SUM(CRC32(text)) FROM posts)')
+    const filled = sql('SELECT total()')
+    await done({ kind: 'database.raise', service, image: image('mariadb:11.8') })
+    expect([sql('SELECT LEFT(VERSION(), 4)'), sql('SELECT total()')]).toEqual(['11.8', filled])
+    await done({ kind: 'database.remove', service, withData: true })
+    expect(left()).toEqual([])
+  })
+
+  it('keeps the data of a removed database unless asked to delete it', { tags: 'data' }, async () => {
+    const service = `${app}-redis`
+    const add = {
+      kind: 'database.add',
+      app,
+      engine: 'redis',
+      image: image('redis:7'),
+      node: 'node2',
+    } as const
+    await done(add)
+    const url = variable('REDIS_URL')
+    const redis = (...words: string[]): string =>
+      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...words)
+    redis('set', 'a', '1')
+    await done({ kind: 'database.remove', service })
+    expect(left()).toEqual([`${service}-password`, `${service}-7`])
+    await done(add)
+    expect(redis('get', 'a')).toBe('1')
+    await done({ kind: 'database.remove', service, withData: true })
+    expect(left()).toEqual([])
+  })
+
+  it('stays attached to an app that still cannot start', async () => {
+    const failing = `${app}-failing`
+    const record = dockerOn(1, 'service', 'inspect', '-f', '{{index .Spec.Labels "swarmdeck.app"}}', app)
+    const flags = ['--label', `swarmdeck.app=${record}`, '--update-failure-action', 'rollback']
+    dockerOn(1, 'service', 'create', '-d', '--name', failing, ...flags, image('web:1.0'), 'false')
+    await done({
+      kind: 'database.add',
+      app: failing,
+      engine: 'redis',
+      image: image('redis:7'),
+      node: 'node2',
+    })
+    for (const spec of ['Spec', 'PreviousSpec'])
+      expect(
+        dockerOn(1, 'service', 'inspect', '-f', `{{.${spec}.TaskTemplate.ContainerSpec.Env}}`, failing),
+      ).toContain('REDIS_URL=')
+    dockerOn(1, 'service', 'rm', failing)
+    await done({ kind: 'database.remove', service: `${failing}-redis`, withData: true })
+  })
+
+  it('raises Redis with its keys and its password', async () => {
+    const service = `${app}-redis`
+    await done({ kind: 'database.add', app, engine: 'redis', image: image('redis:7'), node: 'node2' })
+    const url = variable('REDIS_URL')
+    const redis = (...words: string[]): string =>
+      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...words)
+    redis('mset', 'a', '1', 'b', '2')
+    await done({ kind: 'database.raise', service, image: image('redis:8') })
+    expect(redis('info', 'server')).toContain('redis_version:8.')
+    expect(redis('mget', 'a', 'b')).toBe('1\n2')
+    expect(inTask(service, 'redis-cli', 'get', 'a')).toContain('NOAUTH')
+    await done({ kind: 'database.remove', service, withData: true })
+  })
+})

@@ -1,0 +1,112 @@
+// What is refused around a database, through the whole application on the demo swarm. databases.lab.ts runs real ones.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
+import { rawSpec } from '../../core/state/read/rawService.ts'
+import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
+import { refuseRollback, stepFor } from '../services/databaseVersion.ts'
+import { withImage } from '../services/image.ts'
+import { withData } from './databaseSpec.ts'
+
+const service = 'orders'
+const add = { kind: 'database.add', app: 'shop_api', engine: 'postgres', prefix: 'ORDERS' } as const
+let demo: LabApp
+beforeAll(async () => {
+  demo = await appAt(
+    () => ({ kind: 'demo', nodes: 5, services: 12 }),
+    () => [],
+  )
+  const adding = await demo.run({ ...add, name: service, image: 'postgres:17.2' })
+  await demo.until(adding, ({ steps }) => steps[1]?.detail.includes(' of ') === true)
+})
+afterAll(() => demo.close())
+
+test.each<[string, ActionInput, string, RegExp]>([
+  ['variables that the app has', add, 'prefix', /already has ORDERS_URL, /],
+  ['a name that is taken', { ...add, name: service }, 'name', /already a service/],
+  ['a node that is not there', { ...add, prefix: 'MORE', node: 'none' }, 'node', /none is not a ready/],
+  ['an older version', { kind: 'database.raise', service, image: 'postgres:16' }, 'image', /older than 17/],
+  [
+    'another service',
+    { kind: 'database.raise', service: 'auth_db', image: 'postgres:18' },
+    'service',
+    /not a database that/,
+  ],
+  [
+    'a foreign volume',
+    { kind: 'database.prune', service, volume: 'auth_db-data' },
+    'volume',
+    /not the volume/,
+  ],
+  [
+    'another major version',
+    { kind: 'service.image', service, image: 'postgres:18.1' },
+    'image',
+    /cannot take it to 18/,
+  ],
+  ['a tag without a version', { kind: 'service.image', service, image: 'postgres' }, 'image', /any version/],
+  [
+    'the same by an edit',
+    { kind: 'service.edit', service, changes: [{ field: 'image', to: 'postgres:16' }] },
+    'image',
+    /cannot take it to 16/,
+  ],
+])('refused at its field, in the preview and when it is run: %s', async (_, action, field, message) => {
+  const refusal = { code: 'input.invalid', field, message: expect.stringMatching(message) }
+  await expect(demo.preview(action)).rejects.toMatchObject(refusal)
+  await expect(demo.run(action)).rejects.toMatchObject(refusal)
+})
+
+test('an image of the same major version is a plain update', async () => {
+  const { title } = await demo.preview({ kind: 'service.image', service, image: 'postgres:17.6' })
+  expect(title).toBe('Update orders to postgres:17.6?')
+})
+
+test('removing the app says that its database stays', async () => {
+  const { consequences } = await demo.preview({ kind: 'app.remove', app: add.app })
+  expect(consequences.map(({ text }) => text)).toContain('Its database orders keeps running, with all data.')
+})
+
+const record = {
+  engine: 'postgres',
+  app: 'shop',
+  prefix: 'DATABASE',
+  passwordAs: 'variable',
+  others: [] as never[],
+} as const
+const spec = rawSpec.parse({
+  Name: service,
+  Labels: databaseLabel(record),
+  Mode: {},
+  TaskTemplate: {
+    ContainerSpec: {
+      Image: 'postgres:17',
+      Env: ['PGDATA=/var/lib/postgresql/data', 'TZ=UTC'],
+      Mounts: [
+        { Type: 'volume', Source: 'exports', Target: '/exports' },
+        { Type: 'volume', Source: 'orders-17', Target: '/var/lib/postgresql/data' },
+      ],
+    },
+  },
+})
+
+test('PostgreSQL 18 gets its volume one folder higher, and a rollback does not bring the old one back', async () => {
+  const nodes = await demo.app.handlers.nodes.list({ connectionId: demo.connectionId }, demo.context)
+  const [node] = nodes
+  if (node === undefined) throw new Error('no node')
+  const data = { record, image: 'postgres:18.6', volume: 'orders-18', node }
+  const raised = withImage(withData(spec, data, nodes), { image: data.image, platforms: null, warning: null })
+  expect(raised.TaskTemplate).toMatchObject({
+    ContainerSpec: {
+      Env: ['PGDATA=/var/lib/postgresql/18/docker', 'TZ=UTC'],
+      Mounts: [{ Source: 'orders-18', Target: '/var/lib/postgresql' }, { Source: 'exports' }],
+    },
+    Placement: { Constraints: [`node.hostname==${node.hostname}`] },
+  })
+  expect(() => refuseRollback(raised, spec)).toThrow(/data of another version/)
+})
+
+test('an image rule stays within the major version', () => {
+  const mariadb = { ...spec, Labels: databaseLabel({ ...record, engine: 'mariadb' }) }
+  expect([stepFor(spec, 'minor'), stepFor(mariadb, 'minor')]).toEqual(['minor', 'patch'])
+})

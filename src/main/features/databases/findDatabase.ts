@@ -1,0 +1,140 @@
+// A database as it is now: its record, its data, and the container that runs it.
+import {
+  databaseIn,
+  nodeOf,
+  type DatabaseRecord,
+  type StoredData,
+} from '../../../shared/databases/databaseRecord.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Asked } from '../../core/actions/define.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import { databaseError } from '../backups/databaseErrors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { execIn } from '../../core/docker/execIn.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { volumeOn } from '../storage/volumeVerbs.ts'
+import { volumeOf } from './databaseSpec.ts'
+
+export interface FoundDatabase {
+  readonly name: string
+  readonly service: Pick<Service, 'id' | 'image' | 'networks' | 'ports' | 'constraints'>
+  readonly spec: RawSpec
+  readonly record: DatabaseRecord
+  readonly state: ClusterState
+}
+
+/** Errors: `engine.notFound`, `input.invalid` at `service` for any other service. */
+export async function findDatabase(
+  reference: string,
+  { engine, tools, signal }: Asked,
+): Promise<FoundDatabase> {
+  const raw = await readService(engine, reference, signal)
+  const service = normalizeService(raw)
+  const record = databaseIn(service.labels)
+  if (record === null)
+    throw new AppError('input.invalid', `${service.name} is not a database that was added to an app.`, {
+      field: 'service',
+    })
+  return { name: service.name, service, spec: raw.Spec, record, state: await tools.picture(signal) }
+}
+
+/** Null where an edit has left open where it lies. */
+export function presentData({ service, spec, record, state }: FoundDatabase): StoredData | null {
+  const volume = volumeOf(spec, record.engine)
+  const node = nodeOf(service, state.nodes.values())
+  return volume === null || node === null
+    ? null
+    : { volume, node: node.hostname, image: service.image, until: new Date().toISOString() }
+}
+
+export const unplaced = (name: string): AppError =>
+  new AppError('engine.conflict', `${name} does not keep its data in a volume on one known node.`, {
+    hint: 'Edit the service: mount its volume, and constrain it to the node that has that volume.',
+  })
+
+/** Errors: `engine.notFound`. */
+export function nodeWith({ volume, node }: StoredData, { nodes }: Pick<ClusterState, 'nodes'>): SwarmNode {
+  const named = [...nodes.values()].filter(({ hostname }) => hostname === node)
+  const found = named.find(({ state }) => state === 'ready') ?? named[0]
+  if (found !== undefined) return found
+  throw new AppError('engine.notFound', `${node}, which has ${volume}, is no longer in the swarm.`)
+}
+
+type Links = Pick<ActionTools, 'nodeHost'>
+
+export const engineOn = async (nodeId: string, links: Links, signal: AbortSignal): Promise<Engine> =>
+  (await links.nodeHost(nodeId, signal)).engine(signal)
+
+/** Swarm would create an empty one in its place. Errors: `engine.notFound`, those of the node's link. */
+export async function refuseLost(
+  data: StoredData,
+  node: SwarmNode,
+  links: Links,
+  signal: AbortSignal,
+  hint: string,
+) {
+  if ((await volumeOn(await engineOn(node.id, links, signal), data.volume, signal)) === null)
+    throw new AppError('engine.notFound', `${node.hostname} no longer has the volume ${data.volume}.`, {
+      hint,
+    })
+}
+
+/** As in `shop-postgres-17`, with a number behind it where the node has that already. */
+export async function freeVolumeName(engine: Engine, wanted: string, signal: AbortSignal): Promise<string> {
+  for (let number = 1; ; number += 1) {
+    const name = number === 1 ? wanted : `${wanted}-${number}`
+    if ((await volumeOn(engine, name, signal)) === null) return name
+  }
+}
+
+/** From the engine: the live picture may be a moment behind. */
+export const tasksOf = (engine: Engine, services: readonly string[], signal: AbortSignal): Promise<Task[]> =>
+  services.length === 0
+    ? Promise.resolve([])
+    : readTasks(
+        engine,
+        { service: services },
+        { service: () => undefined, nodeName: () => undefined },
+        signal,
+      )
+
+export interface Running {
+  /** Of its node. */
+  readonly engine: Engine
+  readonly container: string
+}
+
+type Named = Pick<Service, 'id' | 'name'>
+
+/** Errors: `engine.conflict` where it does not run, those of the node's link. */
+export async function runningOf(
+  manager: Engine,
+  { id, name }: Named,
+  links: Links,
+  signal: AbortSignal,
+): Promise<Running> {
+  const task = (await tasksOf(manager, [id], signal)).find(({ phase }) => phase === 'running')
+  if (!task?.nodeId || !task.containerId)
+    throw new AppError('engine.conflict', `${name} is not running.`, {
+      hint: 'Start it, or bring its node back, then try again.',
+    })
+  return { engine: await engineOn(task.nodeId, links, signal), container: task.containerId }
+}
+
+/** @param failure what it means where it fails. @returns its output. Errors: `host.commandFailed`. */
+export async function runIn(
+  { engine, container }: Running,
+  script: string,
+  failure: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const { code, stdout, stderr } = await execIn(engine, container, ['sh', '-c', script], { signal })
+  if (code === 0) return stdout.toString()
+  throw databaseError(failure, { code, output: stderr }, 'Check the log of the service, then try again.')
+}

@@ -1,0 +1,59 @@
+// What MongoDB needs from a node, for the previews of adding and upgrading it.
+import { z } from 'zod'
+import { byName } from '../../../shared/text/byName.ts'
+import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { Asked } from '../../core/actions/define.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { parseRecord, text } from '../../core/docker/fields.ts'
+import { engineOn } from './findDatabase.ts'
+
+const infoRecord = z.object({ KernelVersion: text })
+
+export async function nodeWarnings(
+  engine: DatabaseEngine,
+  image: string,
+  node: SwarmNode,
+  { tools, signal }: Asked,
+) {
+  if (engine !== 'mongodb') return []
+  let kernel = ''
+  try {
+    const about = `node ${node.hostname}`
+    const info = await askJson(await engineOn(node.id, tools, signal), { path: '/info', about }, signal)
+    kernel = parseRecord(infoRecord, info, about).KernelVersion
+  } catch (error) {
+    // The preview already reports a node that is unreachable.
+    if (signal.aborted || !(error instanceof AppError)) throw error
+  }
+  return mongoWarnings(image, node, kernel)
+}
+
+/** Pure. @param kernel empty if it is unknown */
+export function mongoWarnings(
+  image: string,
+  { hostname, architecture }: Pick<SwarmNode, 'hostname' | 'architecture'>,
+  kernel: string,
+) {
+  const major = parseInt(majorOf('mongodb', image) ?? '', 10)
+  const version = /^\d+\.\d+(?:\.\d+)?/.exec(kernel)?.[0] ?? '0'
+  const isRefused = major >= 8 && byName(version, '6.19') >= 0
+  // Linux 7.0.14 fixes the incompatibility, but not every MongoDB release knows that.
+  const isCertain = byName(version, '7.0.14') < 0
+  const fallback = engines.mongodb.tags.find((tag) => tag.startsWith('7.')) ?? '7.0'
+  const processor = /^(?:arm|aarch)/.test(architecture)
+    ? consequence(
+        'warn',
+        'MongoDB needs an ARMv8.2 processor or newer.',
+        'It does not start on a Raspberry Pi 4.',
+      )
+    : consequence('idle', 'MongoDB needs a processor with AVX.', 'Some virtual machines hide AVX by default.')
+  const refusal = consequence(
+    isCertain ? 'bad' : 'warn',
+    `MongoDB ${major} ${isCertain ? 'does' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
+    `It refuses Linux 6.19 to 7.0.13, and some releases refuse all later kernels. Use mongo:${fallback} instead.`,
+  )
+  return [...(isRefused ? [refusal] : []), ...(major < 5 ? [] : [processor])]
+}

@@ -1,0 +1,71 @@
+// Removes the volume that a database kept of another version.
+import { majorInWords } from '../../../shared/databases/databaseEngines.ts'
+import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import { defineAction } from '../../core/actions/define.ts'
+import type { Step } from '../../core/actions/steps.ts'
+import { labelsOf } from '../apps/appSpec.ts'
+import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
+import { changeService } from '../services/changeService.ts'
+import { withDatabase } from './databaseSpec.ts'
+import { inSteps } from './databaseSteps.ts'
+import { findDatabase, nodeWith } from './findDatabase.ts'
+import { removingVolume } from './removeParts.ts'
+import { otherData } from './switchVolume.ts'
+
+export const prune = defineAction<'database.prune'>({
+  preview: async ({ service, volume }, asked) => {
+    const found = await findDatabase(service, asked)
+    const { node, image } = otherData(found, volume)
+    return {
+      title: `Remove ${volume}?`,
+      intro: '',
+      consequences: [
+        consequence(
+          'bad',
+          `${volume} on ${node} is deleted with its data.`,
+          `${found.name} can no longer switch to ${majorInWords(found.record.engine, image)}.`,
+        ),
+        consequence('ok', `${found.name} keeps running with its present data.`),
+      ],
+      confirm: `Remove ${volume}`,
+      destructive: true,
+      typedName: volume,
+      note: 'Cannot be undone.',
+    }
+  },
+  run: async (wish, asked) => {
+    const { volume } = wish
+    const found = await findDatabase(wish.service, asked)
+    const { name, service, state } = found
+    const data = otherData(found, volume)
+    // That of a node that has left is only forgotten.
+    const nodes = [...state.nodes.values()].some(({ hostname }) => hostname === data.node)
+      ? [nodeWith(data, state)]
+      : []
+    const forgetting: Step = {
+      title: `Label ${name}`,
+      async *take(tools, signal) {
+        yield { detail: '' }
+        const apply = ({ Spec: spec }: RawService): RawSpec => {
+          const record = databaseIn(labelsOf(spec)) ?? found.record
+          return withDatabase(spec, {
+            ...record,
+            others: record.others.filter((each) => each.volume !== volume),
+          })
+        }
+        await changeService(await tools.engine(signal), service.id, { apply }, signal)
+        return { state: 'done', detail: `It no longer lists ${volume}` }
+      },
+    }
+    return inSteps(
+      { id: service.id, name },
+      {
+        action: { ...wish, service: name },
+        undo: null,
+        steps: [...nodes.map((node) => removingVolume({ volume, node }, asked.tools)), forgetting],
+        closing: { done: () => `${volume} is removed`, standing: () => `${name} keeps running` },
+      },
+    )
+  },
+})

@@ -1,0 +1,58 @@
+// Where a container is reached from its own node. Overlay addresses are of no use there; Docker gives each container that has
+// one a second address on the bridge docker_gwbridge.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { parseRecord, text } from '../../core/docker/fields.ts'
+
+const container = z.object({
+  Id: text,
+  Config: z.object({ ExposedPorts: z.record(z.string(), z.unknown()).nullish() }).nullish(),
+  HostConfig: z.object({ NetworkMode: text }).nullish(),
+  NetworkSettings: z
+    .object({ Networks: z.record(z.string(), z.object({ IPAddress: text }).nullish()).nullish() })
+    .nullish(),
+})
+const network = z.object({
+  Containers: z.record(z.string(), z.object({ IPv4Address: text }).nullish()).nullish(),
+})
+
+const inspect = async (engine: Engine, id: string, signal: AbortSignal) =>
+  parseRecord(
+    container,
+    await askJson(
+      engine,
+      { path: `/containers/${encodeURIComponent(id)}/json`, about: 'this container' },
+      signal,
+    ),
+    'this container',
+  )
+
+/** TCP ports that its image or service names. */
+export async function exposedPorts(engine: Engine, id: string, signal: AbortSignal): Promise<number[]> {
+  const { Config: config } = await inspect(engine, id, signal)
+  return Object.keys(config?.ExposedPorts ?? {})
+    .flatMap((port) => (port.endsWith('/tcp') ? [Number(port.slice(0, -4))] : []))
+    .sort((one, other) => one - other)
+}
+
+/** An IPv4 address. @throws AppError engine.invalid where its node has no way to it */
+export async function containerAddress(engine: Engine, id: string, signal: AbortSignal): Promise<string> {
+  const found = await inspect(engine, id, signal)
+  if (found.HostConfig?.NetworkMode === 'host') return '127.0.0.1'
+  const plain = found.NetworkSettings?.Networks?.['bridge']?.IPAddress
+  if (plain) return plain
+  const about = 'the network docker_gwbridge'
+  const bridge = parseRecord(
+    network,
+    await askJson(engine, { path: '/networks/docker_gwbridge', about }, signal),
+    about,
+  )
+  const address = bridge.Containers?.[found.Id]?.IPv4Address.split('/')[0]
+  if (address) return address
+  throw new AppError(
+    'engine.invalid',
+    'This container has only internal networks, which its node cannot reach.',
+  )
+}

@@ -1,0 +1,48 @@
+// Ports of tasks, through the whole program, against the demo's engine.
+import { once } from 'node:events'
+import net from 'node:net'
+import { expect, test } from 'vitest'
+import { testApp } from '../../../testing/appFixture.ts'
+
+test('a port opens on this machine, is listed and written down, and closes with its connection', async () => {
+  const app = await testApp()
+  const { context, handlers } = app
+  const { connections, services, forwards, actions } = handlers
+  const { id: connectionId } = await connections.openDemo(undefined, context)
+  const [task] = await services.tasks({ connectionId, service: 'shop_web' }, context)
+  const asked = { connectionId, task: task?.id ?? '' }
+  expect(await forwards.ports(asked, context)).toEqual([8080])
+  const { localPort } = await forwards.open({ ...asked, port: 8080 }, context)
+  const address = `http://127.0.0.1:${localPort}`
+  expect(await (await fetch(address)).text()).toContain('This port is simulated')
+  const listed = async () => {
+    for await (const all of forwards.watch(undefined, context)) return all
+    return null
+  }
+  expect(await listed()).toMatchObject([{ name: task?.name, port: 8080, localPort, error: null }])
+
+  const chosen = (localPort: number) => forwards.open({ ...asked, port: 8080, localPort }, context)
+  await expect(chosen(localPort)).rejects.toMatchObject({
+    field: 'localPort',
+    message: expect.stringContaining('Another program uses port'),
+  })
+  const probe = net.createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const at = probe.address()
+  const free = typeof at === 'object' && at !== null ? at.port : 0
+  await new Promise((resolve) => probe.close(resolve))
+  const second = await chosen(free)
+  expect(second.localPort).toBe(free)
+  await forwards.close({ id: second.id }, context)
+
+  await connections.update({ id: connectionId, readOnly: true }, context)
+  expect(await listed()).toEqual([])
+  await expect(fetch(address)).rejects.toThrow()
+  await expect(forwards.open({ ...asked, port: 8080 }, context)).rejects.toMatchObject({
+    code: 'connection.readOnly',
+  })
+  expect(await actions.audit({ limit: 9 }, context)).toContainEqual(
+    expect.objectContaining({ what: 'port.forward', target: task?.name, who: 'tester', outcome: 'done' }),
+  )
+  await app.close()
+})

@@ -1,0 +1,205 @@
+// What is sent to be built from: the archive itself, read by tar; .dockerignore; folders of this machine; how long it is kept.
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import { isWindows } from '../../../testing/platform/platformFixture.ts'
+import { contextFor, contextOfFiles, contextOfFolder, readDockerignore, withFile } from './buildContext.ts'
+import { Held } from './held.ts'
+import { memoryFile, tarOf, type TarEntry } from '../../core/docker/tar.ts'
+
+const folders: string[] = []
+const folder = (): string => {
+  const made = mkdtempSync(join(tmpdir(), 'context-'))
+  folders.push(made)
+  return made
+}
+afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
+const { signal } = new AbortController()
+
+async function bytesOf(entries: readonly TarEntry[]): Promise<Buffer> {
+  const pieces: Uint8Array[] = []
+  for await (const piece of tarOf(entries)) pieces.push(piece)
+  return Buffer.concat(pieces)
+}
+
+describe('the archive', () => {
+  const long = `${'deep/'.repeat(30)}a file with a name that is longer than any field of the old header.txt`
+  const entries: TarEntry[] = [
+    memoryFile('plain.txt', Buffer.from('plain'), 0o640),
+    memoryFile(long, Buffer.from('long')),
+    memoryFile('grüße/日本.txt', Buffer.from('umlaut')),
+    memoryFile('empty', Buffer.alloc(0)),
+    memoryFile('block', Buffer.alloc(512, 'x')),
+    { path: 'folder', mode: 0o755, content: { kind: 'folder' } },
+    { path: 'link', mode: 0o777, content: { kind: 'link', target: `${'x'.repeat(120)}/ö` } },
+  ]
+
+  it.skipIf(isWindows)('is unpacked by tar as it was meant', async () => {
+    const into = folder()
+    execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
+    const read = (words: string): string => execFileSync('sh', ['-c', words], { cwd: into, encoding: 'utf8' })
+    expect(read(`cat plain.txt; cat '${long}'; cat grüße/*; wc -c < block; wc -c < empty`)).toBe(
+      'plainlongumlaut512\n0\n',
+    )
+    expect(read('stat -c %a plain.txt; readlink link')).toBe(`640\n${'x'.repeat(120)}/ö\n`)
+  })
+
+  it('is a multiple of its block, so that no reader waits for more', async () => {
+    expect((await bytesOf(entries)).length % 512).toBe(0)
+  })
+
+  it('fails where a file changed while it was read, instead of sending a broken one', async () => {
+    const shrunk: TarEntry = {
+      ...memoryFile('a', Buffer.from('abc')),
+      content: {
+        kind: 'file',
+        size: 9,
+        read: async function* () {
+          yield Buffer.from('abc')
+        },
+      },
+    }
+    await expect(bytesOf([shrunk])).rejects.toThrow('a changed while it was read: 3 of 9 bytes')
+  })
+})
+
+describe('.dockerignore', () => {
+  it.each([
+    ['node_modules', ['node_modules', 'node_modules/a/b'], ['src/node_modules', 'node_modules2']],
+    ['**/node_modules', ['node_modules', 'a/b/node_modules/c'], ['a/node_modules2']],
+    ['*.md\n!README.md', ['a.md'], ['README.md', 'docs/a.md']],
+    ['/dist/', ['dist', 'dist/x'], ['src/dist']],
+    ['# a comment\n\n  temp?  ', ['temp1'], ['temp', 'temp12', '# a comment']],
+    ['docs/**/*.png', ['docs/a.png', 'docs/x/y/a.png'], ['a.png']],
+    ['[a-c].txt', ['b.txt'], ['d.txt']],
+    ['*\n!src', ['a', 'b/c'], ['src', 'src/x']],
+    ['src\n!src/keep\nsrc/keep/not', ['src/a', 'src/keep/not'], ['src/keep', 'src/keep/b']],
+    ['.git\r\n*.log\r\n', ['.git/config', 'a.log'], ['x/a.log']],
+  ])('%j leaves out %j and keeps %j', (text, out, kept) => {
+    const leaves = readDockerignore(text)
+    expect(out.filter((path) => !leaves(path))).toEqual([])
+    expect(kept.filter((path) => leaves(path))).toEqual([])
+  })
+})
+
+describe('what the builder is sent', () => {
+  const context = contextOfFiles(
+    Object.entries({
+      '.dockerignore': '*.key\ndocker\n',
+      'Dockerfile.dockerignore': '*\n!src\nsrc/**/*.key\n!src/public.key\n',
+      'docker/web.dockerignore': 'src',
+      Dockerfile: 'FROM a',
+      'Dockerfile.dev': 'FROM a',
+      'docker/web': 'FROM a',
+      'private.key': 'k',
+      'src/deep/private.key': 'k',
+      'src/public.key': 'p',
+      'src/main.js': 'm',
+    }).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  )
+  const all = context.entries.map(({ path }) => path)
+  it.each([
+    ['Dockerfile', ['Dockerfile', 'src/public.key', 'src/main.js']],
+    ['./Dockerfile.dev', all.filter((path) => path !== 'private.key' && !path.startsWith('docker/'))],
+    ['docker/web', all.filter((path) => !path.startsWith('src/'))],
+  ])('for %s follows its own ignore file, else .dockerignore', async (dockerfile, sent) => {
+    const { entries } = await contextFor(context, dockerfile)
+    expect(entries.map(({ path }) => path)).toEqual(sent)
+  })
+})
+
+describe('a folder of this machine', () => {
+  it.skipIf(isWindows)('is looked through, without what is ignored, with its links as links', async () => {
+    const at = folder()
+    mkdirSync(join(at, 'node_modules/a'), { recursive: true })
+    mkdirSync(join(at, 'src'))
+    writeFileSync(join(at, 'node_modules/a/index.js'), 'x')
+    writeFileSync(join(at, 'src/main.js'), 'main')
+    writeFileSync(join(at, 'Dockerfile'), 'FROM scratch')
+    writeFileSync(join(at, 'Dockerfile.dev'), 'FROM scratch')
+    writeFileSync(join(at, '.dockerignore'), 'node_modules\nDockerfile*\n')
+    symlinkSync('/etc/passwd', join(at, 'link'))
+    const context = await contextOfFolder(at, signal)
+    expect(context.entries.map(({ path, content }) => `${content.kind} ${path}`)).toEqual([
+      'file .dockerignore',
+      'file Dockerfile',
+      'file Dockerfile.dev',
+      'link link',
+      'folder src',
+      'file src/main.js',
+    ])
+    expect(context).toMatchObject({ files: 4, ignored: 1, dockerfiles: ['Dockerfile', 'Dockerfile.dev'] })
+  })
+
+  it('has what is kept, whatever .dockerignore says, and nothing else of what that names', async () => {
+    const at = folder()
+    for (const each of ['data/db', 'data/other', 'data2/x', 'html/a/b', 'node_modules/a']) {
+      mkdirSync(join(at, each, '..'), { recursive: true })
+      writeFileSync(join(at, each), 'x')
+    }
+    writeFileSync(join(at, '.dockerignore'), '*')
+    const context = await contextOfFolder(at, signal, { kept: ['data/db', 'html'] })
+    expect(context.entries.map(({ path }) => path)).toEqual([
+      '.dockerignore',
+      'data',
+      'data/db',
+      'html',
+      'html/a',
+      'html/a/b',
+    ])
+    expect(context.ignored).toBe(3)
+  })
+
+  it('is looked through as the ignore file of its Dockerfile says, which may lie in a folder that is left out', async () => {
+    const at = folder()
+    mkdirSync(join(at, 'docker'))
+    for (const each of ['docker/web', 'docker/key', 'main.js', 'private.key'])
+      writeFileSync(join(at, each), 'x')
+    writeFileSync(join(at, '.dockerignore'), '*')
+    writeFileSync(join(at, 'docker/web.dockerignore'), 'docker\n*.key')
+    const seen = await contextOfFolder(at, signal, { dockerfile: 'docker/web' })
+    const { entries } = await contextFor(seen, 'docker/web')
+    expect(entries.map(({ path }) => path)).toEqual(['.dockerignore', 'docker/web', 'main.js'])
+  })
+
+  it('is refused in words where it is not there, or holds nothing', async () => {
+    await expect(contextOfFolder('/nowhere/at/all', signal)).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'origin.path',
+    })
+    await expect(contextOfFolder(folder(), signal)).rejects.toMatchObject({
+      message: 'There is nothing to build from: the folder holds no files.',
+    })
+  })
+})
+
+it('given files may not lie outside', () => {
+  const file = (path: string) => ({ path, text: 'x', encoding: 'utf8' as const })
+  expect(() => contextOfFiles([file('a/../../b')])).toThrow('outside')
+  expect(contextOfFiles([file('./a//b')]).entries[0]?.path).toBe('a/b')
+})
+
+it('a Dockerfile from elsewhere goes along, in place of what has its path', () => {
+  const file = (path: string, text: string) => ({ path, text, encoding: 'utf8' as const })
+  const context = withFile(contextOfFiles([file('app.js', 'x'), file('Dockerfile', 'old')]), {
+    ...file('./Dockerfile', 'FROM x'),
+  })
+  expect(context).toMatchObject({ files: 2, bytes: 7, dockerfiles: ['Dockerfile'] })
+})
+
+describe('what is held', () => {
+  it('stays for an hour, and the oldest goes where there are too many', () => {
+    let now = 0
+    const held = new Held<number>({ what: 'thing', now: () => now })
+    const first = held.keep(1)
+    now = 59 * 60_000
+    expect(held.get(first)).toBe(1)
+    now = 60 * 60_000
+    expect(() => held.get(first)).toThrow('The thing is no longer kept here.')
+    const ids = Array.from({ length: 21 }, (_, index) => held.keep(index))
+    expect(() => held.get(ids[0] ?? '')).toThrow()
+    expect(held.get(ids[20] ?? '')).toBe(20)
+  })
+})

@@ -1,0 +1,55 @@
+// What images are built from, held until an action takes it.
+import { expandPath } from '../../core/platform/paths.ts'
+import { contextOfFiles, contextOfFolder, inMemory, withFile, type BuildContext } from './buildContext.ts'
+import type { Held } from './held.ts'
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { BuildOrigin } from '../../../shared/contract/builds.ts'
+import { assertNever } from '../../../shared/errors.ts'
+import { withClone, type GitDeps } from '../../core/git/cloneGit.ts'
+
+export interface BuildsParts {
+  readonly contexts: Held<BuildContext>
+  readonly git: GitDeps
+}
+
+export function buildsHandlers({ contexts, git }: BuildsParts): Handlers['builds'] {
+  const read = async (
+    origin: BuildOrigin,
+    dockerfile: string,
+    signal: AbortSignal,
+  ): Promise<BuildContext> => {
+    switch (origin.kind) {
+      case 'files':
+        return contextOfFiles(origin.files)
+      case 'folder':
+        return contextOfFolder(expandPath(origin.path), signal, { dockerfile })
+      case 'git':
+        return withClone({ ...origin, whole: true }, git, signal, async (path, _root, _git, index) => {
+          const context = await contextOfFolder(path, signal, { dockerfile, index })
+          return inMemory(without('.git', context))
+        })
+      default:
+        return assertNever(origin)
+    }
+  }
+  return {
+    hold: async ({ origin, dockerfile, dockerfilePath = 'Dockerfile' }, { signal }) => {
+      const found = await read(origin, dockerfilePath, signal)
+      const context = dockerfile === undefined ? found : withFile(found, dockerfile)
+      const { files, bytes, ignored, dockerfiles } = context
+      return { id: contexts.keep(context), files, bytes, ignored, dockerfiles: [...dockerfiles] }
+    },
+    forget: async ({ id }) => contexts.forget(id),
+  }
+}
+
+function without(folder: string, context: BuildContext): BuildContext {
+  const entries = context.entries.filter(({ path }) => path !== folder && !path.startsWith(`${folder}/`))
+  const sizes = entries.map(({ content }) => (content.kind === 'file' ? content.size : 0))
+  return {
+    ...context,
+    entries,
+    files: entries.filter(({ content }) => content.kind === 'file').length,
+    bytes: sizes.reduce((sum, size) => sum + size, 0),
+  }
+}

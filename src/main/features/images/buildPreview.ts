@@ -1,0 +1,52 @@
+// What building an image does, before it is done.
+import { commandLine, withoutSecrets, type ActionOf } from '../../../shared/actions/index.ts'
+import { preciseBytes } from '../../../shared/text/units.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { contextFor } from './buildContext.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { nodeNamed } from './buildImage.ts'
+import { dockerfileIn } from './dockerfile.ts'
+
+export async function buildPreview(
+  _engine: Engine,
+  _picture: () => Promise<ClusterState>,
+  action: ActionOf<'image.build'>,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Omit<ActionPreview, 'asOf'>> {
+  const held = tools.context(action.context)
+  await dockerfileIn(held, action.dockerfile)
+  const context = await contextFor(held, action.dockerfile)
+  const where = action.node === null ? 'the connected engine' : await nodeNamed(action.node, tools, signal)
+  const { registry } = parseImage(action.image)
+  const hasLogin = action.push && (await tools.logins(action.image)) !== null
+  const ignored = context.ignored === 0 ? '' : `; .dockerignore leaves out ${context.ignored}`
+  return {
+    title: `Build ${action.image}?`,
+    intro: '',
+    consequences: [
+      {
+        tone: 'busy',
+        text: `${context.files} ${context.files === 1 ? 'file' : 'files'} (${preciseBytes(context.bytes)}) go to ${where}`,
+        detail: `It builds ${action.dockerfile}${ignored}.`,
+      },
+      action.push
+        ? {
+            tone: hasLogin ? 'ok' : 'idle',
+            text: `The image is pushed to ${registry}`,
+            detail: hasLogin
+              ? 'With the login that is known here.'
+              : 'Without a login: none for it is known here.',
+          }
+        : { tone: 'warn', text: `The image stays on ${where}`, detail: 'Other nodes cannot pull it.' },
+    ],
+    commands: commandLine(withoutSecrets(action)),
+    confirm: action.push ? 'Build and push' : 'Build image',
+    destructive: false,
+    typedName: null,
+    note: 'An image of the same name is replaced.',
+  }
+}

@@ -1,0 +1,102 @@
+// What BuildKit says of a build, as the lines of `docker build --progress=plain`. Each message is a moby.buildkit.v1.StatusResponse:
+// 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest, 4 text), 4 warnings (3 text).
+import protobuf from 'protobufjs/minimal.js'
+import { linesOf } from '../../core/docker/whileSpeaking.ts'
+
+interface Step {
+  readonly number: number
+  readonly name: string
+  readonly output: ReturnType<typeof linesOf>
+  /** The newest lines of output. */
+  readonly last: string[]
+  /** The first line that tells of a failure: those after it mostly follow from it. */
+  first: string | null
+}
+
+const tellsFailure =
+  /\bERR!|\b(?:error|fatal|failed|exception|cannot|could not|no such|not found|denied|forbidden|refused|undefined)\b|^\S+:\d+:\d+: /i
+const isHarmless = /\bwarn(?:ing)?\b|\b(?:0|no) (?:errors?|failed)\b/i
+
+const keptLines = 5
+
+export class BuildProgress {
+  readonly #say: (line: string) => void
+  readonly #steps = new Map<string, Step>()
+  readonly #told = new Set<string>()
+  /** The step that failed first, as in `[2/4] RUN npm ci`, with the end of its output. */
+  failed: {
+    readonly name: string
+    readonly output: readonly string[]
+    readonly first: string | null
+  } | null = null
+
+  constructor(say: (line: string) => void) {
+    this.#say = say
+  }
+
+  read(message: Uint8Array): void {
+    const { 1: steps = [], 3: outputs = [], 4: warnings = [] } = fieldsOf(message)
+    for (const each of steps) {
+      const { 1: digest, 3: name, 4: cached, 6: completed, 7: error } = fieldsOf(bytesOf(each))
+      const step = this.#step(textOf(digest), textOf(name))
+      const state = error ? `ERROR: ${textOf(error)}` : cached?.[0] === 1 ? 'CACHED' : completed ? 'DONE' : ''
+      if (state !== '') step.output.end()
+      if (error)
+        this.failed ??= {
+          name: step.name,
+          output: [...step.last],
+          // A command that was killed had more to say.
+          first: step.first ?? (/exit code: (?!137)/.test(textOf(error)) ? (step.last.at(-1) ?? null) : null),
+        }
+      if (state !== '') this.#once(`#${step.number} ${state}`)
+    }
+    for (const each of outputs) {
+      const { 1: digest, 4: text } = fieldsOf(bytesOf(each))
+      this.#step(textOf(digest), '').output.write(textOf(text))
+    }
+    for (const each of warnings) this.#once(`Warning: ${textOf(fieldsOf(bytesOf(each))[3])}`)
+  }
+
+  #step(digest: string, name: string): Step {
+    const known = this.#steps.get(digest)
+    if (known) return known
+    const number = this.#steps.size + 1
+    const last: string[] = []
+    const output = linesOf((line) => {
+      if (line.trim() !== '') last.push(line)
+      if (last.length > keptLines) last.shift()
+      if (tellsFailure.test(line) && !isHarmless.test(line)) step.first ??= line.trim()
+      this.#say(`#${number} ${line}`)
+    })
+    const step: Step = { number, name, output, last, first: null }
+    this.#steps.set(digest, step)
+    this.#say(`#${number} ${name}`)
+    return step
+  }
+
+  #once(line: string): void {
+    if (this.#told.has(line)) return
+    this.#told.add(line)
+    this.#say(line)
+  }
+}
+
+type Value = number | Uint8Array
+
+/** A message's fields by their numbers. */
+function fieldsOf(message: Uint8Array): Readonly<Record<number, readonly Value[] | undefined>> {
+  const reader = protobuf.Reader.create(message)
+  const found: Record<number, Value[]> = {}
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32()
+    const all = (found[tag >>> 3] ??= [])
+    if ((tag & 7) === 0) all.push(Number(reader.uint64()))
+    else if ((tag & 7) === 2) all.push(reader.bytes())
+    else reader.skipType(tag & 7)
+  }
+  return found
+}
+const bytesOf = (value: Value | undefined): Uint8Array =>
+  value instanceof Uint8Array ? value : new Uint8Array()
+const textOf = (values: readonly Value[] | undefined): string =>
+  Buffer.from(bytesOf(values?.[0])).toString('utf8')

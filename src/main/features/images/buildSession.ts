@@ -1,0 +1,137 @@
+// The session of a BuildKit build: while it runs, BuildKit asks here for registry logins and build secrets. The Engine API
+// upgrades POST /session to HTTP/2, on which this program is the gRPC server (moby.filesync.v1.Auth, moby.buildkit.secrets.v1.Secrets).
+import { randomUUID } from 'node:crypto'
+import { Duplex } from 'node:stream'
+import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/grpc-js'
+import protobuf from 'protobufjs/minimal.js'
+import type { Engine } from '../../core/docker/engine.ts'
+
+export interface SessionAnswers {
+  /** By the registry's host, as in `registry-1.docker.io`; null: BuildKit pulls without a login. */
+  login(host: string): { readonly username: string; readonly password: string } | null
+  /** By the id in `RUN --mount=type=secret,id=…`; null where there is none. */
+  secret(id: string): string | null
+}
+
+export interface BuildSession {
+  readonly id: string
+  close(): void
+}
+
+/**
+ * Without a session BuildKit pulls nothing from a registry that wants a token, an anonymous one included. Null where the engine
+ * offers none: POST /session is deprecated.
+ */
+export async function openBuildSession(
+  engine: Engine,
+  answers: SessionAnswers,
+  signal: AbortSignal,
+): Promise<BuildSession | null> {
+  const server = new Server()
+  const methods = [
+    offer(server, 'grpc.health.v1.Health', 'Check', () => new protobuf.Writer().uint32(8).uint32(1)),
+    offer(server, 'moby.filesync.v1.Auth', 'Credentials', (host) => {
+      const login = answers.login(host)
+      const answer = new protobuf.Writer()
+      return login === null
+        ? answer
+        : answer.uint32(10).string(login.username).uint32(18).string(login.password)
+    }),
+    offer(server, 'moby.buildkit.secrets.v1.Secrets', 'GetSecret', (id) => {
+      const secret = answers.secret(id)
+      return secret === null ? null : new protobuf.Writer().uint32(10).bytes(Buffer.from(secret))
+    }),
+  ]
+  const id = randomUUID()
+  const socket = await upgraded(engine, id, methods, signal).catch((error: unknown) => {
+    if (error instanceof Error && 'statusCode' in error && error.statusCode === 404) return null
+    throw error
+  })
+  if (socket === null) {
+    server.forceShutdown()
+    return null
+  }
+  server.createConnectionInjector(ServerCredentials.createInsecure()).injectConnection(socket)
+  return {
+    id,
+    close: () => {
+      server.forceShutdown()
+      socket.destroy()
+    },
+  }
+}
+
+/** @param answer to the first text of the request; null: there is no such thing @returns the method's path */
+function offer(
+  server: Server,
+  service: string,
+  name: string,
+  answer: (asked: string) => protobuf.Writer | null,
+): string {
+  const path = `/${service}/${name}`
+  const handle: handleUnaryCall<Asked, Buffer> = ({ request: { text } }, reply) => {
+    const found = answer(text)
+    if (found === null) reply({ code: status.NOT_FOUND, details: `${text} was not given` })
+    else reply(null, Buffer.from(found.finish()))
+  }
+  server.addService(
+    {
+      [name]: {
+        path,
+        requestStream: false,
+        responseStream: false,
+        requestSerialize: ({ text }: Asked) => Buffer.from(text),
+        requestDeserialize: firstText,
+        responseSerialize: (value: Buffer) => value,
+        responseDeserialize: (value: Buffer) => value,
+      },
+    },
+    { [name]: handle },
+  )
+  return path
+}
+
+/** gRPC takes an empty text for no message at all, and BuildKit ends a session whose health check it was. */
+interface Asked {
+  readonly text: string
+}
+
+function firstText(message: Buffer): Asked {
+  const reader = protobuf.Reader.create(message)
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32()
+    if (tag === 10) return { text: reader.string() }
+    reader.skipType(tag & 7)
+  }
+  return { text: '' }
+}
+
+const upgraded = (
+  engine: Engine,
+  id: string,
+  methods: readonly string[],
+  signal: AbortSignal,
+): Promise<Duplex> =>
+  new Promise((resolve, reject) => {
+    engine.docker.modem.dial(
+      {
+        method: 'POST',
+        path: '/session',
+        headers: {
+          Upgrade: 'h2c',
+          'X-Docker-Expose-Session-Uuid': id,
+          'X-Docker-Expose-Session-Name': 'swarmdeck',
+          'X-Docker-Expose-Session-Grpc-Method': [...methods],
+        },
+        // An empty body of a known length: the end of a chunked one would be read as HTTP/2.
+        file: Buffer.alloc(0),
+        hijack: true,
+        abortSignal: signal,
+        statusCodes: { 101: true },
+      },
+      (error: unknown, socket: unknown) => {
+        if (socket instanceof Duplex) resolve(socket)
+        else reject(error instanceof Error ? error : new Error('the engine opened no session'))
+      },
+    )
+  })

@@ -1,0 +1,169 @@
+// Building and pushing through the Engine API: what is sent, what is said, and what a failure is called.
+import { afterEach, describe, expect, it } from 'vitest'
+import { contextOfFiles } from './buildContext.ts'
+import { standInEngine, type Answer, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { buildImage } from './buildImage.ts'
+import { buildOn, pushFrom } from './buildStream.ts'
+import { imagesUsed } from './dockerfile.ts'
+import { linesOf, whileSpeaking } from '../../core/docker/whileSpeaking.ts'
+
+let standIn: EngineStandIn | null = null
+afterEach(async () => {
+  await standIn?.close()
+  standIn = null
+})
+const { signal } = new AbortController()
+const pushing = async (body: unknown, login: string | null = null, status = 200) => {
+  const answer: Answer = { status, body }
+  standIn = await standInEngine(() => answer)
+  const said: string[] = []
+  const push = pushFrom(
+    standIn.engine,
+    'registry.lab:5000/shop/web:1',
+    login,
+    (line) => said.push(line),
+    signal,
+  )
+  return { digest: await push, said }
+}
+
+describe('a push', () => {
+  it('reads the digest from the words of an engine with containerd’s image store', async () => {
+    const digest = `sha256:${'a'.repeat(64)}`
+    expect(await pushing({ status: `1: digest: ${digest} size: 700` })).toMatchObject({ digest })
+  })
+
+  it('goes to the registry of the name with its login, and answers the digest', async () => {
+    const { digest } = await pushing({ aux: { Digest: 'sha256:abc', Tag: '1' } }, 'bG9naW4')
+    expect(digest).toBe('sha256:abc')
+    expect(standIn?.requests[0]).toMatchObject({
+      method: 'POST',
+      path: '/images/registry.lab:5000/shop/web/push',
+      registryAuth: 'bG9naW4',
+    })
+    expect(standIn?.requests[0]?.query.get('tag')).toBe('1')
+  })
+
+  it.each([
+    [
+      'unauthorized: authentication required',
+      'registry.refused',
+      'Log in to registry.lab:5000 first: no login for it is known here.',
+    ],
+    [
+      'Get "https://x/v2/": dial tcp: lookup x: no such host',
+      'registry.unreachable',
+      /^The node that builds must reach/,
+    ],
+    ['disk full', 'engine.failed', /./],
+  ])('that fails with "%s" is %s', async (error, code, hint) => {
+    await expect(pushing({ errorDetail: { message: error }, error })).rejects.toMatchObject({
+      code,
+      hint: expect.stringMatching(hint),
+    })
+  })
+})
+
+it('what is built from is asked for before anything is sent, and named where it is not there', async () => {
+  standIn = await standInEngine(() => undefined)
+  const context = contextOfFiles([{ path: 'app/Dockerfile', text: 'FROM x', encoding: 'utf8' }])
+  const tools = toolsWith({ context: () => context, logins: async () => null })
+  const action = {
+    kind: 'image.build',
+    node: null,
+    context: 'c',
+    dockerfile: 'Dockerfile',
+    args: {},
+    secrets: {},
+    image: 'a:1',
+    push: false,
+  } as const
+  await expect(buildImage(standIn.engine, action, tools, signal)).rejects.toMatchObject({
+    field: 'dockerfile',
+    hint: 'Name one that is there: app/Dockerfile.',
+  })
+  expect(standIn.requests).toEqual([])
+})
+
+describe('a build', () => {
+  const build = (secrets: Readonly<Record<string, string>> = {}, pullBases = async () => {}) => {
+    if (standIn === null) throw new Error('there is no engine')
+    const context = contextOfFiles([{ path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' }])
+    const what = { context, dockerfile: 'Dockerfile', target: '', args: {}, image: 'a:1', logins: new Map() }
+    return buildOn(standIn.engine, { ...what, secrets, node: 'node1', pullBases }, () => {}, signal)
+  }
+
+  it('pulls what it begins from where the engine has no sessions, and refuses secrets', async () => {
+    const done: string[] = []
+    standIn = await standInEngine(({ path, query }) => {
+      if (path !== '/build') return undefined
+      done.push(`built with session ${query.get('session')}`)
+      return { body: { id: 'moby.image.id', aux: { ID: 'sha256:abc' } } }
+    })
+    const pull = async () => void done.push('pulled')
+    expect(await build({}, pull)).toBe('sha256:abc')
+    expect(done).toEqual(['pulled', 'built with session null'])
+    await expect(build({ token: 'x' }, pull)).rejects.toThrow('takes no build secrets')
+  })
+
+  it.each([
+    [
+      'dial tcp: lookup r.test on 10.0.0.1:53: no such host',
+      'node1 cannot resolve r.test.',
+      /getent hosts r\.test$/,
+    ],
+    [
+      'dial tcp 10.0.0.9:443: connect: connection refused',
+      'node1 cannot reach r.test: connection refused.',
+      /curl/,
+    ],
+    [
+      'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+      'node1 does not trust r.test: certificate signed by unknown authority.',
+      /certs\.d\/r\.test\/ca\.crt/,
+    ],
+  ])('that cannot ask a registry ("%s") names it and the node', async (why, message, hint) => {
+    const said = `failed to solve: r.test/a:1: failed to resolve source metadata for r.test/a:1: failed to do request: Head "https://r.test/v2/a/manifests/1": ${why}`
+    standIn = await standInEngine(({ path }) =>
+      path === '/build' ? { body: { errorDetail: { message: said }, error: said } } : undefined,
+    )
+    await expect(build()).rejects.toMatchObject({ message, hint: expect.stringMatching(hint) })
+  })
+})
+
+describe('the images of a Dockerfile', () => {
+  it.each([
+    ['FROM nginx:1.27', {}, ['nginx:1.27']],
+    [
+      'ARG TAG=1\nFROM --platform=linux/amd64 r.lab/base:${TAG} AS build\nFROM build\nCOPY --from=r.lab/tools:2 /a /a',
+      {},
+      ['r.lab/base:1', 'r.lab/tools:2'],
+    ],
+    ['ARG TAG="1"\nFROM r.lab/base:$TAG', { TAG: '7' }, ['r.lab/base:7']],
+    ['FROM scratch\nCOPY --from=0 / /\nRUN echo \\\n  FROM no', {}, []],
+    ['# syntax=docker/dockerfile:1\nFROM a', {}, ['docker/dockerfile:1', 'a']],
+    ['from Alpine as A\nfrom a', {}, ['Alpine']],
+  ])('%j are those that are pulled', (text, args, images) => {
+    expect(imagesUsed(text, args)).toEqual(images)
+  })
+})
+
+describe('what is said while work goes on', () => {
+  it('comes in its lines, without colours, and all of it before the end or the failure', async () => {
+    const work = whileSpeaking(async (say) => {
+      const lines = linesOf(say)
+      lines.write('\u001B[32mone\u001B[0m\ntw')
+      lines.write('o\r\nthree\rfour')
+      lines.end()
+      throw new Error('broke')
+    })
+    const told: string[] = []
+    await expect(
+      (async () => {
+        for await (const { log } of work) told.push(...(log ?? []))
+      })(),
+    ).rejects.toThrow('broke')
+    expect(told).toEqual(['one', 'two', 'three', 'four'])
+  })
+})

@@ -1,0 +1,57 @@
+// Finds what is known of an image by the references that people and services use for it.
+import { parseImage } from '../../core/docker/imageReference.ts'
+
+/** An image as one engine has it. */
+export interface Named {
+  readonly id: string
+  /** As in `nginx:1.27`. */
+  readonly tags: readonly string[]
+  /** As in `nginx@sha256:…`. */
+  readonly digests: readonly string[]
+}
+
+const tagKey = (reference: string): string => {
+  const { registry, path, tag } = parseImage(reference)
+  return `${registry}/${path}:${tag ?? 'latest'}`
+}
+const digestIn = (reference: string): string | null => parseImage(reference).digest
+
+/**
+ * `name:tag@sha256:…` means the image of that digest, whatever its tag is by now. Its tag counts only for an image without a
+ * digest: one that was built or loaded there.
+ */
+export class ByReference<T> {
+  readonly #exact = new Map<string, T[]>()
+  readonly #besideDigest = new Map<string, T[]>()
+
+  add(reference: string, value: T): void {
+    if (reference === '') return
+    if (/^(?:sha256:)?[0-9a-f]{64}$/.test(reference)) {
+      put(this.#exact, `sha256:${reference.slice(-64)}`, value)
+      return
+    }
+    const digest = digestIn(reference)
+    if (digest === null) put(this.#exact, tagKey(reference), value)
+    else {
+      put(this.#exact, digest, value)
+      if (parseImage(reference).tag !== null) put(this.#besideDigest, tagKey(reference), value)
+    }
+  }
+
+  /** Each value once. */
+  of({ id, tags, digests }: Named): T[] {
+    const exact = [id, ...digests.flatMap((each) => digestIn(each) ?? []), ...tags.map(tagKey)]
+    return [
+      ...new Set([
+        ...exact.flatMap((key) => this.#exact.get(key) ?? []),
+        ...(digests.length > 0 ? [] : tags.flatMap((tag) => this.#besideDigest.get(tagKey(tag)) ?? [])),
+      ]),
+    ]
+  }
+}
+
+function put<T>(map: Map<string, T[]>, key: string, value: T): void {
+  const known = map.get(key)
+  if (known === undefined) map.set(key, [value])
+  else known.push(value)
+}

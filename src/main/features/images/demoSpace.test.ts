@@ -1,0 +1,98 @@
+// Space freed on the demo swarm through the whole application.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { ImagesReading } from '../../../shared/model/image.ts'
+import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
+
+let demo: LabApp
+beforeAll(async () => {
+  demo = await appAt(
+    () => ({ kind: 'demo', nodes: 5, services: 12 }),
+    () => [],
+  )
+})
+afterAll(() => demo.close())
+
+async function read(): Promise<ImagesReading> {
+  let last: ImagesReading | null = null
+  const { connectionId, context } = demo
+  for await (const each of demo.app.handlers.images.read({ connectionId, sizes: true }, context)) last = each
+  if (last === null) throw new Error('nothing was read')
+  return last
+}
+const namesIn = ({ images }: ImagesReading): string[] => images.map(({ name }) => name)
+
+test('REST tells what would go, by how long it is unused, and changes nothing on a dry run', async () => {
+  const host = await startTestHost(demo.app.handlers)
+  const names = async (unused?: unknown, unknown = false): Promise<string> => {
+    const chosen = unused === undefined ? {} : { unused, unknown }
+    const body = { nodes: ['demo-node5'], dryRun: true, ...chosen }
+    const { json } = await askHost(host, 'POST', '/api/swarm/images/prune', body)
+    return JSON.stringify(json?.['data'], ['node', 'removes', 'name', 'kind'])
+  }
+  try {
+    const before = namesIn(await read())
+    expect(await names()).toMatch(/"demo-node5".*"removes":\[\{"name":"[0-9a-f]{12}","kind":"image"/)
+    expect(await names()).not.toContain('shop/web')
+    expect(await names(true)).toContain('shop/web:4.10.0')
+    expect(await names('90d')).not.toContain('shop/web')
+    expect(await names(true)).not.toContain('keycloak')
+    expect(await names(true, true)).toContain('keycloak')
+    const wrong = await askHost(host, 'POST', '/api/swarm/images/prune', { unused: 'soon' })
+    expect(wrong).toMatchObject({ status: 400, json: { code: 'input.invalid', field: 'unused' } })
+    const all = await askHost(host, 'GET', '/api/swarm/images')
+    expect(all.json).toMatchObject({ count: before.length, unreached: [] })
+    expect(namesIn(await read())).toEqual(before)
+  } finally {
+    await host.close()
+  }
+})
+
+test('what a service or its rollback needs stays on every node, the rest goes, and volumes ask for their word', async () => {
+  const before = await read()
+  expect(before.nodes.map(({ state }) => state)).toEqual(['read', 'read', 'read', 'read', 'read'])
+  const nodes = before.nodes.map(({ hostname }) => hostname)
+  const preview = await demo.preview({ kind: 'image.prune', nodes })
+  expect(preview.commands.join('\n')).toContain('registry.example.com/shop/web:4.10.0')
+
+  const operation = await demo.ended({ kind: 'image.prune', nodes })
+  expect(operation).toMatchObject({ state: 'converged', progress: { done: 5, total: 5 } })
+  const after = await read()
+  const gone = namesIn(before).filter((name) => !namesIn(after).includes(name))
+  expect(gone).toContain('registry.example.com/shop/web:4.10.0')
+  expect(gone).not.toContain('registry.example.com/shop/web:4.11.3')
+  const needed = before.images.filter(({ on }) => on.some(({ needs }) => needs.length > 0))
+  expect(needed.length).toBeGreaterThan(12)
+  expect(namesIn(after)).toEqual(expect.arrayContaining(needed.map(({ name }) => name)))
+  expect(await demo.preview({ kind: 'image.prune', nodes })).toMatchObject({ confirm: 'Free 0 B' })
+
+  const volumes = { kind: 'image.prune', nodes, volumes: true } as const
+  expect(await demo.preview(volumes)).toMatchObject({ typedName: 'volumes' })
+  await expect(demo.run(volumes)).rejects.toMatchObject({ code: 'input.invalid' })
+  expect(await demo.ended({ ...volumes, typedName: 'volumes' })).toMatchObject({ state: 'converged' })
+  expect((await read()).spaces.flatMap((each) => each.volumes)).toEqual([])
+})
+
+test('an image is pulled on chosen nodes, and chosen ones are removed but for what is needed', async () => {
+  const image = 'registry.example.com/shop/web:5.0.0'
+  const place = async (): Promise<string[]> =>
+    (await read()).images.find(({ name }) => name === image)?.on.map(({ hostname }) => hostname) ?? []
+  const nodes = ['demo-node1', 'demo-node4']
+  expect(await demo.ended({ kind: 'image.pull', image, nodes })).toMatchObject({ state: 'converged' })
+  expect(await place()).toEqual(nodes)
+  const missing = await demo.ended({ kind: 'image.pull', image: 'shop/web:missing', nodes: ['demo-node4'] })
+  expect(missing.error?.message).toContain('demo-node4')
+
+  const { images } = await read()
+  const chosen = [image, 'registry.example.com/shop/web:4.12.0'].map((name) => ({
+    id: images.find((each) => each.name === name)?.id ?? '',
+    name,
+  }))
+  const preview = await demo.preview({ kind: 'image.remove', images: chosen })
+  expect(preview.consequences.map(({ text }) => text).join()).toMatch(
+    /are freed on demo-node1 and demo-node4\..*shop\/web:4\.12\.0 stays on demo-node1/,
+  )
+  expect(await demo.ended({ kind: 'image.remove', images: chosen })).toMatchObject({ state: 'converged' })
+  expect(await place()).toEqual([])
+  expect((await read()).images.map(({ name }) => name)).toContain('registry.example.com/shop/web:4.12.0')
+})

@@ -1,0 +1,51 @@
+// What is read of a Dockerfile before a build: that it is there, and which images it begins from.
+import { AppError } from '../../../shared/errors.ts'
+import { decodeTextFile } from '../../core/platform/textFiles.ts'
+import type { BuildContext } from './buildContext.ts'
+
+/** Errors: `input.invalid` where the context holds no such file. */
+export async function dockerfileIn(context: BuildContext, path: string): Promise<string> {
+  const tidy = path
+    .split('/')
+    .filter((part) => part !== '' && part !== '.')
+    .join('/')
+  const entry = context.entries.find((each) => each.path === tidy)
+  if (entry === undefined || entry.content.kind === 'folder') {
+    const others = context.dockerfiles
+    throw new AppError('input.invalid', `There is no ${path} in what is to be built.`, {
+      field: 'dockerfile',
+      hint:
+        others.length === 0
+          ? 'Add a Dockerfile to the folder.'
+          : `Name one that is there: ${others.slice(0, 5).join(', ')}.`,
+    })
+  }
+  if (entry.content.kind === 'link') return ''
+  const pieces: Uint8Array[] = []
+  for await (const piece of entry.content.read()) pieces.push(piece)
+  return decodeTextFile(Buffer.concat(pieces))
+}
+
+/** Of `# syntax=`, FROM and COPY --from, with ARGs that stand before the first FROM filled in; stages of its own are left out. */
+export function imagesUsed(text: string, args: Readonly<Record<string, string>>): string[] {
+  const stages = new Set<string>()
+  const values = new Map<string, string>()
+  const syntax = /^(?:#.*\r?\n)*?#\s*syntax\s*=\s*(\S+)/i.exec(text)?.[1]
+  const images = new Set(syntax === undefined ? [] : [syntax])
+  const filled = (reference: string): string =>
+    reference.replaceAll(
+      /\$\{?(\w+)(?::-([^}]*))?\}?/g,
+      (_, name: string, otherwise: string | undefined) => values.get(name) ?? otherwise ?? '',
+    )
+  for (const line of text.replaceAll(/\\\r?\n/g, ' ').split(/\r?\n/)) {
+    const arg = /^\s*ARG\s+(\w+)(?:=("?)(.*?)\2)?\s*$/i.exec(line)
+    if (arg !== null) values.set(arg[1] ?? '', args[arg[1] ?? ''] ?? arg[3] ?? '')
+    const from = /^\s*FROM\s+(?:--\S+\s+)*(\S+)(?:\s+AS\s+(\S+))?/i.exec(line)
+    const other = /^\s*(?:COPY|ADD)\s.*--from=(\S+)/i.exec(line)
+    const image = filled(from?.[1] ?? other?.[1] ?? '')
+    if (image !== '' && image !== 'scratch' && !stages.has(image.toLowerCase()) && !/^\d+$/.test(image))
+      images.add(image)
+    if (from?.[2] !== undefined) stages.add(from[2].toLowerCase())
+  }
+  return [...images]
+}

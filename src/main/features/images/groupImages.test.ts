@@ -1,0 +1,164 @@
+// Which images are the same on other nodes, and what needs them.
+import { describe, expect, it } from 'vitest'
+import { sampleTask } from '../../../testing/shared/samples.ts'
+import type { EngineContainer } from '../storage/nodeVolumes.ts'
+import { groupImages, type ImageScene } from './groupImages.ts'
+import type { EngineImage, NodeContents } from './nodeContents.ts'
+
+const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
+const web1 = `shop/web:1@${digest('1')}`
+const web2 = `shop/web:2@${digest('2')}`
+
+const image = (letter: string, tags: string[] = [], digests: string[] = []): EngineImage => ({
+  id: digest(letter),
+  tags,
+  digests,
+  sizeBytes: 100,
+  ownBytes: 60,
+  createdAt: null,
+})
+const container = (part: Partial<EngineContainer> = {}): EngineContainer => ({
+  id: 'c1',
+  name: 'web.1.x',
+  service: 'web',
+  running: true,
+  ended: false,
+  image: web1,
+  imageId: digest('a'),
+  sizeBytes: 0,
+  networks: [],
+  volumes: [],
+  ports: [],
+  ...part,
+})
+const node = (name: string, part: Partial<NodeContents>) => ({
+  node: { id: name, hostname: name },
+  answer: {
+    images: [],
+    imageBytes: 0,
+    containers: [],
+    buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
+    networks: [],
+    volumes: [],
+    tasks: [],
+    endedAt: new Map(),
+    ...part,
+  },
+})
+const scene = (part: Partial<ImageScene> = {}): ImageScene => ({
+  services: [],
+  mounted: new Set(),
+  uses: [],
+  ...part,
+})
+const service = (present: string, previous: string | null = null) => ({ name: 'web', present, previous })
+const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
+
+/** Needs of the only image of one node. */
+const needs = (one: EngineImage, given: Partial<ImageScene>, part: Partial<NodeContents> = {}): string[] =>
+  groupImages([node('n1', { images: [one], ...part })], scene(given)).images.flatMap(({ on }) =>
+    on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
+  )
+
+describe('rows', () => {
+  it('name a part of a thousand services on each of very many nodes, those that use the image now first', () => {
+    const services = Array.from({ length: 1_000 }, (_, at) => ({
+      ...(at < 999 ? service(web2, web1) : service(web1)),
+      name: `s${at}`,
+    }))
+    const nodes = Array.from({ length: 500 }, (_, at) => node(`n${at}`, { images: [pulled('a', '1')] }))
+    const last = groupImages(nodes, scene({ services })).images[0]?.on.at(-1)
+    expect(last?.needs).toHaveLength(10)
+    expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
+  })
+
+  it('are one for an image that engines know by other ids, named as a service calls it', () => {
+    const { images } = groupImages(
+      [
+        node('n1', {
+          images: [pulled('a', '1'), image('e', [`shop/db:1@${digest('4')}`], [`shop/db@${digest('4')}`])],
+        }),
+        node('n2', { images: [image('1', ['shop/web:latest'], [`shop/web@${digest('1')}`])] }),
+        node('n3', { images: [image('c', ['shop/web:latest'], [`shop/web@${digest('3')}`]), image('d')] }),
+      ],
+      scene({ services: [service(web1)] }),
+    )
+    expect(
+      images.map(({ name, otherNames, on }) => [name, otherNames, on.map(({ nodeId }) => nodeId)]),
+    ).toEqual([
+      ['shop/db:1', [], ['n1']],
+      ['shop/web:1', ['shop/web:latest'], ['n1', 'n2']],
+      ['shop/web:latest', [], ['n3']],
+      ['d'.repeat(12), [], ['n3']],
+    ])
+  })
+})
+
+describe('an image is needed', () => {
+  it('by the present and the previous version of a service, wherever it may run', () => {
+    const services = [service(web2, web1)]
+    expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
+    expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
+    expect(needs(pulled('a', '3'), { services })).toEqual([])
+  })
+
+  it('as the previous version, too, where a later update left the image as it was', () => {
+    const uses = [
+      { service: 'web', image: web2, seenAt: '2026-01-03T00:00:00.000Z' },
+      { service: 'web', image: web1, seenAt: '2026-01-02T00:00:00.000Z' },
+      { service: 'web', image: `shop/web:0@${digest('0')}`, seenAt: '2026-01-01T00:00:00.000Z' },
+    ]
+    for (const previous of [web2, null]) {
+      expect(needs(pulled('a', '1'), { services: [service(web2, previous)], uses })).toEqual(['previous web'])
+      expect(needs(pulled('a', '0'), { services: [service(web2, previous)], uses })).toEqual([])
+    }
+  })
+
+  it('by an app that can go back to it', () => {
+    const services = [{ ...service(web2), earlier: [web2, web1] }]
+    expect(needs(pulled('a', '1'), { services })).toEqual(['previous web'])
+    expect(needs(pulled('a', '2'), { services })).toEqual(['present web'])
+  })
+
+  it('by its digest, not by a tag that has moved on; by its tag where it has no digest', () => {
+    const services = [service(web1)]
+    expect(needs(image('a', ['shop/web:1'], [`shop/web@${digest('9')}`]), { services })).toEqual([])
+    expect(needs(image('a', ['shop/web:1']), { services })).toEqual(['present web'])
+    expect(needs(image('a', ['nginx:latest']), { services: [service('docker.io/library/nginx')] })).toEqual([
+      'present web',
+    ])
+    expect(needs(image('a'), { services: [service(digest('a'))] })).toEqual(['present web'])
+  })
+
+  it('by containers that run or were only created, and by tasks that are about to pull it', () => {
+    const one = pulled('a', '1')
+    expect(needs(one, {}, { containers: [container()] })).toEqual(['running web'])
+    // The containerd store gives the container another id.
+    expect(needs(one, {}, { containers: [container({ imageId: digest('f') })] })).toEqual(['running web'])
+    const tool = container({ service: null, name: 'tool', running: false })
+    expect(needs(one, {}, { containers: [tool] })).toEqual(['running tool'])
+    const preparing = sampleTask({ name: 'web.3', image: web1, phase: 'starting', state: 'preparing' })
+    expect(needs(one, {}, { tasks: [preparing] })).toEqual(['starting web'])
+  })
+
+  it('no more by a container that has ended, which tells when it was used last', () => {
+    const ended = container({ running: false, ended: true })
+    const found = groupImages(
+      [
+        node('n1', {
+          images: [pulled('a', '1')],
+          containers: [ended],
+          endedAt: new Map([['c1', '2026-01-05T10:00:00.123456789Z']]),
+        }),
+      ],
+      scene({ uses: [{ service: 'web', image: web1, seenAt: '2026-01-04T00:00:00.000Z' }] }),
+    )
+    expect(found.images[0]?.on[0]).toMatchObject({
+      needs: [],
+      endedContainers: ['c1'],
+      lastUsedAt: '2026-01-05T10:00:00.123Z',
+      pulled: true,
+    })
+    expect(found.spaces[0]?.containers).toMatchObject([{ id: 'c1', service: 'web' }])
+  })
+})

@@ -1,0 +1,200 @@
+// The images of all nodes side by side, and why each has to stay where it is. Pure.
+import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { hasEnded } from '../../core/state/taskPhase.ts'
+import { ByReference } from './byReference.ts'
+import { familiarImage } from '../../core/docker/imageReference.ts'
+import type { ImageUse } from '../../core/store/imageUses.ts'
+import type { EngineContainer } from '../storage/nodeVolumes.ts'
+import type { EngineImage, NodeContents } from './nodeContents.ts'
+
+/** A service with the image of its spec and that of the spec that a rollback leads back to. */
+export interface ServiceVersions {
+  readonly name: string
+  readonly present: string
+  readonly previous: string | null
+  /** Others that can be gone back to, as an app's. */
+  readonly earlier?: readonly string[]
+}
+export interface ImageScene {
+  readonly services: readonly ServiceVersions[]
+  /** Names of the volumes that services mount. */
+  readonly mounted: ReadonlySet<string>
+  /** Of all nodes, as far as they are known. */
+  readonly uses: readonly ImageUse[]
+}
+export interface FoundContents {
+  readonly node: Pick<SwarmNode, 'id' | 'hostname'>
+  readonly answer: NodeContents
+}
+
+/** Of the services that name an image in their spec, each node lists its share of so many, and at least so many. */
+const namedInAll = 5_000
+const fewestNamed = 10
+
+export function groupImages(
+  found: readonly FoundContents[],
+  scene: ImageScene,
+): { readonly images: Image[]; readonly spaces: NodeSpace[] } {
+  const needed = new ByReference<ImageNeed>()
+  const usesBy = Map.groupBy(scene.uses, ({ service }) => service)
+  for (const { name, present, previous, earlier = [] } of scene.services) {
+    needed.add(present, { kind: 'present', name })
+    for (const image of earlier) if (!isSame(image, present)) needed.add(image, { kind: 'previous', name })
+    const before =
+      previous === null || isSame(previous, present) ? lastOther(present, usesBy.get(name) ?? []) : previous
+    if (before !== null) needed.add(before, { kind: 'previous', name })
+  }
+  const used = new ByReference<string>()
+  for (const { image, seenAt } of scene.uses) used.add(image, seenAt)
+  const most = Math.max(fewestNamed, Math.floor(namedInAll / found.length))
+  const known = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
+  /** What the swarm says of an image is the same on each node that has it. */
+  const inSwarm = (image: EngineImage) => {
+    const key = [image.id, ...image.tags, ...image.digests].join(' ')
+    const facts = known.get(key) ?? {
+      needs: needed
+        .of(image)
+        .sort((a, b) => Number(a.kind === 'previous') - Number(b.kind === 'previous'))
+        .slice(0, most),
+      seenAt: latest(used.of(image)),
+    }
+    known.set(key, facts)
+    return facts
+  }
+
+  const all = found.flatMap(({ node, answer }) => {
+    const starting = new ByReference<ImageNeed>()
+    for (const task of answer.tasks) {
+      if (hasEnded(task.phase) || task.phase === 'running') continue
+      starting.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
+    }
+    // The id alone may mislead: the containerd store gives containers and images others.
+    const holding = new ByReference<EngineContainer>()
+    for (const container of answer.containers) {
+      holding.add(container.imageId, container)
+      holding.add(container.image, container)
+    }
+    return answer.images.map((image) => {
+      const holders = holding.of(image)
+      const ends = holders.flatMap(({ id }) => answer.endedAt.get(id) ?? [])
+      const { needs: ofServices, seenAt } = inSwarm(image)
+      const needs: ImageNeed[] = [
+        ...holders
+          .filter(({ ended }) => !ended)
+          .map(({ service, name }) => ({ kind: 'running' as const, name: service ?? name })),
+        ...starting.of(image),
+        ...ofServices,
+      ]
+      const onNode: NodeImage = {
+        nodeId: node.id,
+        hostname: node.hostname,
+        id: image.id,
+        references: [...image.tags, ...image.digests],
+        sizeBytes: image.sizeBytes,
+        ownBytes: image.ownBytes,
+        createdAt: image.createdAt,
+        needs: [...new Map(needs.map((need) => [`${need.kind} ${need.name}`, need])).values()],
+        endedContainers: holders.filter(({ ended }) => ended).map(({ id }) => id),
+        lastUsedAt: latest(seenAt === null ? ends : [seenAt, ...ends]),
+        pulled: image.digests.length > 0,
+      }
+      return { image, onNode }
+    })
+  })
+  return { images: sameOnes(all, tagsByDigest(scene)), spaces: found.map((each) => spaceOf(each, scene)) }
+}
+
+const latest = (times: readonly string[]): string | null => {
+  const last = Math.max(...times.map((each) => Date.parse(each)))
+  return Number.isFinite(last) ? new Date(last).toISOString() : null
+}
+
+const isSame = (one: string, other: string): boolean => familiarImage(one) === familiarImage(other)
+
+/** An update that left the image as it was hides the version before it from the engine. */
+function lastOther(present: string, uses: readonly ImageUse[]): string | null {
+  const others = uses.filter((use) => !isSame(use.image, present))
+  return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
+}
+
+/** A node that pulls for a service keeps the digest alone: what tag that had, only services and tasks tell. */
+function tagsByDigest({ services, uses }: ImageScene): ReadonlyMap<string, string> {
+  const references = [
+    ...uses.map(({ image }) => image),
+    ...services.flatMap(({ present, previous }) => [previous ?? '', present]),
+  ]
+  return new Map(
+    references.flatMap((reference) => {
+      const [tagged = '', digest] = reference.split('@', 2)
+      return digest !== undefined && /:[^/]+$/.test(tagged) ? [[digest, familiarImage(tagged)]] : []
+    }),
+  )
+}
+
+interface Placed {
+  readonly image: EngineImage
+  readonly onNode: NodeImage
+}
+
+/** Images are the same where they share an id or a digest: engines with another store give another id. */
+function sameOnes(all: readonly Placed[], tags: ReadonlyMap<string, string>): Image[] {
+  const groups = new Map<string, { readonly members: Placed[]; readonly keys: string[] }>()
+  for (const placed of all) {
+    const keys = [placed.image.id, ...placed.image.digests.map(digestOf)]
+    const [first, ...others] = new Set(keys.flatMap((key) => groups.get(key) ?? []))
+    const group = first ?? { members: [], keys: [] }
+    group.members.push(placed)
+    for (const other of others) {
+      group.members.push(...other.members)
+      keys.push(...other.keys)
+    }
+    group.keys.push(...keys)
+    for (const key of keys) groups.set(key, group)
+  }
+  return [...new Set(groups.values())]
+    .map(({ members }) => rowOf(members, tags))
+    .sort((a, b) => Number(b.tagged) - Number(a.tagged) || a.name.localeCompare(b.name))
+}
+
+const digestOf = (reference: string): string => reference.slice(reference.indexOf('@') + 1)
+
+function rowOf(group: readonly Placed[], tagOf: ReadonlyMap<string, string>): Image {
+  const digests = [...new Set(group.flatMap(({ image }) => image.digests))]
+  const tags = [
+    ...new Set([
+      ...digests.flatMap((each) => tagOf.get(digestOf(each)) ?? []),
+      // The containerd store says `nginx:1.27@sha256:…` for what a service has pulled.
+      ...group.flatMap(({ image }) => image.tags.map((tag) => familiarImage(tag.replace(/@.*/, '')))),
+    ]),
+  ]
+  const [first] = group
+  const id = digests[0] === undefined ? (first?.image.id ?? '') : digestOf(digests[0])
+  return {
+    id,
+    name: tags[0] ?? digests[0] ?? id.replace(/^sha256:/, '').slice(0, 12),
+    tagged: tags.length > 0,
+    otherNames: tags.slice(1),
+    sizeBytes: Math.max(0, ...group.map(({ image }) => image.sizeBytes)),
+    createdAt: first?.image.createdAt ?? null,
+    on: group.map(({ onNode }) => onNode),
+  }
+}
+
+const spaceOf = ({ node, answer }: FoundContents, { mounted }: ImageScene): NodeSpace => ({
+  nodeId: node.id,
+  hostname: node.hostname,
+  imageBytes: answer.imageBytes,
+  containers: answer.containers
+    .filter(({ ended }) => ended)
+    .map(({ id, name, service, sizeBytes }) => ({
+      id,
+      name,
+      service,
+      endedAt: answer.endedAt.get(id) ?? null,
+      sizeBytes,
+    })),
+  buildCache: answer.buildCache,
+  networks: [...answer.networks],
+  volumes: answer.volumes.filter(({ name }) => !mounted.has(name)),
+})

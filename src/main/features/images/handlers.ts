@@ -1,0 +1,37 @@
+// Images, read over the node links, and their newer versions, looked up in their registries.
+import { demoRegistry } from '../../../demo/registryTags.ts'
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { newerTags, type NewerTagParts } from './newerTags.ts'
+import { readImages } from './readImages.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+
+interface Parts {
+  readonly clusters: Clusters
+  readonly tools: (connection: ActionTools['connection']) => ActionTools
+  readonly newer: NewerTagParts
+}
+
+export const imagesHandlers = ({ clusters, tools, newer }: Parts): Handlers['images'] => ({
+  read: async function* ({ connectionId, sizes }, { signal }) {
+    const engine = await clusters.engine(connectionId, signal)
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const { id, name } = clusters.connection(connectionId)
+    yield* readImages({ engine, state, tools: tools({ id, name }) }, { sized: sizes }, signal)
+  },
+  newer: async function* ({ connectionId, images }, { signal }) {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    yield* newerTags(isDemo(state) ? ofDemo : newer, images, signal)
+  },
+})
+
+/** However it is connected to. */
+const isDemo = ({ nodes }: ClusterState): boolean =>
+  [...nodes.values()].some(({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true')
+
+const ofDemo: NewerTagParts = {
+  book: { of: () => null, keep: () => {} },
+  registry: { ...demoRegistry, builtAt: async () => null },
+  login: async () => null,
+}

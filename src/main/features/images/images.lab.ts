@@ -1,0 +1,97 @@
+// Images on a real swarm: what services and their rollback need stays, the rest goes; one node that fails stops no other.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { ImagesReading } from '../../../shared/model/image.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
+
+const registry = 'registry.lab:5000'
+const nodes = ['node1', 'node2', 'node3']
+/** `web:1.0`, whether the node has it by its tag or, as after a pull for a service, by its digest alone. */
+const imagesOn = (node: number): string[] =>
+  dockerOn(node, 'images', '--digests', '--format', '{{.Repository}}:{{.Tag}}@{{.Digest}}')
+    .split('\n')
+    .filter(Boolean)
+const digestOf = (name: string): string =>
+  /sha256:[0-9a-f]+/.exec(dockerOn(1, 'pull', `${registry}/${name}`))?.[0] ?? 'none'
+
+describe.skipIf(!hasLab)('images, on the lab', () => {
+  let lab: LabApp
+  const digests = { chatty: '', web1: '', web2: '' }
+  beforeAll(async () => {
+    lab = await labApp()
+    digests.chatty = digestOf('chatty:1.0')
+    digests.web1 = digestOf('web:1.0')
+    digests.web2 = digestOf('web:2.0')
+    const quick = ['--update-monitor', '1s', '--update-parallelism', '0', '--stop-grace-period', '1s']
+    dockerOn(1, 'service', 'create', '--name', 'app', '--mode', 'global', ...quick, `${registry}/chatty:1.0`)
+    dockerOn(1, 'service', 'update', '--image', `${registry}/web:1.0`, 'app')
+    dockerOn(1, 'service', 'update', '--image', `${registry}/web:2.0`, 'app')
+  })
+  afterAll(async () => {
+    tryOn(1, 'docker', 'service', 'rm', 'app')
+    for (const node of [1, 2, 3]) tryOn(node, 'docker', 'container', 'rm', 'made')
+    await lab.close()
+  })
+  const read = async (): Promise<ImagesReading> => {
+    let last: ImagesReading | null = null
+    const { connectionId, context } = lab
+    for await (const each of lab.app.handlers.images.read({ connectionId, sizes: true }, context)) last = each
+    if (last === null) throw new Error('nothing was read')
+    return last
+  }
+
+  it('says what needs an image, on all nodes', async () => {
+    const { images, nodes: read3, spaces } = await read()
+    expect(read3.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
+    const needs = (name: string): string[] | undefined =>
+      images
+        .find((each) => each.name === `${registry}/${name}`)
+        ?.on.map(({ hostname, needs: all }) => `${hostname} ${all.map(({ kind }) => kind).join()}`)
+    expect(needs('web:2.0')).toEqual(nodes.map((node) => `${node} running,present`))
+    expect(needs('web:1.0')).toEqual(nodes.map((node) => `${node} previous`))
+    expect(needs('chatty:1.0')).toEqual(nodes.map((node) => `${node} `))
+    expect(spaces.every(({ imageBytes }) => imageBytes > 0)).toBe(true)
+  })
+
+  it('frees what nothing needs on the nodes that answer, and names the one that does not', async () => {
+    // Used a moment ago: an hour is kept unless told otherwise.
+    expect(await lab.ended({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
+    expect(imagesOn(1).join()).toContain(digests.chatty)
+
+    dockerOn(2, 'create', '--name', 'made', `${registry}/chatty:1.0`)
+    labScript('cut', 'node3')
+    try {
+      const operation = await lab.ended({ kind: 'image.prune', nodes, keepHours: 0 }, 120_000)
+      expect(operation.state).toBe('failed')
+      expect(operation.error?.message).toContain('node3')
+      expect(operation.steps.map(({ state }) => state)).toEqual(['done', 'done', 'failed'])
+    } finally {
+      labScript('heal', 'node3')
+    }
+    expect(imagesOn(1).join()).not.toContain(digests.chatty)
+    // A container that was made and never started needs its image, too.
+    expect(imagesOn(2).join()).toContain(digests.chatty)
+    for (const node of [1, 2]) {
+      expect(imagesOn(node).join()).toContain(digests.web1)
+      expect(imagesOn(node).join()).toContain(digests.web2)
+    }
+  })
+
+  it('leaves a rollback all that it needs, even without the registry', async () => {
+    expect(dockerOn(1, 'ps', '-aq', '--filter', 'status=exited')).toBe('')
+    labScript(
+      'exec',
+      'node1',
+      'sh',
+      '-c',
+      'cp /etc/hosts /etc/hosts.was; sed -i s/registry.lab/gone.lab/ /etc/hosts',
+    )
+    try {
+      const operation = await lab.ended({ kind: 'service.rollback', service: 'app' }, 120_000)
+      expect(operation.state).toBe('converged')
+      expect(dockerOn(1, 'ps', '--format', '{{.Image}}')).toContain('web:1.0')
+    } finally {
+      labScript('exec', 'node1', 'sh', '-c', 'cp /etc/hosts.was /etc/hosts')
+    }
+  })
+})

@@ -1,0 +1,272 @@
+// Newer versions: which tag counts as one, how registries are asked, and that they are asked once a day.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { NewerTag } from '../../../shared/model/image.ts'
+import type { Login } from '../registries/dockerLogins.ts'
+import { newestVersions, newestWithin } from './newestVersion.ts'
+import { newerTags, type NewerTagBook } from './newerTags.ts'
+import { registryReader, type RegistryReader } from './registryReader.ts'
+
+const never = new AbortController().signal
+const login: Login = { username: 'ada', password: 'p:w', serveraddress: 'registry.test' }
+
+describe('the newest version', () => {
+  it.each([
+    ['7.7.1', ['7.7.7', '7.7', '8.0.0', '7.7.7-rc1', 'latest'], '7.7.7', 'patch'],
+    ['v18.4', ['v18.6', '18.9', 'v18.6.1', 'v19.0'], 'v18.6', 'minor'],
+    ['16.4-alpine', ['16.10-alpine', '16.11', '17.0-alpine3.20', '16.9-alpine3.19'], '16.10-alpine', 'minor'],
+    ['2.9.10', ['2.9.9', '3.0.0', '4.1.0'], '4.1.0', 'major'],
+    ['16', ['17', '18', '20240101'], '18', 'major'],
+  ])('after %s of %j is %s', (tag, tags, found, step) => {
+    expect(newestVersions(tag, tags)[0]).toEqual({ tag: found, step })
+  })
+
+  it.each([
+    ['7.7.1', 'patch', '7.7.7'],
+    ['7.7.1', 'minor', '7.9.0'],
+    ['8.0.0', 'minor', '8.0.0'],
+    ['latest', 'patch', 'latest'],
+  ] as const)('after %s within its %s is %s', (tag, step, found) => {
+    expect(newestWithin(tag, ['7.7.0', '7.7.7', '7.7.3', '7.9.0', '9.0.0', 'latest'], step)).toBe(found)
+  })
+
+  it('is none after the newest, nor after what is no version', () => {
+    expect(newestVersions('7.7.7', ['7.7.6', '7.7.7'])).toEqual([])
+    for (const tag of ['latest', 'bookworm', '20240101', 'a81c7e0'])
+      expect(newestVersions(tag, ['1.0', '9.0'])).toEqual([])
+  })
+
+  it.each([
+    ['pgvector/pgvector', '0.8.0-pg17', '0.8.1-pg13 0.8.1-pg17 0.8.1-pg18', '0.8.1-pg17'],
+    ['timescale/timescaledb', '2.17.2-pg17', '2.17.3-pg14', '2.17.2-pg17'],
+    [
+      'library/wordpress',
+      '6.8.1-php8.3-apache',
+      '6.8.2-php8.1-apache 6.8.2-php8.3-apache',
+      '6.8.2-php8.3-apache',
+    ],
+    ['library/postgres', '17.6-alpine3.22', '17.11-alpine3.21 17.10-alpine3.22', '17.10-alpine3.22'],
+    ['library/postgres', '17.6-alpine3.22', '17.11-alpine3.22 17.11-alpine3.23', '17.11-alpine3.23'],
+    ['library/postgres', '17.6', '17.11 18.1', '17.11'],
+    ['library/postgres', '9.5', '9.6', '9.5'],
+    ['library/nginx', '1.27', '1.28', '1.27'],
+    ['linuxserver/sonarr', '4.0.14-ls290', '4.0.14-ls99 4.0.14-ls295', '4.0.14-ls295'],
+    ['bitnami/redis', '7.4.1-debian-12-r4', '7.4.2-debian-12-r0 7.4.3-debian-13-r0', '7.4.2-debian-12-r0'],
+    ['shop/web', '1.2.3-22.04', '1.2.4-22.04 1.2.5-24.04', '1.2.4-22.04'],
+  ])('a patch of %s:%s among %s is %s', (path, tag, tags, found) => {
+    expect(newestWithin(tag, tags.split(' '), 'patch', path)).toBe(found)
+  })
+
+  it('of PostGIS is a minor version while both major versions stay', () => {
+    const tags = ['16-3.5', '16-4.0', '17-3.5', '16-3.6-alpine']
+    expect(newestVersions('16-3.4', tags, 'postgis/postgis')).toEqual([{ tag: '16-3.5', step: 'minor' }])
+    expect(newestWithin('16-3.4', tags, 'minor', 'postgis/postgis')).toBe('16-3.5')
+  })
+
+  it('is not a year after a small number', () => {
+    expect(newestVersions('10.11.8', ['2021.12.16'])).toEqual([])
+    expect(newestVersions('2025.12.1', ['2026.1.0'])).toEqual([{ tag: '2026.1.0', step: 'major' }])
+  })
+})
+
+describe('looking up', () => {
+  let asked: string[]
+  let logins: Login | null
+  let now: number
+  let kept: Map<string, Parameters<NewerTagBook['keep']>[0]>
+  beforeEach(() => {
+    asked = []
+    logins = null
+    now = Date.parse('2026-01-01T06:00:00.000Z')
+    kept = new Map()
+  })
+  const registry: RegistryReader = {
+    tags: async ({ registry: host, path }, own) => {
+      asked.push(`${host}/${path}`)
+      if (host === 'private.test' && own === null)
+        throw new AppError('registry.refused', 'private.test wants a login.')
+      return path === 'torrent' ? ['6.0.0', '14.3.9', '20.04.1'] : ['1.1', '1.2']
+    },
+    builtAt: async (_, tag) =>
+      Date.parse({ '5.1.0': '2025-12-01', '6.0.0': '2025-11-01' }[tag] ?? '2021-01-01'),
+    digest: async () => 'sha256:new',
+  }
+  const look = async (...images: string[]): Promise<NewerTag[]> => {
+    const book = {
+      of: (image: string) => kept.get(image) ?? null,
+      keep: (found: Parameters<NewerTagBook['keep']>[0]) => void kept.set(found.image, found),
+    }
+    const parts = { book, registry, login: async () => logins, now: () => now }
+    let last: NewerTag[] = []
+    for await (const each of newerTags(parts, images, never)) last = each
+    return last.toSorted((a, b) => a.image.localeCompare(b.image))
+  }
+
+  it('asks once a day, once a repository, and only for a newer build of tags that are no version', async () => {
+    const all = ['shop.test/web:1.0', 'shop.test/web:1.1', 'shop.test/web:latest', 'shop.test/web@sha256:1']
+    const found = await look(...all)
+    expect(found.map(({ image, tag, step, digest }) => [image, tag, step, digest])).toEqual([
+      ['shop.test/web:1.0', '1.2', 'minor', 'sha256:new'],
+      ['shop.test/web:1.1', '1.2', 'minor', 'sha256:new'],
+      ['shop.test/web:latest', null, null, 'sha256:new'],
+    ])
+    now += 23 * 3_600_000
+    expect(await look(...all)).toEqual(found)
+    expect(asked).toEqual(['shop.test/web'])
+    now += 3_600_000
+    await look(...all)
+    expect(asked).toHaveLength(2)
+  })
+
+  it('does not offer an old image with a high number as a new major version', async () => {
+    const found = await look('shop.test/torrent:5.1.0', 'shop.test/torrent:6.0.0')
+    expect(found.map(({ tag }) => tag)).toEqual(['6.0.0', null])
+  })
+
+  it('says which registry wants a login, and asks again as soon as there is one', async () => {
+    const [refused] = await look('private.test/api:1.0')
+    expect(refused).toMatchObject({ tag: null, error: { code: 'registry.refused' } })
+    await look('private.test/api:1.0')
+    expect(asked).toHaveLength(1)
+    logins = login
+    expect(await look('private.test/api:1.0')).toMatchObject([{ tag: '1.2', error: null }])
+    expect(asked).toHaveLength(2)
+  })
+})
+
+it('tries a registry again within minutes after a failure that may pass', async () => {
+  let kept: Parameters<NewerTagBook['keep']>[0] | null = null
+  let now = Date.parse('2026-01-01T06:00:00.000Z')
+  let isOnline = false
+  const look = async (): Promise<NewerTag | undefined> => {
+    const registry: RegistryReader = {
+      tags: async () => ['1.1'],
+      builtAt: async () => null,
+      digest: async () => {
+        if (!isOnline) throw new AppError('registry.unreachable', 'shop.test did not answer.')
+        return 'sha256:new'
+      },
+    }
+    const book = { of: () => kept, keep: (found: NonNullable<typeof kept>) => void (kept = found) }
+    const parts = { book, registry, login: async () => null, now: () => now }
+    let last: NewerTag[] = []
+    for await (const each of newerTags(parts, ['shop.test/web:1.0'], never)) last = each
+    return last[0]
+  }
+  expect((await look())?.error).not.toBeNull()
+  isOnline = true
+  now += 9 * 60_000
+  expect((await look())?.error).not.toBeNull()
+  now += 60_000
+  expect(await look()).toMatchObject({ tag: '1.1', error: null })
+})
+
+describe('a registry', () => {
+  interface Sent {
+    readonly url: string
+    readonly authorization: string | null
+  }
+  let sent: Sent[]
+  afterEach(() => (sent = []))
+  /** Stands in for the network: nothing leaves the test. */
+  const answering = (answer: (url: URL, authorization: string | null) => Response) => {
+    sent = []
+    return registryReader(async (input, init) => {
+      const url = new URL(input instanceof Request ? input.url : input)
+      const authorization = new Headers(init?.headers).get('authorization')
+      sent.push({ url: url.href, authorization })
+      return answer(url, authorization)
+    })
+  }
+  const of = { registry: 'registry.test', path: 'shop/web' }
+  const challenge = (realm: string): Response =>
+    new Response('', {
+      status: 401,
+      headers: { 'www-authenticate': `Bearer realm="${realm}",service="reg"` },
+    })
+
+  it('gives a token for the login, and its tags page by page', async () => {
+    const reader = answering((url, authorization) => {
+      if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
+      if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
+      if (url.searchParams.has('last')) return Response.json({ tags: ['2.0'] })
+      const link = '</v2/shop/web/tags/list?last=1.0>; rel="next"'
+      return Response.json({ tags: ['1.0'] }, { headers: { link } })
+    })
+    expect(await reader.tags(of, login, never)).toEqual(['1.0', '2.0'])
+    expect(sent[1]).toEqual({
+      url: 'https://auth.test/token?service=reg&scope=repository%3Ashop%2Fweb%3Apull',
+      authorization: `Basic ${Buffer.from('ada:p:w').toString('base64')}`,
+    })
+  })
+
+  const paged = (pages: number) =>
+    answering((url, authorization) => {
+      if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
+      if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
+      const page = Number(url.searchParams.get('last')) + 1
+      const link = `</v2/shop/web/tags/list?last=${page}>; rel="next"`
+      return Response.json({ tags: [`1.${page}`] }, { headers: page < pages ? { link } : {} })
+    })
+
+  it('is read to the end of a long tag list with one token', async () => {
+    expect((await paged(40).tags(of, null, never)).at(-1)).toBe('1.40')
+    expect(sent.filter(({ url }) => url.includes('auth.test'))).toHaveLength(1)
+  })
+
+  it('gives an error instead of a partial tag list', async () => {
+    await expect(paged(Infinity).tags(of, null, never)).rejects.toMatchObject({
+      code: 'registry.unreachable',
+    })
+  })
+
+  it('gives the build date of a multi-platform image', async () => {
+    const documents: Record<string, unknown> = {
+      'manifests/1.0': { manifests: [{ digest: 'sha256:a' }] },
+      'manifests/sha256:a': { config: { digest: 'sha256:b' } },
+      'blobs/sha256:b': { created: '2021-12-16T10:00:00.123456789Z' },
+    }
+    const reader = answering(({ pathname }) =>
+      Response.json(documents[pathname.replace('/v2/shop/web/', '')]),
+    )
+    expect(await reader.builtAt(of, '1.0', null, never)).toBe(Date.parse('2021-12-16T10:00:00.123Z'))
+  })
+
+  it('gives a token for an identity token, which some registries have instead of a password', async () => {
+    let form = ''
+    const reader = registryReader(async (input, init) => {
+      const url = new URL(input instanceof Request ? input.url : input)
+      if (url.hostname === 'auth.test') {
+        form = `${init?.method} ${await new Response(init?.body ?? null).text()}`
+        return Response.json({ access_token: 'T' })
+      }
+      return new Headers(init?.headers).get('authorization') === 'Bearer T'
+        ? Response.json({ tags: ['1.0'] })
+        : challenge('https://auth.test/token')
+    })
+    const token: Login = { identitytoken: 'I', serveraddress: 'registry.test' }
+    expect(await reader.tags(of, token, never)).toEqual(['1.0'])
+    expect(form).toMatch(/^POST service=reg&scope=.*&grant_type=refresh_token&refresh_token=I&/)
+  })
+
+  it('never gets a login without HTTPS, nor is a node’s own address asked here', async () => {
+    const reader = answering(() => challenge('http://auth.test/token'))
+    await expect(reader.tags(of, login, never)).rejects.toMatchObject({ code: 'registry.unreachable' })
+    expect(sent.map(({ authorization }) => authorization)).toEqual([null])
+    await expect(reader.tags({ ...of, registry: 'localhost:5000' }, login, never)).rejects.toMatchObject({
+      code: 'registry.unreachable',
+    })
+    expect(sent).toHaveLength(1)
+  })
+
+  it('that refuses is told apart from one that does not answer', async () => {
+    const refusing = answering(() => challenge('https://auth.test/token'))
+    await expect(refusing.tags(of, null, never)).rejects.toMatchObject({
+      message: 'registry.test wants a login.',
+    })
+    const broken = answering(() => new Response('', { status: 503 }))
+    await expect(broken.digest(of, '1.0', null, never)).rejects.toMatchObject({
+      code: 'registry.unreachable',
+    })
+  })
+})

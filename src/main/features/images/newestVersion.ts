@@ -1,0 +1,102 @@
+// Whether a tag looks like a version, and which newer one of the same kind there is. Pure.
+import type { NewerTag } from '../../../shared/model/image.ts'
+
+type Step = NonNullable<NewerTag['step']>
+
+interface Version {
+  readonly tag: string
+  readonly numbers: readonly number[]
+  /** What a change of each number means. Numbers beyond the end are patches. */
+  readonly steps: readonly Step[]
+  /** What must be the same: `v`, how many numbers, and the variant apart from `alpine` and `builds`. */
+  readonly kind: string
+  /** The Alpine release, as in `-alpine3.22`. */
+  readonly alpine: readonly number[]
+  /** Build counters, as in `-r4` and `-ls123`. They may start over with each version. */
+  readonly builds: readonly number[]
+}
+
+const ALPINE = /(?<=-alpine)\d+(?:\.\d+)*/
+const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
+const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
+
+/** Null for `latest`, `stable`, dates in one piece, commits. @param path the repository, as in `library/postgres` */
+function versionIn(tag: string, path = ''): Version | null {
+  // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
+  const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
+  const [, prefix = '', text = '', variant = ''] =
+    postgis ?? /^(v?)(\d{1,4}(?:\.\d{1,6}){0,3})(-[\w.-]+)?$/i.exec(tag) ?? []
+  const numbers = toNumbers(text)
+  const [first] = numbers
+  if (first === undefined) return null
+  // Since PostgreSQL 10, the second number is the bug fix.
+  const isPostgres = /(?:^|\/)postgres(?:ql(?:-repmgr)?)?$/.test(path) && first >= 10
+  const fixed = variant.replace(ALPINE, '#').replaceAll(BUILD_COUNTER, '#')
+  return {
+    tag,
+    numbers,
+    steps: postgis === null ? (isPostgres ? ['major'] : ['major', 'minor']) : ['major', 'major', 'minor'],
+    // A year is not a later version than a small number.
+    kind: `${prefix} ${numbers.length} ${first >= 1000} ${fixed}`,
+    alpine: toNumbers(ALPINE.exec(variant)?.[0]),
+    builds: (variant.match(BUILD_COUNTER) ?? []).map(Number),
+  }
+}
+
+export const looksLikeVersion = (tag: string): boolean => versionIn(tag) !== null
+
+export const isNewerVersion = (tag: string, than: string): boolean => newerThan(than, [tag], '').length > 0
+
+/**
+ * The tags to offer, best first: the newest within the same major version, or else the newest of each later major version.
+ * Empty if `tag` is not a version.
+ */
+export function newestVersions(
+  tag: string,
+  tags: readonly string[],
+  path = '',
+): Array<{ tag: string; step: Step }> {
+  const newer = newerThan(tag, tags, path)
+  const sameMajor = newer.find(({ step }) => step !== 'major')
+  const found =
+    sameMajor === undefined
+      ? newer.filter(({ numbers }, index) => numbers[0] !== newer[index - 1]?.numbers[0])
+      : [sameMajor]
+  return found.map((each) => ({ tag: each.tag, step: each.step }))
+}
+
+/** The newest tag that is at most `step` away, or `tag` if there is none. */
+export const newestWithin = (
+  tag: string,
+  tags: readonly string[],
+  step: 'patch' | 'minor',
+  path = '',
+): string =>
+  newerThan(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
+
+/** Of the same kind, the newest first. */
+function newerThan(
+  tag: string,
+  tags: readonly string[],
+  path: string,
+): Array<Version & { readonly step: Step }> {
+  const current = versionIn(tag, path)
+  if (current === null) return []
+  return tags
+    .flatMap((each) => {
+      const version = versionIn(each, path)
+      if (version?.kind !== current.kind || compareVersions(version, current) <= 0) return []
+      if (compare(version.alpine, current.alpine) < 0) return []
+      const changed = version.numbers.findIndex((number, at) => number !== current.numbers[at])
+      return [{ ...version, step: current.steps[changed] ?? 'patch' }]
+    })
+    .sort((a, b) => compareVersions(b, a))
+}
+
+const compareVersions = (a: Version, b: Version): number =>
+  compare(a.numbers, b.numbers) || compare(a.alpine, b.alpine) || compare(a.builds, b.builds)
+
+function compare(a: readonly number[], b: readonly number[]): number {
+  const place = a.findIndex((number, at) => number !== b[at])
+  return place === -1 ? 0 : (a[place] ?? 0) - (b[place] ?? 0)
+}

@@ -1,0 +1,28 @@
+import { afterEach, expect, it } from 'vitest'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { pullImage } from './pullImage.ts'
+
+let standIn: EngineStandIn | undefined
+afterEach(() => standIn?.close())
+
+const pull = async (...lines: readonly unknown[]): Promise<void> => {
+  standIn = await standInEngine(() => ({ lines }))
+  await pullImage(standIn.engine, 'web:1', async () => null, new AbortController().signal)
+}
+
+it('a pull that fails on its way has failed, though it began well', async () => {
+  const why = 'write /var/lib/docker/tmp/GetImageBlob1: no space left on device'
+  await expect(
+    pull({ status: 'Downloading' }, { errorDetail: { message: why }, error: why }),
+  ).rejects.toMatchObject({ code: 'image.unresolved', message: expect.stringContaining('no space left') })
+})
+
+it('says where to save the login that a registry wants', async () => {
+  await expect(pull({ errorDetail: { message: 'pull access denied for web' } })).rejects.toMatchObject({
+    hint: 'Save a login for docker.io in Settings ▸ Registries.',
+  })
+})
+
+it('one that ends well has not', async () => {
+  await pull({ status: 'Pulling from web' }, { status: 'Status: Downloaded newer image for web:1' })
+})

@@ -1,0 +1,173 @@
+// Asks a registry for the tags of a repository and what one stands for, over the registry's own HTTP API. The engine has no
+// such request; and a manifest that it fetches counts as a pull on Docker Hub, which limits those.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Login } from '../registries/dockerLogins.ts'
+
+export interface Repository {
+  /** As in `docker.io` or `registry.example.com:5000`. */
+  readonly registry: string
+  /** As in `library/nginx`. */
+  readonly path: string
+}
+
+/** Errors of all: `registry.refused`, `registry.unreachable`, `timeout`. None holds a password or token. */
+export interface RegistryReader {
+  /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
+  tags(of: Repository, login: Login | null, signal: AbortSignal): Promise<string[]>
+  /** Null where the registry does not say. */
+  digest(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<string | null>
+  /** When the image was built, in milliseconds; null if it does not say. Counts as a pull on Docker Hub. */
+  builtAt(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<number | null>
+}
+
+const patienceMs = 20_000
+const MAX_TAG_PAGES = 1000
+const tagList = z.object({ tags: z.array(z.string()).nullish() })
+const tokenAnswer = z.object({ token: z.string().nullish(), access_token: z.string().nullish() })
+const reference = z.object({ digest: z.string().regex(/^\w+:\w+$/) })
+const manifest = z.object({ config: reference.optional(), manifests: z.array(reference).optional() })
+const imageConfig = z.object({ created: z.string().nullish() })
+const manifests = [
+  'application/vnd.oci.image.index.v1+json',
+  'application/vnd.docker.distribution.manifest.list.v2+json',
+  'application/vnd.oci.image.manifest.v1+json',
+  'application/vnd.docker.distribution.manifest.v2+json',
+].join(', ')
+
+/** Only HTTPS: a login never travels in the clear. @param fetching for tests */
+export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
+  /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
+  const openSession = ({ registry, path }: Repository, login: Login | null, signal: AbortSignal) => {
+    let granted: string | null = null
+    return async (url: URL, method: 'GET' | 'HEAD', accept?: string): Promise<Response> => {
+      const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+      const send = (to: URL, init: RequestInit): Promise<Response> => fetching(to, { ...init, signal: limit })
+      const request = (): Promise<Response> =>
+        send(url, {
+          method,
+          headers: {
+            ...(accept !== undefined && { accept }),
+            ...(granted !== null && { authorization: granted }),
+          },
+        })
+      try {
+        let answer = await request()
+        const challenge = answer.headers.get('www-authenticate') ?? ''
+        if (answer.status === 401 && challenge !== '') {
+          granted = await authorization(challenge, path, login, send)
+          answer = await request()
+        }
+        if (answer.ok) return answer
+        if ([401, 403].includes(answer.status) || (answer.status === 404 && login === null))
+          throw refused(registry, login)
+        throw new AppError('registry.unreachable', `${registry} answers with HTTP status ${answer.status}.`)
+      } catch (error) {
+        signal.throwIfAborted()
+        if (error instanceof AppError) throw error
+        if (limit.aborted)
+          throw new AppError('timeout', `${registry} did not answer within ${patienceMs / 1000} s.`)
+        throw new AppError('registry.unreachable', `${registry} cannot be reached from this machine.`, {
+          cause: error,
+        })
+      }
+    }
+  }
+  return {
+    tags: async (of, login, signal) => {
+      const ask = openSession(of, login, signal)
+      const found: string[] = []
+      let url = new URL(`${addressOf(of)}/tags/list?n=1000`)
+      for (let page = 0; page < MAX_TAG_PAGES; page++) {
+        const answer = await ask(url, 'GET')
+        for (const tag of tagList.parse(await answer.json()).tags ?? []) found.push(tag)
+        const next = /<([^>]+)>;\s*rel="?next"?/.exec(answer.headers.get('link') ?? '')?.[1]
+        if (next === undefined) return found
+        const following = new URL(next, url)
+        // A page elsewhere would get the login, too.
+        if (following.origin !== url.origin || following.href === url.href) break
+        url = following
+      }
+      throw new AppError(
+        'registry.unreachable',
+        `The tag list of ${of.registry}/${of.path} could not be read past ${found.length} tags, so the newest version is unknown.`,
+        { hint: 'Look up the newest tag in the registry, and enter it yourself.' },
+      )
+    },
+    digest: async (of, tag, login, signal) => {
+      const url = new URL(`${addressOf(of)}/manifests/${encodeURIComponent(tag)}`)
+      const answer = await openSession(of, login, signal)(url, 'HEAD', manifests)
+      return answer.headers.get('docker-content-digest')
+    },
+    builtAt: async (of, tag, login, signal) => {
+      const ask = openSession(of, login, signal)
+      const read = async (path: string): Promise<unknown> =>
+        (await ask(new URL(`${addressOf(of)}/${path}`), 'GET', manifests)).json()
+      const top = manifest.parse(await read(`manifests/${encodeURIComponent(tag)}`))
+      const [platform] = top.manifests ?? []
+      const { config } =
+        platform === undefined ? top : manifest.parse(await read(`manifests/${platform.digest}`))
+      if (config === undefined) return null
+      const builtAt = Date.parse(imageConfig.parse(await read(`blobs/${config.digest}`)).created ?? '')
+      // Reproducible builds claim a date in 1970 or 1980.
+      return builtAt > Date.UTC(2013, 0) ? builtAt : null
+    },
+  }
+}
+
+function addressOf({ registry, path }: Repository): string {
+  const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry
+  if (/^(?:localhost|127\.[\d.]+|\[::1\])(?::\d+)?$/.test(host))
+    throw new AppError(
+      'registry.unreachable',
+      `${registry} is an address that only the nodes themselves reach.`,
+    )
+  return `https://${host}/v2/${path}`
+}
+
+/** The answer to a challenge: a token of the server that the registry names, or the login itself. */
+async function authorization(
+  challenge: string,
+  path: string,
+  login: Login | null,
+  send: (url: URL, init: RequestInit) => Promise<Response>,
+): Promise<string> {
+  const basic =
+    login?.username === undefined || login.password === undefined
+      ? null
+      : `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`
+  if (!/^bearer /i.test(challenge)) return basic ?? ''
+  const said = new Map(
+    [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key = '', value = '']) => [key, value]),
+  )
+  const url = new URL(said.get('realm') ?? '')
+  if (url.protocol !== 'https:') throw new Error('the registry names a token server without HTTPS')
+  const service = said.get('service')
+  const asked = new URLSearchParams({
+    ...(service === undefined ? {} : { service }),
+    scope: said.get('scope') ?? `repository:${path}:pull`,
+  })
+  const answer = login?.identitytoken
+    ? await send(url, {
+        method: 'POST',
+        body: new URLSearchParams([
+          ...asked,
+          ['grant_type', 'refresh_token'],
+          ['refresh_token', login.identitytoken],
+          ['client_id', 'swarmdeck'],
+        ]),
+      })
+    : await send(new URL(`?${new URLSearchParams([...url.searchParams, ...asked])}`, url), {
+        headers: basic === null ? {} : { authorization: basic },
+      })
+  if (!answer.ok) return ''
+  const { token, access_token: other } = tokenAnswer.parse(await answer.json())
+  return `Bearer ${token ?? other ?? ''}`
+}
+
+const refused = (registry: string, login: Login | null): AppError =>
+  login === null
+    ? new AppError('registry.refused', `${registry} wants a login.`, {
+        hint: 'Save one in Settings ▸ Registries.',
+      })
+    : new AppError('registry.refused', `${registry} refuses the login that is known here.`)

@@ -1,0 +1,52 @@
+// Looking images up with a login that is missing, wrong or expired.
+import { afterEach, expect, test } from 'vitest'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { resolveImage } from './resolveImage.ts'
+
+const digest = `sha256:${'a'.repeat(64)}`
+const { signal } = new AbortController()
+let standIn: EngineStandIn | null = null
+afterEach(() => standIn?.close())
+
+/** A registry that lets in who has no login, or the right one, as told. */
+async function registry(lets: (login: string | null) => boolean) {
+  standIn = await standInEngine(({ path, registryAuth }) =>
+    path.startsWith('/distribution/')
+      ? lets(registryAuth ?? null)
+        ? { body: { Descriptor: { digest }, Platforms: [] } }
+        : { status: 401, body: { message: 'unauthorized: authentication required' } }
+      : undefined,
+  )
+  return standIn.engine
+}
+
+test('an image that all may read is looked up without a login that expired, and no service is given that', async () => {
+  const engine = await registry((login) => login === null)
+  expect(await resolveImage(engine, 'nginx:1', 'ZXhwaXJlZA==', signal)).toEqual({
+    image: `nginx:1@${digest}`,
+    platforms: null,
+    isLoginRefused: true,
+    warning: 'docker.io refuses the login that is known here for it, so nginx:1 was looked up without one.',
+  })
+})
+
+test('a private image says whether its login is refused or there is none', async () => {
+  const engine = await registry(() => false)
+  const refused = await resolveImage(engine, 'ghcr.io/a/b:1', 'ZXhwaXJlZA==', signal)
+  expect(refused).toMatchObject({ image: 'ghcr.io/a/b:1', isLoginRefused: true })
+  expect(refused.warning).toContain('ghcr.io refuses the login that is known here')
+  const none = await resolveImage(engine, 'ghcr.io/a/b:1', undefined, signal)
+  expect(none.isLoginRefused).toBeUndefined()
+  expect(none.warning).toMatch(/No login for ghcr\.io is known here\.$/)
+})
+
+test('an image that its registry does not have is told from one that cannot be looked up', async () => {
+  let answer = { status: 404, body: { message: 'manifest unknown: manifest unknown' } }
+  standIn = await standInEngine(({ path }) => (path.startsWith('/distribution/') ? answer : undefined))
+  const { engine } = standIn
+  expect(await resolveImage(engine, 'ghcr.io/a/b:9', undefined, signal)).toMatchObject({
+    missing: 'ghcr.io has no image ghcr.io/a/b:9',
+  })
+  answer = { status: 500, body: { message: 'dial tcp: lookup ghcr.io: no such host' } }
+  expect((await resolveImage(engine, 'ghcr.io/a/b:9', undefined, signal)).missing).toBeUndefined()
+})

@@ -1,0 +1,113 @@
+// Resolves an image to its digest and platforms through the engine, as the docker CLI does before it creates or updates
+// a service, so that every node runs the same image.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { familiarImage, parseImage } from '../../core/docker/imageReference.ts'
+
+export interface ResolvedImage {
+  /** What goes into the spec: `name:tag@sha256:…`, or without the digest where it could not be had. */
+  readonly image: string
+  /** For Placement.Platforms; null where unknown, then the present ones stay. */
+  readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
+  /** Why the digest could not be had; the CLI warns and goes on, and so do we. */
+  readonly warning: string | null
+  /** The registry refused the login that is known here: a service that is given it could pull nothing. */
+  readonly isLoginRefused?: boolean
+  /** That the registry has no such image for who asks, in a clause: only a node that has it already can run it. */
+  readonly missing?: string
+  /** Set if the lookup failed. Unattended work must stop then. `reason` is a clause. */
+  readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
+}
+
+const distribution = z.looseObject({
+  Descriptor: z.looseObject({ digest: z.string() }),
+  Platforms: z
+    .array(z.looseObject({ architecture: z.string().nullish(), os: z.string().nullish() }))
+    .nullish(),
+})
+
+/**
+ * GET /distribution/{name}/json. Never fails for want of a registry: answers the image as asked with a warning. Where the
+ * registry refuses the login, an image that everybody may read is looked up without it: one that expired is worse than none.
+ * @param registryAuth the login that is known here
+ */
+export async function resolveImage(
+  engine: Engine,
+  asked: string,
+  registryAuth: string | undefined,
+  signal: AbortSignal,
+): Promise<ResolvedImage> {
+  const image = familiarImage(asked)
+  const { registry } = parseImage(image)
+  try {
+    return await lookUp(engine, image, registryAuth, signal)
+  } catch (error) {
+    signal.throwIfAborted()
+    const isRefused = refusesLogin.test(wordsOf(error))
+    if (isRefused && registryAuth !== undefined) {
+      const open = await lookUp(engine, image, undefined, signal).catch(() => null)
+      signal.throwIfAborted()
+      const because = `${registry} refuses the login that is known here for it`
+      return open === null
+        ? { ...unresolved(image, 'refused', `${because}: ${wordsOf(error)}`), isLoginRefused: true }
+        : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up without one.` }
+    }
+    const isMissing =
+      (error instanceof AppError && error.code === 'engine.notFound') || noSuchImage.test(wordsOf(error))
+    if (isMissing || isRefused) {
+      const missing = isMissing
+        ? `${registry} has no image ${image}`
+        : `${registry} has no image ${image}, or shows it only with a login. No login for ${registry} is known here`
+      const warning = `Only nodes that have the image already can run it, and no digest is recorded: ${missing}.`
+      const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
+      return { image, platforms: null, missing, warning, failure }
+    }
+    return unresolved(image, 'unreachable', wordsOf(error))
+  }
+}
+
+/** What registries and the engine say to a login that is wrong or missing. */
+const refusesLogin =
+  /unauthorized|authentication required|access denied|\bdenied:|no basic auth|incorrect username/i
+/** `manifest unknown`, `name unknown: repository name not known to registry`, `docker.io/library/web:9: not found` */
+const noSuchImage =
+  /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
+const wordsOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
+
+export const unresolved = (
+  image: string,
+  kind: 'unreachable' | 'refused',
+  reason: string,
+): ResolvedImage => ({
+  image,
+  failure: { kind, reason },
+  platforms: null,
+  warning: `${image} could not be looked up in its registry, so no digest is recorded: each node pulls it by itself, and nodes may run different versions. ${reason}`,
+})
+
+async function lookUp(
+  engine: Engine,
+  image: string,
+  registryAuth: string | undefined,
+  signal: AbortSignal,
+): Promise<ResolvedImage> {
+  const answer = distribution.parse(
+    await engineRequest(
+      engine,
+      { method: 'GET', path: `/distribution/${image}/json`, registryAuth, about: `image ${image}` },
+      signal,
+    ),
+  )
+  const platforms = (answer.Platforms ?? []).map((each) => ({
+    // Registries say `arm` where nodes say `armv7l`: left in, no node would match (swarmkit issue 2294).
+    Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
+    OS: each.os ?? '',
+  }))
+  return {
+    image: image.includes('@') ? image : `${image}@${answer.Descriptor.digest}`,
+    platforms: platforms.length === 0 ? null : platforms,
+    warning: null,
+  }
+}

@@ -1,0 +1,99 @@
+// A container that does a short job on one machine, and is looked at until it has ended, over a link that is cut, too.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { formatTimeout, RETRY_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import { passes } from '../../core/actions/follow.ts'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { parseRecord, text } from '../../core/docker/fields.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { dropContainer, makeContainer } from './makeContainer.ts'
+
+interface Job {
+  /** For errors. */
+  readonly about: string
+  /** As in `Copying data to data-2`. */
+  readonly what: string
+  readonly logins: RegistryLogins
+}
+
+const everyMs = 500
+const removingMs = 20_000
+/** A copy reports no progress, can take days for a large volume, and is discarded if it times out. */
+const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
+const inspected = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+
+/**
+ * POST /containers/create, start; removes it whatever happens. Its body should ask for a terminal, so that what it says is plain text.
+ * @returns its status, and its last lines joined by `; ` where that is not 0. Errors: `image.unresolved`, those of the engine,
+ * the signal's reason
+ */
+export async function* runContainer(
+  host: Host,
+  body: Parameters<typeof makeContainer>[1],
+  { about, what, logins }: Job,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, { readonly status: number; readonly said: string }> {
+  const id = await makeContainer(await host.engine(signal), body, { about, logins }, signal)
+  try {
+    const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
+    await engineRequest(await host.engine(signal), start, signal)
+    let awaySince: number | null = null
+    const deadline = Date.now() + RUN_TIMEOUT_MS
+    for (;;) {
+      await pause(everyMs, signal)
+      signal.throwIfAborted()
+      const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
+      let answer: unknown
+      try {
+        answer = await engineRequest(await host.engine(signal), request, signal)
+      } catch (error) {
+        signal.throwIfAborted()
+        // It goes on by itself over there.
+        if (!passes(error)) throw error
+        if (awaySince === null) yield { detail: `${what}; waiting for ${host.address}` }
+        awaySince ??= Date.now()
+        if (Date.now() - awaySince > RETRY_TIMEOUT_MS) throw error
+        continue
+      }
+      if (awaySince !== null) yield { detail: what }
+      awaySince = null
+      const { State } = parseRecord(inspected, answer, about)
+      if (State.Status !== 'exited' && State.Status !== 'dead') {
+        if (Date.now() <= deadline) continue
+        const limit = formatTimeout(RUN_TIMEOUT_MS)
+        throw new AppError(
+          'timeout',
+          `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,
+        )
+      }
+      const status = State.ExitCode ?? 0
+      return { status, said: status === 0 ? '' : await lastWords(host, id, signal) }
+    }
+  } finally {
+    const late = AbortSignal.timeout(removingMs)
+    try {
+      await dropContainer(await host.engine(late), id, late)
+    } catch {
+      // It holds its volumes then, and removing one of them names it.
+    }
+  }
+}
+
+async function lastWords(host: Host, id: string, signal: AbortSignal): Promise<string> {
+  const request = {
+    method: 'GET',
+    path: `/containers/${id}/logs`,
+    query: { stdout: 'true', stderr: 'true', tail: '3' },
+    about: 'its last lines',
+  } as const
+  const said = await engineRequest(await host.engine(signal), request, signal).catch(() => '')
+  return Buffer.isBuffer(said)
+    ? said
+        .toString('utf8')
+        .trim()
+        .replaceAll(/\s*\r?\n/g, '; ')
+    : ''
+}

@@ -1,0 +1,20 @@
+// Which images count as used while nobody looks.
+import { expect, it, vi } from 'vitest'
+import { sampleInfo, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { watchImageUses } from './watchImageUses.ts'
+
+it('notes the images of running services whose tasks were not read', () => {
+  vi.useFakeTimers()
+  const services = [
+    sampleService({ name: 'web', image: 'web:1', running: 2 }),
+    sampleService({ name: 'old', image: 'old:1', running: 0 }),
+  ]
+  const picture = { ...sampleState({ services }), info: sampleInfo, partial: true }
+  const see = vi.fn()
+  const clusters = { all: () => [{ id: 'large' }], picture: () => picture }
+  const stop = watchImageUses({ clusters, uses: { see }, log: () => {} })
+  vi.advanceTimersToNextTimer()
+  stop()
+  vi.useRealTimers()
+  expect(see.mock.calls).toMatchObject([['s1', [{ service: 'web', image: 'web:1' }]]])
+})

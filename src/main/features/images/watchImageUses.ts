@@ -1,0 +1,39 @@
+// Notes now and then which images the tasks of the open clusters use: how old an image's last use is, Swarm does not keep.
+import type { Log } from '../../core/deps.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import { hasEnded } from '../../core/state/taskPhase.ts'
+import { latestUses, type ImageUses } from '../../core/store/imageUses.ts'
+
+const everyMs = 10 * 60_000
+
+/** @returns how to stop */
+export function watchImageUses(parts: {
+  readonly clusters: Pick<Clusters, 'picture'> & { all(): readonly { readonly id: string }[] }
+  readonly uses: Pick<ImageUses, 'see'>
+  readonly log: Log
+}): () => void {
+  const note = (): void => {
+    const seenAt = new Date().toISOString()
+    for (const { id } of parts.clusters.all()) {
+      const picture = parts.clusters.picture(id)
+      if (picture === null || picture.link.state !== 'connected' || picture.info === null) continue
+      const tasks = [...picture.tasks.values()].filter(({ phase }) => !hasEnded(phase))
+      const uses = tasks.map(({ serviceId, image }) => ({
+        service: picture.services.get(serviceId)?.name ?? serviceId,
+        image,
+        seenAt,
+      }))
+      if (picture.partial === true)
+        for (const { name, image, running } of picture.services.values())
+          if (running > 0) uses.push({ service: name, image, seenAt })
+      try {
+        parts.uses.see(picture.info.swarmId, latestUses(uses))
+      } catch (error) {
+        parts.log('warn', 'The use of images could not be noted', { error: String(error) })
+      }
+    }
+  }
+  const timer = setInterval(note, everyMs)
+  timer.unref()
+  return () => clearInterval(timer)
+}

@@ -1,0 +1,53 @@
+// Reads a simulated node: its engine tells what the program that counts would say there, and what would have been recorded.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { parseRecord } from '../../core/docker/fields.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import type { Batch } from './history/lines.ts'
+import type { Reader } from './reader.ts'
+import { Answer } from './readerAnswer.ts'
+
+const count = z.number()
+const counters = z.object({ lines: z.string() })
+
+export function demoReader({ simulated }: Pick<Host, 'simulated'>): Reader {
+  return {
+    read: async (containers, signal) => {
+      if (simulated === undefined) throw new AppError('internal', 'This machine is not simulated.')
+      const { lines } = parseRecord(counters, await simulated('counters', signal), 'its counters')
+      const answer = new Answer()
+      for (const line of lines.split('\n')) answer.take(line)
+      return { ...answer.reading(Date.now(), answer.disk, ({ id }) => id, containers), lacking: null }
+    },
+    close: () => {},
+  }
+}
+
+const past = z.object({
+  spans: z.array(z.object({ from: count, to: count })),
+  lines: z.array(
+    z.object({
+      kind: z.enum(['node', 'service', 'task']),
+      name: z.string(),
+      owner: z.string(),
+      nodeId: z.string(),
+      values: z.array(z.array(count)),
+    }),
+  ),
+})
+
+/** A past to look at, as a swarm has that was recorded for a month; the demo begins with each start of the program. */
+export async function demoPast(
+  connectionId: string,
+  { simulated }: Pick<Host, 'simulated'>,
+  signal: AbortSignal,
+): Promise<Batch[]> {
+  if (simulated === undefined) return []
+  const { spans, lines } = parseRecord(past, await simulated('past', signal), 'its past')
+  return spans.map(({ from, to }, at) => ({
+    connectionId,
+    from,
+    to,
+    samples: lines.map(({ values, ...key }) => ({ ...key, values: values[at] ?? [] })),
+  }))
+}

@@ -1,0 +1,76 @@
+// An engine that is reached without a shell of its own machine: here the demo's, over its socket.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { z } from 'zod'
+import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { openHost } from '../../core/hosts/openHost.ts'
+import { isWindows } from '../../../testing/platform/platformFixture.ts'
+import { nodeFiguresOf } from './figures.ts'
+import { NodeTasks } from './taskFigures.ts'
+import { openReader, type ContainerOfTask } from './reader.ts'
+
+let folder = ''
+let engine: DemoEngine
+let host: Host
+const { signal } = new AbortController()
+
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'swarmdeck-stats-'))
+  engine = await startDemoEngine({ nodes: 1, services: 12, life: false })
+  host = openHost(localDeps(folder))({ kind: 'local', socket: engine.socketPath }, { hops: [] })
+})
+afterEach(async () => {
+  await host.close()
+  await engine.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+const listed = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }))
+
+it.skipIf(isWindows)(
+  'tells of containers what the engine counts, and of the machine why it cannot',
+  async () => {
+    const answer = await askJson(
+      await host.engine(signal),
+      { path: '/containers/json', about: 'containers' },
+      signal,
+    )
+    const containers = listed.parse(answer).map(({ Id, Labels }): ContainerOfTask => ({
+      containerId: Id,
+      id: Labels['com.docker.swarm.task.id'] ?? '',
+      serviceId: Labels['com.docker.swarm.service.id'] ?? '',
+    }))
+    const gone = { containerId: 'f'.repeat(64), id: 'gone', serviceId: 'gone' }
+    const reader = await openReader(host, signal)
+    const before = await reader.read([...containers, gone], signal)
+    let now = before
+    while (now === before) now = await reader.read(containers, signal)
+    reader.close()
+
+    expect(now.lacking).toMatchObject({
+      code: 'host.noShell',
+      message: expect.stringContaining('runs in a virtual machine or on another host'),
+    })
+    expect(nodeFiguresOf('n1', { before, now })).toMatchObject({
+      cpuPercent: null,
+      memoryUsed: null,
+      diskUsed: null,
+      memoryTotal: 17179869184,
+      cores: 8,
+    })
+    const tasks = [...new NodeTasks('n1').take(before.tasks).take(now.tasks)]
+    expect(tasks).toHaveLength(containers.length)
+    for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
+      expect(cpuPercent).toBeGreaterThan(0)
+      expect(memoryUsed).toBeGreaterThan(1e6)
+      expect(networkIn).toBeGreaterThan(0)
+      expect(diskWrite).toBeGreaterThan(0)
+    }
+    expect(tasks.some(({ memoryLimit }) => memoryLimit === null)).toBe(true)
+  },
+)

@@ -1,0 +1,144 @@
+// Reads what an engine tells of its containers, where there is no shell: of the machine itself it knows next to nothing.
+import { z } from 'zod'
+import type { AppError } from '../../../shared/errors.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { list, parseRecord } from '../../core/docker/fields.ts'
+import type { MachineCounters, Reading, TaskCounters } from './counters.ts'
+import type { ContainerOfTask, Reader } from './reader.ts'
+
+/** Engines count slowly: some take a second for one container. */
+const atOnce = 5
+/** It rests for so many times as long as a reading took, as counting costs the engine itself. */
+const restFactor = 4
+
+const count = z.number().nullish()
+const statsRecord = z.object({
+  read: z.string(),
+  cpu_stats: z.object({
+    cpu_usage: z.object({ total_usage: count }),
+    throttling_data: z.object({ periods: count, throttled_periods: count }).nullish(),
+  }),
+  memory_stats: z.object({
+    usage: count,
+    limit: count,
+    stats: z.record(z.string(), z.number()).nullish(),
+  }),
+  blkio_stats: z
+    .object({ io_service_bytes_recursive: list(z.object({ op: z.string(), value: z.number() })) })
+    .nullish(),
+  networks: z.record(z.string(), z.object({ rx_bytes: z.number(), tx_bytes: z.number() })).nullish(),
+})
+type Stats = z.infer<typeof statsRecord>
+const infoRecord = z.object({ NCPU: z.number(), MemTotal: z.number() })
+
+export class EngineReader implements Reader {
+  readonly #engine: Engine
+  readonly #lacking: AppError
+  #latest: Reading | null = null
+  #restsUntil = 0
+
+  /** @param lacking why the machine itself cannot be read */
+  constructor(engine: Engine, lacking: AppError) {
+    this.#engine = engine
+    this.#lacking = lacking
+  }
+
+  async read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading> {
+    if (this.#latest !== null && performance.now() < this.#restsUntil) return this.#latest
+    const began = performance.now()
+    const answer = await askJson(this.#engine, { path: '/info', about: 'the engine itself' }, signal)
+    const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, answer, 'itself')
+    const tasks = await countersByStats(this.#engine, containers, signal, memoryTotal)
+    const now = performance.now()
+    this.#restsUntil = now + (now - began) * restFactor
+    this.#latest = {
+      at: Date.now(),
+      clock: now / 1000,
+      machine: { ...untold, cores, memoryTotal },
+      tasks,
+      lacking: this.#lacking,
+    }
+    return this.#latest
+  }
+
+  close(): void {}
+}
+
+const untold: MachineCounters = {
+  cpu: null,
+  perCore: [],
+  cores: 0,
+  load: null,
+  memoryUsed: null,
+  memoryTotal: null,
+  swapUsed: null,
+  swapTotal: null,
+  diskUsed: null,
+  diskTotal: null,
+  networkReceived: null,
+  networkSent: null,
+  pressure: null,
+  uptimeSeconds: null,
+}
+
+/** GET /containers/ID/stats of each; those that ended meanwhile are left out. @param memoryTotal of the machine */
+export async function countersByStats(
+  engine: Engine,
+  containers: readonly ContainerOfTask[],
+  signal: AbortSignal,
+  memoryTotal = Infinity,
+): Promise<TaskCounters[]> {
+  const left = [...containers]
+  const found: TaskCounters[] = []
+  const work = async (): Promise<void> => {
+    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+      const { containerId, id: taskId, serviceId } = next
+      const question = {
+        path: `/containers/${containerId}/stats`,
+        query: { stream: false, 'one-shot': true },
+        about: `the figures of container ${containerId.slice(0, 12)}`,
+      }
+      const answer = await askJson(engine, question, signal).catch((error: unknown) => {
+        if (isGone(error)) return null
+        throw error
+      })
+      const stats = answer === null ? null : parseRecord(statsRecord, answer, question.about)
+      if (stats !== null) found.push({ taskId, serviceId, ...countersOf(stats, memoryTotal) })
+    }
+  }
+  await Promise.all(Array.from({ length: atOnce }, work))
+  return found
+}
+
+const isGone = (error: unknown): boolean =>
+  error instanceof Error &&
+  'code' in error &&
+  (error.code === 'engine.notFound' || error.code === 'engine.conflict')
+
+function countersOf(stats: Stats, memoryTotal: number): Omit<TaskCounters, 'taskId' | 'serviceId'> {
+  const { cpu_stats: cpu, memory_stats: memory, blkio_stats: blocks, networks } = stats
+  const { usage, limit, stats: parts } = memory
+  const cache = parts?.['total_inactive_file'] ?? parts?.['inactive_file'] ?? 0
+  const { periods, throttled_periods: throttled } = cpu.throttling_data ?? {}
+  const nanos = cpu.cpu_usage.total_usage
+  const bytes = (op: string): number | null =>
+    blocks?.io_service_bytes_recursive
+      .filter((each) => each.op.toLowerCase() === op)
+      .reduce((sum, { value }) => sum + value, 0) ?? null
+  const cards = networks ? Object.values(networks) : null
+  return {
+    clock: Date.parse(stats.read) / 1000,
+    cpuSeconds: typeof nanos === 'number' ? nanos / 1e9 : null,
+    throttled:
+      typeof periods === 'number' && typeof throttled === 'number' ? { used: throttled, of: periods } : null,
+    memoryUsed: typeof usage === 'number' ? usage - (cache < usage ? cache : 0) : null,
+    // Without a limit the engine names all of the machine's memory.
+    memoryLimit: typeof limit === 'number' && limit > 0 && limit < memoryTotal ? limit : null,
+    oomKills: null,
+    diskRead: bytes('read'),
+    diskWritten: bytes('write'),
+    networkReceived: cards?.reduce((sum, { rx_bytes: received }) => sum + received, 0) ?? null,
+    networkSent: cards?.reduce((sum, { tx_bytes: sent }) => sum + sent, 0) ?? null,
+  }
+}

@@ -1,0 +1,134 @@
+// Figures of real containers against what `docker stats` says of them on the same node, over SSH and through a jump host.
+import { rmSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { HandlerContext } from '../../../shared/contract/index.ts'
+import type { ClusterFigures, TaskFigures } from '../../../shared/model/metrics.ts'
+import type { App } from '../../app.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
+import type { LinkDeps } from '../../core/docker/linkDeps.ts'
+
+const stop = new AbortController()
+const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }
+const nodes = [1, 2, 3]
+const mib = 1024 ** 2
+
+/** What `docker stats` says there: percent of a core, and bytes. */
+function dockerStats(node: number, name: string): { readonly cpu: number; readonly memory: number } {
+  const format = '{{.Name}} {{.CPUPerc}} {{.MemUsage}}'
+  const said = labScript('exec', `node${node}`, 'docker', 'stats', '--no-stream', '--format', format)
+  const line = said.split('\n').find((each) => each.startsWith(`${name}.`)) ?? ''
+  const [, cpu = '', amount = '', unit = ''] = / ([\d.]+)% ([\d.]+)(\w+)/.exec(line) ?? []
+  return { cpu: Number(cpu), memory: Number(amount) * (unit === 'MiB' ? mib : 1024) }
+}
+
+const mean = (numbers: readonly number[]): number =>
+  numbers.reduce((sum, number) => sum + number, 0) / numbers.length
+
+describe.skipIf(!hasLab)('the figures of the lab', () => {
+  let deps: LinkDeps
+  let app: App
+  let connectionId = ''
+  let burn = ''
+  let hold = ''
+
+  beforeAll(async () => {
+    const create = (name: string, script: string, ...more: string[]): string => {
+      tryOn(1, 'docker', 'service', 'rm', name)
+      const words = ['service', 'create', '--detach', '--quiet', '--mode', 'global', '--name', name, ...more]
+      const image = 'registry.lab:5000/web:1.0'
+      return labScript('exec', 'node1', 'docker', ...words, image, 'sh', '-c', script).trim()
+    }
+    burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.2')
+    hold = create('hold', 'head -c 60000000 /dev/zero >/dev/shm/held; exec sleep 100000')
+    // More than it may hold, again and again: the kernel kills what holds most.
+    create(
+      'hungry',
+      'while :; do head -c 60000000 /dev/zero | tail -c 50000000 >/dev/null; sleep 2; done',
+      '--limit-memory',
+      '20M',
+    )
+    deps = await labDeps()
+    app = await testApp(deps)
+    const draft = { name: 'lab', readOnly: true, endpoint: sshTo(1) }
+    connectionId = (await app.handlers.connections.add(draft, context)).id
+    await app.handlers.connections.connect({ id: connectionId }, context)
+    await app.handlers.cluster.statistics({ connectionId }, context)
+    const third = (await app.handlers.nodes.list({ connectionId }, context)).find(
+      ({ hostname }) => hostname === 'node3',
+    )
+    const jump = [{ host: addressOfNode(1), port: 22, user: 'root', auth: sshTo(1).auth }]
+    await app.handlers.nodes.setLink(
+      { connectionId, node: third?.id ?? '', endpoint: sshTo(3, { jump }) },
+      context,
+    )
+  })
+  afterAll(async () => {
+    await app.close()
+    for (const name of ['burn', 'hold', 'hungry']) tryOn(1, 'docker', 'service', 'rm', name)
+    rmSync(deps.homeDir, { recursive: true, force: true })
+  })
+
+  /** Those that come until `done` says so. */
+  async function watched(
+    done: (figures: ClusterFigures, all: readonly ClusterFigures[]) => boolean,
+  ): Promise<ClusterFigures[]> {
+    const seen: ClusterFigures[] = []
+    for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
+      const of = (id: string) =>
+        app.handlers.metrics.now({ connectionId, tasksOf: { kind: 'service', id } }, context)
+      const [burning, holding] = [await of(burn), await of(hold)]
+      const figures = { ...burning, tasks: [...burning.tasks, ...holding.tasks] }
+      seen.push(figures)
+      if (done(figures, seen)) break
+    }
+    return seen
+  }
+
+  it('tell of a service that runs out of memory, and how much a CPU limit holds back', async () => {
+    const throttled = ({ tasks }: ClusterFigures): boolean =>
+      tasks.some(({ serviceId, throttledPercent }) => serviceId === burn && (throttledPercent ?? 0) > 25)
+    await watched(throttled)
+    for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
+      const { reasons } = await app.handlers.cluster.health({ connectionId }, context)
+      if (reasons.some(({ text }) => text === 'hungry ran out of memory')) break
+    }
+  })
+
+  it('are within 5 % of docker stats on every node, also behind a jump host', async () => {
+    const all = await app.handlers.nodes.list({ connectionId }, context)
+    const isWhole = ({ tasks }: ClusterFigures): boolean =>
+      tasks.filter(({ serviceId, cpuPercent }) => serviceId === burn && cpuPercent !== null).length === 3 &&
+      tasks.filter(({ serviceId, memoryUsed }) => serviceId === hold && (memoryUsed ?? 0) > 50 * mib)
+        .length === 3
+    await watched(isWhole)
+    const stats = new Map(nodes.map((node) => [node, new Array<{ cpu: number; memory: number }>()]))
+    const beyond = (seen: readonly ClusterFigures[]) =>
+      nodes.flatMap((node) => {
+        const nodeId = all.find(({ hostname }) => hostname === `node${node}`)?.id
+        const of = (serviceId: string, pick: (task: TaskFigures) => number | null): number =>
+          mean(
+            seen.flatMap(({ tasks }) =>
+              tasks
+                .filter((task) => task.serviceId === serviceId && task.nodeId === nodeId)
+                .flatMap((task) => pick(task) ?? []),
+            ),
+          )
+        const said = stats.get(node) ?? []
+        const cpu = of(burn, (task) => task.cpuPercent) / mean(said.map((each) => each.cpu))
+        const memory = of(hold, (task) => task.memoryUsed) / mean(said.map((each) => each.memory))
+        return Math.abs(cpu - 1) < 0.05 && Math.abs(memory - 1) < 0.05 ? [] : { node, cpu, memory }
+      })
+    const seen = await watched((_, sofar) => {
+      // In turns with our own readings, so that both see the same busy or idle machine.
+      for (const node of nodes)
+        stats
+          .get(node)
+          ?.push({ cpu: dockerStats(node, 'burn').cpu, memory: dockerStats(node, 'hold').memory })
+      // `docker stats` counts one second only: on a busy machine its mean needs more of them.
+      return sofar.length === 8 || (sofar.length >= 4 && beyond(sofar).length === 0)
+    })
+    expect(seen.at(-1)?.missing).toEqual([])
+    expect(beyond(seen)).toEqual([])
+  }, 240_000)
+})

@@ -1,0 +1,21 @@
+// The disk of a cluster that fills first, for the list of all clusters.
+import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { ClusterFigures } from '../../../shared/model/metrics.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+
+export type FullestDisk = NonNullable<ConnectionGlance['fullestDisk']>
+
+/** null where no disk was measured. */
+export function fullestDisk(
+  { nodes }: Pick<ClusterFigures, 'nodes'>,
+  picture: Pick<ClusterState, 'nodes'>,
+): FullestDisk | null {
+  let fullest: FullestDisk | null = null
+  for (const { nodeId, at, diskUsed, diskTotal } of nodes) {
+    const node = picture.nodes.get(nodeId)?.hostname
+    if (node === undefined || diskUsed === null || !diskTotal) continue
+    const percent = (100 * diskUsed) / diskTotal
+    if (fullest === null || percent > fullest.percent) fullest = { node, percent, at }
+  }
+  return fullest
+}

@@ -1,0 +1,127 @@
+// The history in its thread and its file: from one run to the next, within its bound, and whatever became of the file.
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { expectMode } from '../../../../testing/platform/platformFixture.ts'
+import { openBlockFile } from './blockFile.ts'
+import { openHistory, type History } from './history.ts'
+import type { KeptBlock } from './historyBook.ts'
+import type { Sample } from './lines.ts'
+
+let folder = ''
+let logged: string[] = []
+const opened: History[] = []
+const connectionId = 'c1'
+const subject = { kind: 'service', name: 'shop_web' } as const
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'swarmdeck-history-'))
+  logged = []
+})
+afterEach(async () => {
+  await Promise.all(opened.splice(0).map((each) => each.close()))
+  rmSync(folder, { recursive: true, force: true })
+})
+
+function open(writes = true): History {
+  const history = openHistory(folder, (_, message, facts) =>
+    logged.push(`${message}: ${String(facts?.['reason'])}`),
+  )
+  history.setWrites(writes)
+  opened.push(history)
+  return history
+}
+const web = (cpu: number): Sample => ({
+  kind: 'service',
+  name: 'shop_web',
+  owner: 'shop',
+  nodeId: '',
+  values: [cpu, 1e9, 10, 20],
+})
+const add = (history: History, cpu: number): void =>
+  history.add({ connectionId, from: Date.now() - 120_000, to: Date.now(), samples: [web(cpu)] })
+const cpuIn = async (history: History): Promise<number[]> => {
+  const { lines } = await history.read(connectionId, subject, '1h')
+  return (lines[0]?.values.cpu ?? []).filter((value) => !Number.isNaN(value))
+}
+
+it('is there again in the next run, and gone with its connection', async () => {
+  const first = open()
+  add(first, 40)
+  // Closing does not wait for a thread that a busy machine has not started yet.
+  await cpuIn(first)
+  await first.close()
+  expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
+  const second = open()
+  const kept = await cpuIn(second)
+  expect(kept.length).toBeGreaterThan(6)
+  expect(new Set(kept)).toEqual(new Set([40]))
+  second.forget(connectionId)
+  expect(await cpuIn(second)).toEqual([])
+})
+
+it('is read by a program that does not write it', async () => {
+  const other = open(false)
+  add(other, 10)
+  await other.close()
+  const writer = open()
+  expect(await cpuIn(writer)).toEqual([])
+  add(writer, 40)
+  await writer.close()
+  expect((await cpuIn(open(false))).length).toBeGreaterThan(6)
+})
+
+it('begins anew where its file is damaged, and goes on in memory where it has none', async () => {
+  const path = join(folder, 'swarmdeck.metrics.db')
+  writeFileSync(path, 'not a database '.repeat(1000))
+  const history = open()
+  add(history, 40)
+  expect((await cpuIn(history)).length).toBeGreaterThan(6)
+  expect(existsSync(`${path}.damaged`)).toBe(true)
+  expect(logged).toEqual([])
+  await history.close()
+
+  folder = join(folder, 'missing')
+  const unwritable = open()
+  add(unwritable, 40)
+  expect((await cpuIn(unwritable)).length).toBeGreaterThan(6)
+  expect(logged).toEqual([expect.stringContaining('no such file')])
+})
+
+it('keeps the last hour by itself where no thread can be started', async () => {
+  const history = openHistory(folder, (_, message) => logged.push(message), join(folder, 'missing.js'))
+  opened.push(history)
+  add(history, 40)
+  await vi.waitFor(() => expect(logged).toHaveLength(1), 10_000)
+  await vi.waitFor(async () => {
+    add(history, 40)
+    expect((await cpuIn(history)).length).toBeGreaterThan(6)
+  })
+})
+
+it('never grows beyond its bound: the oldest minutes go first', () => {
+  const path = join(folder, 'small.db')
+  const longest = 2 * 1024 * 1024
+  const file = openBlockFile(path, longest)
+  const hour = 3_600_000
+  const now = Math.floor(Date.now() / hour) * hour
+  const block = (name: string, start: number): KeptBlock => ({
+    key: { kind: 'service', name, owner: '', nodeId: '' },
+    grain: 1,
+    start,
+    values: new Float32Array(240).fill(1),
+  })
+  const names = Array.from({ length: 100 }, (_, at) => `s${at}`)
+  for (let ago = 40; ago >= 0; ago--)
+    file.write(
+      connectionId,
+      names.map((name) => block(name, now - ago * hour)),
+    )
+  const kept = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
+  file.close()
+  expect(statSync(path).size).toBeLessThanOrEqual(longest)
+  expect(kept.length).toBeGreaterThan(5)
+  expect(kept.length).toBeLessThan(41)
+  expect(kept.some(({ start }) => start === now)).toBe(true)
+})

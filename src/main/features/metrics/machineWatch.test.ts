@@ -1,0 +1,112 @@
+// Findings about the machines behind nodes, with machines that answer as told.
+import { expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { fakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import { connected, sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { MachineWatch } from './machineWatch.ts'
+
+const ready = (id: string) => sampleNode({ id })
+const down = (id: string) => sampleNode({ id, hostname: id, state: 'down', message: 'heartbeat failure' })
+
+it('says of a node that is down what answers there', async () => {
+  const engine = await fakeEngine({})
+  const machines: Record<string, () => Promise<Host>> = {
+    off: async () => {
+      throw new AppError('ssh.unreachable', 'It does not answer.')
+    },
+    stopped: async () => fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.') }),
+    apart: async () => fakeHost({ engine: engine.engine }),
+    left: async () => {
+      const details = { name: 'left', nodeId: '', state: 'inactive' }
+      throw new AppError('nodeLink.otherMachine', 'It is not in this swarm.', { details })
+    },
+    strange: async () => {
+      throw new AppError('ssh.authFailed', 'root was refused.')
+    },
+  }
+  const nodes = Object.keys(machines).map(down)
+  const watch = new MachineWatch((id) => machines[id]!())
+  expect(watch.look(nodes, 0)).toEqual([])
+  await vi.waitFor(() => expect(watch.look(nodes, 1)).toHaveLength(5))
+  const { reasons } = clusterHealth({ ...sampleState({ nodes }), strains: watch.look(nodes, 2) })
+  expect(reasons.find(({ kind }) => kind === 'nodeLeft')).toMatchObject({
+    text: 'left left the swarm; its old entry can be removed',
+    action: { label: 'Remove left', action: { kind: 'node.remove', node: 'left' } },
+  })
+  expect(
+    reasons.filter(({ kind }) => kind === 'nodeDown').map(({ because, evidence }) => [because, evidence]),
+  ).toEqual([
+    ['SSH does not answer either', 'heartbeat failure'],
+    ['SSH answers, but Docker does not run there', 'heartbeat failure'],
+    ['SSH answers and Docker runs there, but the node has dropped out of the swarm', 'heartbeat failure'],
+    ['whether its machine still runs is not known: Swarmdeck cannot log in there', 'heartbeat failure'],
+  ])
+  await engine.close()
+})
+
+it('finds the clock that is wrong, also where this machine’s own is', async () => {
+  const aheadBy = { a: 60_000, b: 60_100, c: 0 }
+  const engines = await Promise.all(
+    Object.entries(aheadBy).map(async ([id, ms]) => {
+      const info = () => ({ SystemTime: new Date(Date.now() + ms).toISOString() })
+      const engine = await fakeEngine({ '/version': {} })
+      engine.answers.set('/info', info())
+      return [id, engine] as const
+    }),
+  )
+  const watch = new MachineWatch(async (id) => fakeHost({ engine: new Map(engines).get(id)!.engine }))
+  const nodes = Object.keys(aheadBy).map(ready)
+  watch.look(nodes, 0)
+  await vi.waitFor(() => expect(watch.look(nodes, 1)).toHaveLength(1))
+  const { reasons } = clusterHealth({ ...sampleState({ nodes }), strains: watch.look(nodes, 1) })
+  expect(reasons[0]).toMatchObject({
+    kind: 'clockApart',
+    text: 'the clock of c is 60 s behind',
+    link: { id: 'c' },
+  })
+  await Promise.all(engines.map(([, engine]) => engine.close()))
+})
+
+it('knows which kernels lack ip_vs, and tells of it where a service counts on the routing mesh', async () => {
+  const engine = await fakeEngine({ '/version': {}, '/info': { SystemTime: new Date().toISOString() } })
+  const run = () => ({ stdout: 'ipvs:no\n' })
+  const watch = new MachineWatch(async () => fakeHost({ engine: engine.engine, run }))
+  const nodes = [sampleNode({ id: 'a', hostname: 'node1' })]
+  watch.look(nodes, 0)
+  await vi.waitFor(() => expect(watch.look(nodes, 1)).toMatchObject([{ kind: 'noMesh', id: 'a' }]))
+  const strains = watch.look(nodes, 1)
+  const port = { published: 80, target: 80, protocol: 'tcp', mode: 'ingress' } as const
+  const services = [sampleService({ name: 'web', ports: [port] })]
+  const health = clusterHealth({ ...sampleState({ nodes, services }), strains })
+  expect(health.ongoing.find(({ kind }) => kind === 'meshMissing')).toMatchObject({
+    text: 'published ports of web do not answer on node1',
+    remedy: expect.stringContaining('host mode'),
+  })
+  const quiet = clusterHealth({ ...sampleState({ nodes, services: [sampleService()] }), strains })
+  expect(quiet.ongoing).toEqual([])
+  await engine.close()
+})
+
+it('tells certificates that end soon, and Docker versions that differ', () => {
+  const link = { ...connected, certificateUntil: '2026-02-05T10:00:00.000Z' }
+  const nodes = [
+    sampleNode({ id: 'a', engineVersion: '28.5.2' }),
+    sampleNode({ id: 'b', engineVersion: '28.5.1' }),
+    sampleNode({ id: 'c', engineVersion: '20.10.24' }),
+  ]
+  const strains = [{ kind: 'certificateEnds', id: 'a', amount: 1, left: 0 }] as const
+  const { reasons, ongoing } = clusterHealth({
+    ...sampleState({ nodes }),
+    link,
+    strains,
+    asOf: '2026-01-31T10:00:00.000Z',
+  })
+  expect(reasons.map(({ text }) => text)).toEqual([
+    'the certificate of a ends in 1 day',
+    'the TLS certificate of this connection ends in 5 days',
+  ])
+  expect(ongoing).toMatchObject([{ kind: 'versionsApart', because: '28.5 on a, b; 20.10 on c' }])
+})

@@ -1,0 +1,59 @@
+// Figures of nodes and services, while somebody looks and for the history.
+import { isLive } from '../../../shared/model/connection.ts'
+import type { NodeFigures } from '../../../shared/model/metrics.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Activity } from '../activity/activity.ts'
+import type { Core } from '../../core/core.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import { metricsHandlers } from './handlers.ts'
+import { openHistory } from './history/history.ts'
+import { Metrics } from './metrics.ts'
+import { chosenOf, recordInBackground } from './recordInBackground.ts'
+
+declare module '../../core/actions/accepted.ts' {
+  interface ActionTools {
+    /** Of the nodes, as they were read last; none where nobody measures. */
+    figures(): readonly NodeFigures[]
+    /** Ids of nodes that could not be read last; none where nobody measures. */
+    unreached(): ReadonlySet<string>
+  }
+}
+
+export function openMetrics({ deps, store, clusters, nodeLinks }: Core, activity: Activity) {
+  const history = openHistory(deps.dataDir, deps.log)
+  const metrics = new Metrics({
+    engine: (id, signal) => clusters.engine(id, signal),
+    picture: async (id, signal) => {
+      await clusters.engine(id, signal)
+      return clusters.get(id).feed.synced(signal)
+    },
+    present: (id) => {
+      const picture = clusters.completePicture(id)
+      return isLive(picture) ? picture : null
+    },
+    nodeLinks,
+    audit: store.audit,
+    activity,
+    history,
+    judge: (id, strains) => clusters.setStrains(id, strains),
+  })
+  /** Those that are worked on while nobody looks: they led to a swarm before, and nobody disconnected them. */
+  const watched = (): Set<string> => {
+    const ids = clusters.all().map(({ id }) => id)
+    return chosenOf(
+      ids.filter((id) => store.swarms.of(id) !== null && !clusters.way(id).parked).sort(metrics.byInterest),
+      (id) => nodeLinks.known(id).length,
+    )
+  }
+  return {
+    metrics,
+    watched,
+    tools: ({ id }: ActionTools['connection']) => ({
+      figures: () => metrics.latest(id)?.nodes ?? [],
+      unreached: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
+    }),
+    handlers: { metrics: metricsHandlers(metrics) },
+    background: (lease: Lease) => recordInBackground({ metrics, history, chosen: watched, lease }),
+    close: () => metrics.close(),
+  }
+}

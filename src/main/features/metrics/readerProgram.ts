@@ -1,0 +1,144 @@
+// The program that counts on a node: one awk for good. It starts no other program but df each minute, writes nothing, and ends
+// with its stdin. Works with mawk, gawk and busybox, and with both versions of cgroups.
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+
+/**
+ * Reads commands, answers in lines of fields; `-` is for what cannot be told.
+ *
+ *     + N ID [PID]  count container ID under the number N; the first one's PID shows where its cgroup lies
+ *     - N           forget it
+ *     d             free space of Docker's folder
+ *     t             one reading
+ *
+ *     t uptime load1 load5 load15
+ *     c used all, then the same for each core (ticks)
+ *     m total available swapTotal swapFree (KiB)
+ *     n received sent
+ *     p cpu memory io
+ *     d total free (KiB)
+ *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
+ *     N ?           it is gone
+ *     ? where       where containers lie is not known
+ *     .             the end of the answer
+ *
+ * Limits are read once: those of a task never change. Each path is built once and kept: the mawk of Debian 12 loses the name of
+ * a file at each opening where the name is a new string. Numbers over 2^31 are passed on as text or by %.0f, which all of them
+ * can. No single quote may stand in it.
+ */
+const program = String.raw`
+function first(file,   line) { line = ""; getline line < file; close(file); return line }
+function known(value) { return value == "" ? "-" : value }
+function value(file, key,   line, part, found) {
+  found = ""
+  while ((getline line < file) > 0) if (index(line, key " ") == 1) { split(line, part, " "); found = part[2]; break }
+  close(file); return found
+}
+function ticks(   line, part, n, i, all, used, out) {
+  while ((getline line < "/proc/stat") > 0) {
+    if (index(line, "cpu") != 1) break
+    n = split(line, part, " "); if (n > 9) n = 9
+    all = 0; for (i = 2; i <= n; i++) all += part[i]
+    used = all - part[5] - part[6]; out = out sprintf(" %.0f %.0f", used, all)
+  }
+  close("/proc/stat"); return out
+}
+function memory(   line, part, got) {
+  while ((getline line < "/proc/meminfo") > 0) { split(line, part, " "); got[part[1]] = part[2]; if (part[1] == "SwapFree:") break }
+  close("/proc/meminfo")
+  return known(got["MemTotal:"]) " " known(got["MemAvailable:"]) " " known(got["SwapTotal:"]) " " known(got["SwapFree:"])
+}
+function pressure(file,   line) { line = first(file); return match(line, /avg10=[0-9.]+/) ? substr(line, RSTART + 6, RLENGTH - 6) : "-" }
+function traffic(file, own,   line, part, received, sent, seen) {
+  received = sent = seen = 0
+  while ((getline line < file) > 0) {
+    sub(/:/, " ", line); split(line, part, " ")
+    if (!own && part[1] ~ /^docker/) { seen = 0; break }
+    if (own ? !(part[1] in card) : part[1] !~ /^eth/) continue
+    seen = 1; received += part[2]; sent += part[10]
+  }
+  close(file); return seen ? sprintf("%.0f %.0f", received, sent) : ""
+}
+function learn(pid, id,   file, line, part, names, i, n, at) {
+  file = "/proc/" pid "/cgroup"
+  while ((getline line < file) > 0) {
+    split(line, part, ":"); at = index(part[3], id); if (!at) continue
+    n = index(substr(part[3], at), "/"); if (n) part[3] = substr(part[3], 1, at + n - 2)
+    sub(id, "@", part[3])
+    if (part[2] == "") folder[""] = root part[3]
+    n = split(part[2], names, ","); for (i = 1; i <= n; i++) folder[names[i]] = root "/" names[i] part[3]
+  }
+  close(file)
+  two = !("memory" in folder) && ("" in folder)
+  return two || ("memory" in folder)
+}
+function path(kind, name, id,   to) { to = folder[two ? "" : kind]; sub(/@/, id, to); return to "/" name }
+function watch(n, id,   limit) {
+  limit = first(path("memory", two ? "memory.max" : "memory.limit_in_bytes", id))
+  most[n] = length(limit) > 18 || limit == "max" ? "-" : known(limit)
+  at[n, "cpu"] = path("cpu", "cpu.stat", id); free[n] = !two && first(path("cpu", "cpu.cfs_quota_us", id)) == "-1"
+  at[n, "used"] = path("cpuacct", "cpuacct.usage", id)
+  at[n, "stat"] = path("memory", "memory.stat", id)
+  at[n, "memory"] = path("memory", two ? "memory.current" : "memory.usage_in_bytes", id)
+  at[n, "oom"] = path("memory", two ? "memory.events" : "memory.oom_control", id)
+  at[n, "io"] = path("blkio", two ? "io.stat" : "blkio.throttle.io_service_bytes", id)
+  at[n, "pids"] = path("memory", "cgroup.procs", id); at[n, "net"] = ""; watched[n] = 1
+}
+function disk(file,   line, part, i, n, seen, r, w) {
+  seen = r = w = 0
+  while ((getline line < file) > 0) {
+    seen = 1; n = split(line, part, " ")
+    if (part[2] == "Read") r += part[3]
+    else if (part[2] == "Write") w += part[3]
+    else for (i = 2; i <= n; i++) { if (index(part[i], "rbytes=") == 1) r += substr(part[i], 8); if (index(part[i], "wbytes=") == 1) w += substr(part[i], 8) }
+  }
+  close(file); return sprintf("%.0f %.0f", r, w)
+}
+function container(n,   line, part, got, cpu, used, cache, net, pid) {
+  used = first(at[n, "memory"]); if (used == "") { print n, "?"; return }
+  cache = value(at[n, "stat"], two ? "inactive_file" : "total_inactive_file"); if (cache + 0 < used + 0) used -= cache
+  if (free[n]) got["nr_periods"] = got["nr_throttled"] = 0
+  else { while ((getline line < at[n, "cpu"]) > 0) { split(line, part, " "); got[part[1]] = part[2] } close(at[n, "cpu"]) }
+  cpu = got["usage_usec"]
+  if (!two) { cpu = first(at[n, "used"]); cpu = length(cpu) > 3 ? substr(cpu, 1, length(cpu) - 3) : cpu == "" ? "" : 0 }
+  if (at[n, "net"] == "") { pid = first(at[n, "pids"]); if (pid + 0 > 0) at[n, "net"] = "/proc/" pid "/net/dev" }
+  net = at[n, "net"] == "" ? "" : traffic(at[n, "net"], 0); if (net == "") { at[n, "net"] = ""; net = "- -" }
+  printf "%s %s %.0f %s %s %s %s %s %s\n", n, known(cpu), used, most[n], known(got["nr_periods"]), known(got["nr_throttled"]), known(value(at[n, "oom"], "oom_kill")), disk(at[n, "io"]), net
+}
+function space(   line, part, n, last) {
+  while ((df | getline line) > 0) last = line
+  close(df); n = split(last, part, " ")
+  if (n >= 5 && part[n - 4] ~ /^[0-9]+$/) print "d", part[n - 4], part[n - 2]
+}
+function reading(   part, n, net) {
+  split(first("/proc/uptime") " " first("/proc/loadavg"), part, " "); print "t", part[1], part[3], part[4], part[5]
+  print "c" ticks()
+  print "m", memory()
+  net = traffic("/proc/net/dev", 1); print "n", net == "" ? "- -" : net
+  print "p", pressure("/proc/pressure/cpu"), pressure("/proc/pressure/memory"), pressure("/proc/pressure/io")
+  for (n in watched) container(n)
+}
+BEGIN { root = "/sys/fs/cgroup"; df = "df -Pk \"$swarmdeck_root\" 2>/dev/null"; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
+$1 == "+" { if (!learned) learned = learn($4, $3); if (learned) watch($2, $3); else print "? where" }
+$1 == "-" { delete watched[$2] }
+$1 == "d" { space() }
+$1 == "t" { reading(); print "."; fflush() }
+`
+
+/** Lines and indents are there for us: the node gets one line less to show in its process list. */
+const packed = program.trim().replaceAll(/\n\s*/g, '\n')
+
+/**
+ * The script for a node's shell. First it says which machine that is: name, kernel and memory in KiB.
+ * Network cards are those with a device behind them; where none has one, as in a container, all called eth or en.
+ * @param rootDir where its engine keeps its data
+ */
+export const readerScript = (rootDir: string): string => `
+swarmdeck_root=${shellQuote(rootDir)}; export swarmdeck_root
+echo "machine $(uname -n) $(uname -r)"
+n=
+for i in /sys/class/net/*/device; do [ -e "$i" ] && { i=\${i%/device}; n="$n \${i##*/}"; }; done
+[ -n "$n" ] || for i in /sys/class/net/e[tn]*; do [ -e "$i" ] && n="$n \${i##*/}"; done
+command -v awk >/dev/null || { echo 'awk is not installed' >&2; exit 127; }
+a=awk
+case $(awk -W version 2>&1 </dev/null) in mawk*) a='awk -W interactive';; esac
+exec $a -v "cards=$n" ${shellQuote(packed)}`

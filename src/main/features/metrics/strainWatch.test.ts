@@ -1,0 +1,88 @@
+// What counts as strain, from readings with made-up times.
+import { expect, it } from 'vitest'
+import type { NodeFigures, TaskFigures } from '../../../shared/model/metrics.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import type { Strain } from '../../core/state/health/strain.ts'
+import { StrainWatch } from './strainWatch.ts'
+
+const minutes = (after: number) => new Date(Date.UTC(2026, 0, 31, 10, after)).toISOString()
+const task = (part: Partial<TaskFigures>) => ({
+  taskId: 't1',
+  serviceId: 'web',
+  nodeId: 'node1',
+  cpuPercent: 1,
+  throttledPercent: 0,
+  memoryUsed: 10,
+  memoryLimit: 100,
+  diskRead: 0,
+  diskWrite: 0,
+  networkIn: 0,
+  networkOut: 0,
+  oomKills: 0,
+  ...part,
+})
+const gib = 1024 ** 3
+const node: NodeFigures = {
+  nodeId: 'node1',
+  at: minutes(0),
+  cpuPercent: 1,
+  perCore: [1],
+  cores: 1,
+  load: null,
+  memoryUsed: 1,
+  memoryTotal: 100,
+  swapUsed: null,
+  swapTotal: null,
+  diskUsed: 95 * gib,
+  diskTotal: 100 * gib,
+  networkIn: null,
+  networkOut: null,
+  pressure: null,
+  uptimeSeconds: null,
+}
+const kinds = (strains: readonly Strain[]) => strains.map(({ kind }) => kind)
+
+it('tells a peak from what lasts, and does not come and go around the threshold', () => {
+  const watch = new StrainWatch()
+  const at = (minute: number, memoryUsed: number) =>
+    kinds(watch.take({ at: minutes(minute), nodes: [], tasks: [task({ memoryUsed })] }))
+  expect(at(0, 97)).toEqual([])
+  expect(at(1, 40)).toEqual([])
+  expect(at(2, 97)).toEqual([])
+  expect(at(4, 92)).toEqual(['memoryNearLimit'])
+  expect(at(5, 89)).toEqual([])
+  expect(at(6, 92)).toEqual([])
+})
+
+it('tells kills for a while, but not those of before it looked', () => {
+  const watch = new StrainWatch()
+  const at = (minute: number, oomKills: number) =>
+    watch.take({ at: minutes(minute), nodes: [], tasks: [task({ oomKills })] })
+  expect(at(0, 3)).toEqual([])
+  expect(at(1, 5)).toMatchObject([{ kind: 'outOfMemory', id: 'web', amount: 2 }])
+  expect(at(10, 5)).toHaveLength(1)
+  expect(at(17, 5)).toEqual([])
+})
+
+it('tells the first kill of a whole container, unless it is long ago', () => {
+  const watch = new StrainWatch()
+  watch.noteKill('old', Date.parse(minutes(0)))
+  watch.noteKill('leak', Date.parse(minutes(20)))
+  const found = watch.take({ at: minutes(20), nodes: [], tasks: [] })
+  expect(found).toMatchObject([{ kind: 'outOfMemory', id: 'leak', amount: 1 }])
+})
+
+it('says what strains a cluster in its health, with names and what helps', () => {
+  const nodes = [node]
+  const strains = new StrainWatch().take({ at: minutes(0), nodes, tasks: [] })
+  const state = { ...sampleState({ nodes: [sampleNode()], services: [sampleService()] }), strains }
+  expect(clusterHealth(state)).toMatchObject({
+    overall: 'degraded',
+    reasons: [
+      { kind: 'diskFull', text: 'node1 has 5 GiB of disk left', link: { kind: 'node', id: 'node1' } },
+    ],
+  })
+  const gone = { ...sampleState({ nodes: [sampleNode({ id: 'other' })] }), strains }
+  expect(clusterHealth(gone).overall).toBe('healthy')
+})

@@ -1,0 +1,194 @@
+// Create and remove a network.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { predefinedNetworks, type Network } from '../../../shared/model/network.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { subnetFaults } from '../../../shared/network/networkCheck.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { attachedServices, inspectNetwork } from '../../core/state/read/networkDetails.ts'
+import { listNetworks } from '../../core/state/read/networks.ts'
+import { overlayRefusal } from '../../core/state/overlayPart.ts'
+import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
+import { hasOtherSettings, networkFacts } from '../../core/state/records/networkDetailsRecord.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { nameTaken } from '../secrets/rawObject.ts'
+
+export type CreateNetworkAction = ActionOf<'network.create'>
+export type RemoveNetworkAction = ActionOf<'network.remove'>
+
+const created = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
+
+/** Errors: `object.name`, `input.invalid` at `subnets.n.…` where one overlaps or does not fit. */
+export function checkNetwork(action: CreateNetworkAction, present: readonly Network[]): void {
+  if (present.some(({ name }) => name === action.name)) throw nameTaken('network', action.name)
+  const mesh = present.find(({ ingress }) => ingress)
+  if (action.ingress && mesh !== undefined)
+    throw new AppError('input.invalid', `${mesh.name} is the ingress network; a swarm has one only.`, {
+      field: 'ingress',
+    })
+  const [fault] = subnetFaults(
+    action.subnets,
+    present.filter(({ scope }) => scope === 'swarm'),
+  )
+  if (fault !== undefined) throw new AppError('input.invalid', fault.message, { field: fault.field })
+}
+
+/** POST /networks/create, as docker network create sends it. Errors: as `checkNetwork`, what the engine refuses. */
+export async function createNetwork(
+  engine: Engine,
+  action: CreateNetworkAction,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  checkNetwork(action, await listNetworks(engine, signal))
+  const { name } = action
+  const answer = created.parse(
+    await engineRequest(
+      engine,
+      {
+        method: 'POST',
+        path: '/networks/create',
+        body: {
+          Name: name,
+          CheckDuplicate: true,
+          Driver: action.driver,
+          Internal: action.internal,
+          Attachable: action.attachable,
+          Ingress: action.ingress,
+          EnableIPv6: action.subnets.some(({ subnet }) => subnet.includes(':')),
+          IPAM: {
+            Driver: 'default',
+            Options: {},
+            Config: action.subnets.map(({ subnet, gateway, ipRange }) => ({
+              Subnet: subnet,
+              ...(gateway ? { Gateway: gateway } : {}),
+              ...(ipRange ? { IPRange: ipRange } : {}),
+            })),
+          },
+          Options: { ...action.options, ...(action.encrypted ? { encrypted: '' } : {}) },
+          Labels: action.labels,
+        },
+        about: `network ${name}`,
+      },
+      signal,
+    ).catch(async (error: unknown) => {
+      if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
+        throw nameTaken('network', name)
+      throw await overlayRefusal(engine, error, signal)
+    }),
+  )
+  return {
+    target: { kind: 'network', id: answer.Id, name },
+    follow: { kind: 'nothing', detail: `${name} is there; nothing is attached yet` },
+    warnings: answer.Warning ? [answer.Warning] : [],
+    undo: { kind: 'network.remove', network: name },
+    action,
+  }
+}
+
+/** What is attached to a network, and what it would take to make it again. */
+export interface NetworkScene {
+  readonly network: Network
+  readonly services: readonly string[]
+  readonly containers: readonly string[]
+  /** Null where that would make another network. */
+  readonly again: CreateNetworkAction | null
+}
+
+/** GET /networks/{id}, GET /services. Errors: `engine.notFound`. */
+export async function networkScene(
+  engine: Engine,
+  reference: string,
+  signal: AbortSignal,
+): Promise<NetworkScene> {
+  const raw = await inspectNetwork(engine, reference, signal)
+  const network = normalizeNetwork(raw)
+  const { ipam, options, attached } = networkFacts(raw)
+  const services = await attachedServices(engine, network, signal)
+  const { encrypted, attachable, internal, labels, driver, name } = network
+  const given = Object.entries(options).filter(
+    ([key]) => key !== 'encrypted' && key !== 'com.docker.network.driver.overlay.vxlanid_list',
+  )
+  return {
+    network,
+    services: services.map((each) => each.name),
+    containers: attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id)).map((each) => each.name),
+    again:
+      network.scope === 'swarm' && driver === 'overlay' && !hasOtherSettings(raw)
+        ? {
+            kind: 'network.create',
+            name,
+            encrypted,
+            attachable,
+            internal,
+            ingress: network.ingress,
+            driver,
+            labels,
+            options: Object.fromEntries(given),
+            subnets: ipam.pools.map(({ subnet, gateway, range }) => ({
+              subnet,
+              ...(gateway === '' ? {} : { gateway }),
+              ...(range === '' ? {} : { ipRange: range }),
+            })),
+          }
+        : null,
+  }
+}
+
+/** Errors: `object.inUse` naming what is attached; `input.invalid` for one that the engine keeps. */
+export function refuseAttached({ network: { name, ingress }, services, containers }: NetworkScene): void {
+  if (predefinedNetworks.has(name) && !ingress) {
+    throw new AppError('input.invalid', `${name} is made by the engine itself and cannot be removed.`, {
+      field: 'network',
+    })
+  }
+  if (services.length > 0) {
+    const how = ingress ? 'publishes ports through it' : 'is attached to it'
+    const them = ingress ? 'publish ports through it' : 'are attached to it'
+    throw new AppError('object.inUse', `${listed(services, 6)} ${services.length === 1 ? how : them}.`, {
+      hint: 'Detach or remove what uses the network first.',
+      details: { services },
+    })
+  }
+  if (containers.length > 0) {
+    throw new AppError(
+      'object.inUse',
+      `The ${containers.length === 1 ? 'container' : 'containers'} ${listed(containers, 6)} ${containers.length === 1 ? 'is' : 'are'} attached to ${name}.`,
+      { hint: 'Detach it with docker network disconnect first.', details: { containers } },
+    )
+  }
+}
+
+/** DELETE /networks/{id}. Errors: as `refuseAttached`; the engine's own where a node still has it attached. */
+export async function removeNetwork(
+  engine: Engine,
+  action: RemoveNetworkAction,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const scene = await networkScene(engine, action.network, signal)
+  refuseAttached(scene)
+  const { id, name } = scene.network
+  try {
+    await engineRequest(
+      engine,
+      { method: 'DELETE', path: `/networks/${encodeURIComponent(id)}`, about: `network ${name}` },
+      signal,
+    )
+  } catch (error) {
+    if (error instanceof AppError && /in use|active endpoints/i.test(error.message)) {
+      throw new AppError('object.inUse', `${name} is still in use: ${error.message}`, {
+        hint: 'A task or container on some node is attached to it; the network’s page lists those it can see.',
+        cause: error,
+      })
+    }
+    throw error
+  }
+  return {
+    target: { kind: 'network', id, name },
+    follow: { kind: 'nothing', detail: `${name} is gone` },
+    warnings: [],
+    undo: scene.again,
+    action: { ...action, network: name },
+  }
+}

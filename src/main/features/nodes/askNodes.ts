@@ -1,0 +1,107 @@
+// Asks every node's own engine the same over its link, a few nodes at a time, and tells what is known after each answer.
+import { AppError, type AppErrorData } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { NodeReading } from '../../../shared/model/volume.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { Slots } from '../../core/hosts/slots.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import { findShareHang } from '../storage/shareMounts.ts'
+
+/** So many nodes are asked at once. */
+const together = 8
+/** What is known is put together anew each time it is told: so many times as long as that took, it is not told again. */
+const rests = 5
+/** A hung share blocks Docker. The node's shares are checked this long before the timeout, so that the error can name it. */
+const SHARE_CHECK_LEAD_MS = 10_000
+
+export interface NodeQuestion<T> {
+  readonly nodes: readonly SwarmNode[]
+  readonly tools: Pick<ActionTools, 'nodeHost'>
+  /** As in `the volumes`, for errors. */
+  readonly what: string
+  /** A node has so long; milliseconds. */
+  readonly patienceMs: number
+  readonly ask: (engine: Engine, node: SwarmNode, signal: AbortSignal) => Promise<T>
+}
+
+export interface NodeAnswers<T> {
+  /** By host name. */
+  readonly readings: readonly NodeReading[]
+  readonly found: ReadonlyArray<{ readonly node: SwarmNode; readonly answer: T }>
+  readonly ended: boolean
+}
+
+/** Yields at once and as nodes answer; ends with the last, or when `signal` aborts. A node that fails is an answer. */
+export async function* askNodes<T>(
+  { nodes: asked, tools, what, patienceMs, ask }: NodeQuestion<T>,
+  signal: AbortSignal,
+): AsyncGenerator<NodeAnswers<T>> {
+  const nodes = asked.toSorted((a, b) => a.hostname.localeCompare(b.hostname))
+  const readings = new Map<string, NodeReading>(
+    nodes.map(({ id, hostname }) => [id, { nodeId: id, hostname, state: 'waiting', error: null }]),
+  )
+  const found = new Map<string, { readonly node: SwarmNode; readonly answer: T }>()
+  const gone = new AbortController()
+  const until = AbortSignal.any([signal, gone.signal])
+  const slots = new Slots(together)
+  let changed = (): void => {}
+  let left = nodes.length
+  const answerOf = async (node: SwarmNode): Promise<T> => {
+    const release = await slots.take(until)
+    const limit = AbortSignal.any([until, AbortSignal.timeout(patienceMs)])
+    const answered = new AbortController()
+    let shareHang: Promise<AppError | null> | null = null
+    try {
+      const host = await tools.nodeHost(node.id, limit)
+      const engine = await host.engine(limit)
+      const waiting = AbortSignal.any([until, answered.signal])
+      shareHang = pause(Math.max(patienceMs / 3, patienceMs - SHARE_CHECK_LEAD_MS), waiting).then(() =>
+        waiting.aborted ? null : findShareHang(host, node.hostname, waiting),
+      )
+      return await ask(engine, node, limit)
+    } catch (error) {
+      if (until.aborted || !limit.aborted) throw error
+      throw (
+        (await shareHang) ??
+        new AppError('timeout', `It did not answer within ${patienceMs / 1000} s.`, { cause: error })
+      )
+    } finally {
+      answered.abort()
+      release()
+    }
+  }
+  const one = async (node: SwarmNode): Promise<void> => {
+    const { id, hostname } = node
+    let error: AppErrorData | null = null
+    try {
+      found.set(id, { node, answer: await answerOf(node) })
+    } catch (thrown) {
+      error = toAppError(thrown, `${what} of ${hostname}`).toData()
+    }
+    readings.set(id, { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error })
+    left -= 1
+    changed()
+  }
+  try {
+    const all = Promise.all(nodes.map(one))
+    for (;;) {
+      const next = new Promise<void>((resolve) => {
+        changed = resolve
+        signal.addEventListener('abort', () => resolve(), { once: true })
+      })
+      const ended = left === 0
+      const told = performance.now()
+      yield {
+        readings: nodes.flatMap(({ id }) => readings.get(id) ?? []),
+        found: nodes.flatMap(({ id }) => found.get(id) ?? []),
+        ended,
+      }
+      if (ended || signal.aborted) return
+      await Promise.all([next, Promise.race([all, pause(rests * (performance.now() - told), until)])])
+    }
+  } finally {
+    gone.abort()
+  }
+}

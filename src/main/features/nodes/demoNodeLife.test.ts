@@ -1,0 +1,108 @@
+// The whole life of nodes on the demo swarm, which must bear what the screen offers there.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineAt } from '../../../testing/docker/engineStandIn.ts'
+import { simulatedHost } from '../../core/nodeLinks/simulatedHost.ts'
+import { follow } from '../../core/actions/follow.ts'
+import type { Sighting } from '../../core/actions/sighting.ts'
+import { engineVolumes } from '../storage/nodeVolumes.ts'
+import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { connected } from '../../../testing/state/samples.ts'
+import { fromServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { listTasksOf } from '../../core/state/read/tasksOf.ts'
+import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { runAction } from '../operations/registry.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+
+const never = new AbortController().signal
+let demo: DemoEngine
+let engine: Engine
+beforeAll(async () => {
+  demo = await startDemoEngine({ nodes: 5, services: 12, speed: 20, life: false })
+  engine = engineAt(demo.socketPath, '1.51', '28.5')
+})
+afterAll(() => demo.close())
+
+const listServices = () => fromServices(engine, normalizeService, never)
+
+async function picture(): Promise<ClusterState> {
+  const nodes = new Map((await listNodes(engine, never)).map((each) => [each.id, each]))
+  const services = await listServices()
+  const tasks = [...(await listTasksOf(engine, services, nodes, never)).values()].flat()
+  return {
+    ...emptyClusterState(connected),
+    nodes,
+    services: new Map(services.map((each) => [each.id, each])),
+    tasks: new Map(tasks.map((each) => [each.id, each])),
+    synced: true,
+  }
+}
+const nodeHost = async (id: string) => simulatedHost('the demo', id, async () => engine)
+
+async function ended(input: ActionInput, tools: Partial<ActionTools> = {}): Promise<Sighting | undefined> {
+  const given = toolsWith({ picture, nodeHost, ...tools })
+  const { follow: next, target } = await runAction(action.parse(input), {
+    engine,
+    tools: given,
+    signal: never,
+  })
+  if (next.kind === 'nothing') return undefined
+  const state = await picture()
+  const around: StepTools = { engine: async () => engine, state: () => state }
+  const sightings =
+    next.kind === 'steps'
+      ? next.run(around, never)
+      : follow(next, target.name, { ...around, nodes: () => state.nodes }, never)
+  let last: Sighting | undefined
+  for await (const sighting of sightings) last = sighting
+  return last
+}
+const volumesOf = async (id: string) =>
+  (await engineVolumes(await (await nodeHost(id)).engine(never), true, never)).map(({ name }) => name)
+const nodeNamed = async (name: string) =>
+  (await listNodes(engine, never)).find(({ hostname }) => hostname === name)
+
+test('demotes the leader, who hands over, and promotes', async () => {
+  expect(await ended({ kind: 'node.role', node: 'demo-node1', role: 'worker' })).toMatchObject({
+    state: 'converged',
+  })
+  expect((await nodeNamed('demo-node1'))?.manager).toBeNull()
+  const leaders = (await listNodes(engine, never)).filter(({ manager }) => manager?.leader === true)
+  expect(leaders).toHaveLength(1)
+  expect(await ended({ kind: 'node.role', node: 'demo-node4', role: 'manager' })).toMatchObject({
+    state: 'converged',
+  })
+  expect((await nodeNamed('demo-node4'))?.manager?.reachability).toBe('reachable')
+  await ended({ kind: 'node.role', node: 'demo-node1', role: 'manager' })
+})
+
+test('drains with second tasks first, and takes them back', async () => {
+  const before = await listServices()
+  expect(await ended({ kind: 'node.drain', node: 'demo-node3', scaleUpFirst: true })).toMatchObject({
+    state: 'converged',
+  })
+  const after = await listServices()
+  expect(after.map(({ name, mode }) => [name, mode])).toEqual(before.map(({ name, mode }) => [name, mode]))
+  expect((await nodeNamed('demo-node3'))?.availability).toBe('drain')
+})
+
+test('removes a node that its own engine told to leave', async () => {
+  const state = async () => (await nodeNamed('demo-node5'))?.state
+  const id = (await nodeNamed('demo-node5'))?.id ?? ''
+  expect(await volumesOf(id)).not.toEqual(await volumesOf((await nodeNamed('demo-node1'))?.id ?? ''))
+  expect(await state()).toBe('ready')
+  expect(await ended({ kind: 'node.remove', node: 'demo-node5' })).toMatchObject({ state: 'converged' })
+  expect(await state()).toBeUndefined()
+})
+
+test('spreads a service anew', async () => {
+  await ended({ kind: 'node.availability', node: 'demo-node3', availability: 'active' })
+  expect(await ended({ kind: 'cluster.rebalance', services: ['shop_web'] })).toMatchObject({
+    state: 'converged',
+    detail: '1 service restarted',
+  })
+}, 60_000)

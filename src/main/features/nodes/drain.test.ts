@@ -1,0 +1,339 @@
+// What a drain is said to do: which tasks go where, which have no place, and which can have a second one first.
+import { expect, test } from 'vitest'
+import type { Service } from '../../../shared/model/service.ts'
+import { atOnce } from '../../../testing/inPortionsFixture.ts'
+import { drainPlan, type DrainScene } from './drainPlan.ts'
+import { drainPreview } from './drainPreview.ts'
+import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+
+const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
+const three = (count: number) => ({ mode: { kind: 'replicated', replicas: count } }) as const
+
+function sceneOf(more: Partial<DrainScene> = {}): DrainScene {
+  const nodes = more.nodes ?? byId([manager('node1'), nodeOf('node2'), nodeOf('node3')])
+  return {
+    node: nodes.get('id-node3') ?? nodeOf('node3'),
+    nodes,
+    together: new Set(),
+    services: byId([serviceOf('web')]),
+    tasks: [taskOf('web.1', 'node3')],
+    ...more,
+  }
+}
+const drain = (
+  scene: DrainScene,
+  more: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
+) => atOnce(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...more }, scene))
+const said = (scene: DrainScene, more = {}) =>
+  drain(scene, more).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+/** Of one service named web, whose only task is on node3. */
+const webAsking = (template: Record<string, unknown>, more: Partial<DrainScene> = {}) =>
+  sceneOf({ services: byId([serviceOf('web', asking(template))]), ...more })
+const planOf = (scene: DrainScene) => atOnce(drainPlan(scene))
+const why = (scene: DrainScene) => planOf(scene).moves[0]?.why
+
+test('says what moves, what has a gap, and that it takes nothing until it is activated', () => {
+  const scene = sceneOf({
+    services: byId([serviceOf('web'), serviceOf('api', three(2))]),
+    tasks: [taskOf('web.1', 'node3'), taskOf('api.1', 'node3'), taskOf('api.2', 'node1')],
+  })
+  expect(drain(scene)).toMatchObject({
+    title: 'Drain node3?',
+    confirm: 'Drain node3',
+    destructive: true,
+    typedName: null,
+    commands: ['docker node update --availability drain node3'],
+  })
+  expect(said(scene)).toEqual([
+    '2 tasks move. api and web',
+    'web will be down briefly. All its tasks are here, and stop before others start. Starting a second task first avoids that.',
+    'It takes no new ones until it is activated.',
+  ])
+})
+
+test('one line a service says how many tasks there are and which nodes may take them', () => {
+  const scene = sceneOf({
+    services: byId([
+      serviceOf('web', { ...three(3), ...asking({ Placement: { Constraints: ['node.role==worker'] } }) }),
+      serviceOf('agent', { mode: { kind: 'global' } }),
+    ]),
+    tasks: [
+      taskOf('web.1', 'node3'),
+      taskOf('web.2', 'node3'),
+      taskOf('agent.node3', 'node3', { slot: null }),
+    ],
+  })
+  expect(drain(scene).places).toEqual([
+    { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'One runs on each node.' },
+    { service: 'web', tasks: 2, fate: 'moves', to: ['node2'], note: '' },
+  ])
+  expect(said(scene)).toContain('1 global task ends there. agent: one runs on each node, so none moves.')
+})
+
+test('a task has no place where every other node that is ready lacks what its constraints ask for', () => {
+  const scene = webAsking({ Placement: { Constraints: ['node.hostname==node3'] } })
+  expect(said(scene)[0]).toBe(
+    'web has no other place for its task. No other node that is ready and active meets node.hostname==node3.',
+  )
+  expect(drain(scene).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
+})
+
+test.each([
+  ['paused', byId([nodeOf('node1', { availability: 'pause' }), nodeOf('node3')])],
+  ['down', byId([nodeOf('node1', { state: 'down' }), nodeOf('node3')])],
+  ['absent', byId([nodeOf('node3')])],
+])('a task has no place where the others are %s', (_, nodes) => {
+  expect(why(sceneOf({ nodes }))).toBe('No other node is ready and active.')
+})
+
+test('memory that is reserved elsewhere is not free, and says how much is missing', () => {
+  const nodes = byId([
+    nodeOf('node1', { memoryBytes: 4 * 2 ** 30 }),
+    nodeOf('node2', { memoryBytes: 2 ** 30 }),
+    nodeOf('node3'),
+  ])
+  const reserving = (gib: number) => asking({ Resources: { Reservations: { MemoryBytes: gib * 2 ** 30 } } })
+  const scene = sceneOf({
+    nodes,
+    services: byId([serviceOf('web', reserving(2)), serviceOf('db', reserving(3))]),
+    tasks: [taskOf('web.1', 'node3'), taskOf('db.1', 'node1')],
+  })
+  expect(why(scene)).toBe(
+    'node1 has 1 GiB of memory free, web reserves 2 GiB; node2 has 1 GiB of memory free, web reserves 2 GiB.',
+  )
+})
+
+test('cores are counted as memory is, and a node that tells nothing of itself is not held against it', () => {
+  const six = { Resources: { Reservations: { NanoCPUs: 6e9 } } }
+  expect(why(webAsking(six))).toMatch(/^node1 has 4 cores free, web reserves 6/)
+  const silent = byId([nodeOf('node1', { nanoCpus: 0 }), nodeOf('node3')])
+  expect(planOf(webAsking(six, { nodes: silent })).moves[0]?.placed).toBe(1)
+})
+
+test('what one task takes, the next one no longer finds', () => {
+  const half = asking({ Resources: { Reservations: { NanoCPUs: 3e9 } } })
+  const scene = sceneOf({
+    services: byId([serviceOf('web', { ...three(3), ...half })]),
+    tasks: ['web.1', 'web.2', 'web.3'].map((name) => taskOf(name, 'node3')),
+  })
+  expect(planOf(scene).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
+  expect(said(scene)[0]).toBe('2 tasks move. web (2)')
+  expect(said(scene)[1]).toMatch(
+    /^web has no other place for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
+  )
+  expect(drain(scene).places?.[0]).toMatchObject({ fate: 'partly', to: ['node1', 'node2'] })
+})
+
+test('generic resources are counted by what nodes have and tasks hold', () => {
+  const gpus = (Value: number) =>
+    asking({
+      Resources: { Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind: 'gpu', Value } }] } },
+    })
+  const scene = sceneOf({
+    nodes: byId([nodeOf('node1', { generic: { gpu: 4 } }), nodeOf('node2'), nodeOf('node3')]),
+    services: byId([serviceOf('web', gpus(2)), serviceOf('train', gpus(3))]),
+  })
+  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node1'])
+  expect(why({ ...scene, tasks: [...scene.tasks, taskOf('train.1', 'node1')] })).toBe(
+    'node1 has 1 gpu free, web reserves 2; node2 has no gpu free, web reserves 2.',
+  )
+})
+
+test('a log driver is a plugin that the node must have, where it tells of any', () => {
+  const told = (name: string) => ({ plugins: [{ type: 'Log', name }] })
+  const nodes = byId([
+    nodeOf('node1', told('json-file')),
+    nodeOf('node2', told('loki:latest')),
+    nodeOf('node4', { plugins: [{ type: 'Volume', name: 'local' }] }),
+    nodeOf('node3'),
+  ])
+  const to = (Name: string) =>
+    planOf(webAsking({ LogDriver: { Name } }, { nodes })).moves[0]?.to.map(({ hostname }) => hostname)
+  expect(to('loki')).toEqual(['node2', 'node4'])
+  expect(to('none')).toEqual(['node1', 'node2', 'node4'])
+})
+
+test('a host port that any service holds on a node is taken there', () => {
+  const scene = sceneOf({
+    services: byId([serviceOf('web', { ports: hostPort }), serviceOf('other', { ports: hostPort })]),
+    tasks: [taskOf('web.1', 'node3'), taskOf('other.1', 'node1')],
+  })
+  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
+  const full = { ...scene, tasks: [...scene.tasks, taskOf('other.2', 'node2')] }
+  expect(why(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
+})
+
+test('a node that runs as many as it may takes no more', () => {
+  const scene = sceneOf({
+    services: byId([serviceOf('web', { ...three(3), ...asking({ Placement: { MaxReplicas: 1 } }) })]),
+    tasks: [taskOf('web.1', 'node3'), taskOf('web.2', 'node1'), taskOf('web.3', 'node2')],
+  })
+  expect(why(scene)).toMatch(/^node1 is at its maximum of 1 replica/)
+})
+
+test('an image for another processor, or a volume plugin that is missing, keeps it away', () => {
+  const arm = { Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } }
+  expect(why(webAsking(arm))).toMatch(/^node1 is linux\/x86_64, for which the image is not made/)
+  const amd = { Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] } }
+  expect(why(webAsking(amd))).toBe('')
+  const mount = {
+    Type: 'volume',
+    Source: 'data',
+    Target: '/d',
+    VolumeOptions: { DriverConfig: { Name: 'nfs-plugin' } },
+  }
+  const plugged = { ContainerSpec: { Image: 'web:1', Mounts: [mount] } }
+  const nodes = byId([
+    nodeOf('node1', { plugins: [{ type: 'Volume', name: 'local' }] }),
+    nodeOf('node2', { plugins: [{ type: 'Volume', name: 'nfs-plugin:latest' }] }),
+    nodeOf('node3'),
+  ])
+  const plan = planOf(webAsking(plugged, { nodes }))
+  expect(plan.moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
+  expect(plan.moves[0]?.leaves).toEqual([])
+})
+
+test('local volumes stay, and are named', () => {
+  const mount = { Type: 'volume', Source: 'cache', Target: '/c' }
+  const scene = webAsking({ ContainerSpec: { Mounts: [mount] } })
+  expect(said(scene)).toContain(
+    'Local volumes stay on node3. cache of web: the task finds an empty one elsewhere.',
+  )
+  expect(drain(scene).places?.[0]?.note).toBe('cache stays behind.')
+})
+
+test('a share is where the task goes; a path of the node is not, unless each node has its own', () => {
+  const share = (type: string) => ({
+    Type: 'volume',
+    Source: `on-${type}`,
+    Target: '/s',
+    VolumeOptions: { DriverConfig: { Name: 'local', Options: { type, device: ':/srv' } } },
+  })
+  const bind = (Source: string, ReadOnly = false) => ({ Type: 'bind', Source, Target: Source, ReadOnly })
+  const mounts = [
+    ...['nfs', 'nfs4', 'cifs', 'ext4'].map(share),
+    bind('/srv/pg'),
+    bind('/etc/app', true),
+    bind('/var/run/docker.sock'),
+    bind('/proc'),
+  ]
+  const scene = webAsking({ ContainerSpec: { Mounts: mounts } })
+  expect(said(scene).filter((line) => line.includes('node3.'))).toEqual([
+    'Local volumes stay on node3. on-ext4 of web: the task finds an empty one elsewhere.',
+    'Data in host paths stays on node3. /srv/pg of web: the other node must have this path too.',
+  ])
+  expect(drain(scene).places?.[0]?.note).toBe('on-ext4 and /srv/pg stay behind.')
+})
+
+test('tasks that are not restarted end with the drain, with a second task first or without', () => {
+  const scene = sceneOf({ services: byId([serviceOf('web', { restart: 'none' })]) })
+  for (const scaleUpFirst of [false, true]) {
+    expect(said(scene, { scaleUpFirst })).toEqual([
+      '1 task ends and is not started again. web: the restart condition is none.',
+      'It takes no new ones until it is activated.',
+    ])
+  }
+  expect(drain(scene).places).toEqual([
+    { service: 'web', tasks: 1, fate: 'ends', to: [], note: 'It is not started again.' },
+  ])
+})
+
+test('jobs go on where they are, and the drain waits for them', () => {
+  const scene = sceneOf({
+    services: byId([
+      serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
+      serviceOf('sweep', { mode: { kind: 'global-job' } }),
+    ]),
+    tasks: [taskOf('backup.0', 'node3'), taskOf('sweep.node3', 'node3', { slot: null })],
+  })
+  expect(said(scene)[0]).toBe(
+    '2 job tasks run to their end here. The drain waits for backup and sweep. Swarm stops sweep here as soon as another of its tasks ends.',
+  )
+  expect(drain(scene).places?.[0]).toEqual({
+    service: 'backup',
+    tasks: 1,
+    fate: 'finishes',
+    to: [],
+    note: 'The drain waits for it.',
+  })
+})
+
+test('second tasks first: those that can have one are scaled, and the commands say how', () => {
+  const scene = sceneOf({
+    services: byId([serviceOf('web'), serviceOf('api', three(2)), serviceOf('free', three(2))]),
+    tasks: [
+      taskOf('web.1', 'node3'),
+      taskOf('api.1', 'node3'),
+      taskOf('api.2', 'node3'),
+      taskOf('free.1', 'node3'),
+      taskOf('free.2', 'node1'),
+    ],
+  })
+  expect(planOf(scene).scaleUps.map(({ name, from, to }) => [name, from, to])).toEqual([
+    ['api', 2, 3],
+    ['web', 1, 2],
+  ])
+  expect(drain(scene, { scaleUpFirst: true }).commands).toEqual([
+    'docker node update --availability pause node3',
+    'docker service scale api=3 web=2',
+    'docker node update --availability drain node3',
+    'docker service scale api=2 web=1',
+  ])
+  expect(said(scene, { scaleUpFirst: true })).toContain(
+    'api and web stay up. Each gets one task more elsewhere before the drain, and loses it after.',
+  )
+})
+
+test('a second task is left out where it would do harm, or finds no place anyway', () => {
+  const volume = { ContainerSpec: { Image: 'x', Mounts: [{ Type: 'volume', Source: 'pg', Target: '/d' }] } }
+  const readOnly = {
+    ContainerSpec: { Image: 'x', Mounts: [{ Type: 'bind', Source: '/etc', Target: '/e', ReadOnly: true }] },
+  }
+  const scene = sceneOf({
+    services: byId([
+      serviceOf('db', asking(volume)),
+      serviceOf('edge', { ports: hostPort }),
+      serviceOf('tied', asking({ Placement: { Constraints: ['node.hostname==node3'] } })),
+      serviceOf('busy', { health: 'updating' }),
+      serviceOf('reads', asking(readOnly)),
+      serviceOf('job', { mode: { kind: 'replicated-job', total: 1, concurrent: 1 } }),
+      serviceOf('once', { restart: 'none' }),
+    ]),
+    tasks: ['db', 'edge', 'tied', 'busy', 'reads', 'job', 'once'].map((name) => taskOf(`${name}.1`, 'node3')),
+  })
+  const plan = planOf(scene)
+  expect(plan.scaleUps.map(({ name }) => name)).toEqual(['reads'])
+  expect(plan.leftOut.map(({ name, why: because }) => `${name}: ${because}`)).toEqual([
+    'busy: its update is under way',
+    'db: two would write to pg at once',
+    'edge: it publishes 80/tcp on the node itself',
+    'once: its restart condition is none',
+  ])
+  expect(said(scene, { scaleUpFirst: true })).toContain(
+    'db will still be down briefly. No second task first: two would write to pg at once.',
+  )
+})
+
+test('the last active nodes and a manager are named as such', () => {
+  const nodes = byId([nodeOf('node1', { availability: 'drain' }), manager('node3')])
+  expect(said(sceneOf({ nodes }))).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^node3 is the last active node\./),
+      expect.stringMatching(/^node3 stays a manager\./),
+    ]),
+  )
+})
+
+test('a node that is drained already changes nothing, or is only waited for', () => {
+  const nodes = byId([nodeOf('node1'), nodeOf('node3', { availability: 'drain' })])
+  expect(said(sceneOf({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is drained already.'])
+  expect(said(sceneOf({ nodes }))).toEqual([
+    '1 task has yet to leave. node3 is set to drain already; this waits until it is empty.',
+  ])
+})
+
+test('another availability than the user saw is refused', () => {
+  expect(() => drain(sceneOf(), { from: 'pause' })).toThrow(
+    expect.objectContaining({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } }),
+  )
+})

@@ -1,0 +1,202 @@
+// Drain and wait until the node is empty; where asked for, with a second task elsewhere first, so that nothing has a gap.
+import { AppError } from '../../../shared/errors.ts'
+import { followDrain } from '../../core/actions/followDrain.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
+import type { Accepted, ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { movedMeanwhile } from '../services/changeService.ts'
+import { nodeInCommands } from './nodeInCommands.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { changeNode, hostnameOf } from './rawNode.ts'
+import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { inPortions } from '../../core/jobs/inPortions.ts'
+import { drainPlan, type DrainPlan } from './drainPlan.ts'
+import { drainCommands, refuseMoved, type DrainAction } from './drainPreview.ts'
+import { readDrainScene } from './drainScene.ts'
+import { othersClosed } from './othersClosed.ts'
+import { secondTasks } from './secondTasks.ts'
+
+/**
+ * POST /nodes/{id}/update at once: `drain`, or `pause` until those that are drained with it are closed too, and while second
+ * tasks start. Errors: `engine.conflict` where the availability is another than `from` by now.
+ */
+export async function drainNode(
+  engine: Engine,
+  action: DrainAction,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const scene = await readDrainScene(engine, await tools.picture(signal), action, signal)
+  const { node, together } = scene
+  const { id, hostname, availability: was } = node
+  refuseMoved(node, action.from)
+  const plan = await inPortions(drainPlan(scene))
+  const scaleUps = action.scaleUpFirst && was !== 'drain' ? plan.scaleUps : []
+  const isAtOnce = was === 'drain' || (scaleUps.length === 0 && together.size === 0)
+  const first: Availability = isAtOnce ? 'drain' : 'pause'
+  if (was !== first) await setAvailability(engine, node, first, was, signal)
+  const second = scaleUps.length === 0 ? null : secondTasks(scaleUps, tools.secondTasks)
+  const at: Standing = { now: first === 'pause' ? `${hostname} is paused` : `${hostname} is set to drain` }
+  const steps: Step[] = isAtOnce
+    ? [
+        already(
+          `Drain ${hostname}`,
+          was === 'drain' ? 'It was set to drain before' : 'It takes no new tasks',
+        ),
+        waiting(node, plan, at),
+      ]
+    : [
+        already(`Pause ${hostname}`, 'Nothing new is placed there'),
+        ...(together.size === 0 ? [] : [othersClosed(together)]),
+        ...(second?.before ?? []),
+        draining(node, at),
+        waiting(node, plan, at),
+        ...(second === null ? [] : [second.after]),
+      ]
+  const closing = {
+    done: () => at.now,
+    standing: () => [at.now, second?.standing() ?? ''].filter(Boolean).join(', and '),
+  }
+  return {
+    target: { kind: 'node', id, name: hostname },
+    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    warnings: action.scaleUpFirst
+      ? plan.leftOut.map(({ name, why }) => `${name} gets no second task first: ${why}`)
+      : [],
+    // Without `from`: it holds whether it ended paused or drained.
+    undo: was === 'drain' ? null : { kind: 'node.availability', node: id, availability: was },
+    action: { ...action, node: hostname, from: was },
+    commands: drainCommands(nodeInCommands(node, scene.nodes.values()), scaleUps),
+    ...(isAtOnce ? {} : unpauseOnQuit(node)),
+  }
+}
+
+/** For an operation that pauses a node before it drains it. @param node as it was before the operation */
+export function unpauseOnQuit(node: SwarmNode): Pick<Accepted, 'leftovers' | 'revertOnQuit'> {
+  const { id, hostname, availability } = node
+  if (availability !== 'active') return {}
+  let mayBePaused = true
+  return {
+    revertOnQuit: async (engine, signal) => {
+      const isPaused = (await listNodes(engine, signal)).some(
+        (each) => each.id === id && each.availability === 'pause',
+      )
+      if (isPaused) await setAvailability(engine, node, 'active', 'pause', signal)
+      mayBePaused = false
+      return isPaused ? `${hostname} was then set to active again` : null
+    },
+    leftovers: () =>
+      mayBePaused
+        ? [`${hostname} may still be paused; to fix it, run: docker node update --availability active ${id}`]
+        : [],
+  }
+}
+
+/** What the node is at present, as a clause. */
+export interface Standing {
+  now: string
+  /** It could not be told that it is out of the swarm. */
+  untold?: boolean
+  /** Another machine, or the same one as another node, answers in its place. */
+  replaced?: boolean
+  /** It was a manager before, and is still in the swarm. */
+  demoted?: boolean
+}
+
+/** Sets Spec.Availability where it is still `from`. Errors: `engine.conflict`. */
+async function setAvailability(
+  engine: Engine,
+  { id }: SwarmNode,
+  availability: Availability,
+  from: Availability,
+  signal: AbortSignal,
+): Promise<void> {
+  await changeNode(
+    engine,
+    id,
+    (raw) => {
+      const now = raw.Spec.Availability ?? 'active'
+      // A first try whose answer was lost may have done it.
+      if (now !== from && now !== availability) {
+        throw movedMeanwhile(`The availability of ${hostnameOf(raw)}`, from, now)
+      }
+      return { ...raw.Spec, Availability: availability }
+    },
+    signal,
+  )
+}
+
+/** What the engine accepted before the steps began. */
+const already = (title: string, detail: string): Step => ({
+  title,
+  async *take() {
+    yield* []
+    return { state: 'done', detail }
+  },
+})
+
+function draining(node: SwarmNode, at: Standing): Step {
+  return {
+    title: `Drain ${node.hostname}`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      try {
+        const answer = yield* insist(tools, signal, (engine, limit) =>
+          setAvailability(engine, node, 'drain', 'pause', limit),
+        )
+        if (answer === null) return { state: 'stopped' }
+      } catch (error) {
+        return byOthers(error, node, at)
+      }
+      at.now = `${node.hostname} is set to drain`
+      return { state: 'done', detail: 'Its tasks leave' }
+    },
+  }
+}
+
+/** Until it is empty. */
+export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): Step {
+  return {
+    title: `Wait until ${node.hostname} is empty`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      try {
+        const ended = yield* watch(tools, signal, followDrain(node.id))
+        if (ended === null) return { state: 'stopped' }
+        if (ended.state !== 'converged') {
+          at.now = ended.detail
+          return { state: 'superseded', detail: ended.detail }
+        }
+        if (ended.progress !== null) yield { detail: ended.detail, progress: ended.progress }
+        const waits = withoutPlace(tools)
+        const rest =
+          waits.length === 0 ? '' : `; ${listed(waits)} ${waits.length === 1 ? 'waits' : 'wait'} for a place`
+        at.now = `${ended.detail}${rest}`
+        return { state: 'done', detail: at.now }
+      } catch (error) {
+        return byOthers(error, node, at)
+      }
+    },
+  }
+
+  /** Services that moved from here and have a task that no node takes. */
+  function withoutPlace(tools: StepTools): string[] {
+    const pending = [...tools.state().tasks.values()].filter(
+      ({ phase, error }) => phase === 'pending' && error !== null,
+    )
+    return moves
+      .filter(
+        ({ service, fate }) => fate === 'moves' && pending.some(({ serviceId }) => serviceId === service.id),
+      )
+      .map(({ service }) => service.name)
+  }
+}
+
+/** Others removed the node or set it to something else: not a failure of ours. Throws everything else. */
+function byOthers(error: unknown, { hostname }: SwarmNode, at: Standing): Outcome {
+  if (!(error instanceof AppError)) throw error
+  if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error
+  const isGone = error.code === 'engine.notFound'
+  at.now = isGone ? `${hostname} is no longer in the swarm` : error.message
+  if (isGone) at.demoted = false
+  return { state: 'superseded', detail: at.now }
+}

@@ -1,0 +1,52 @@
+// Reads what a drain is planned from: nodes and services afresh, the tasks concerned afresh, the rest from the live picture.
+import type { Engine } from '../../core/docker/engine.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import { fromServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { listTasksOf } from '../../core/state/read/tasksOf.ts'
+import { liveTasks } from '../services/scene.ts'
+import type { DrainScene } from './drainPlan.ts'
+import type { DrainAction } from './drainPreview.ts'
+import type { RemoveAction } from './removePlan.ts'
+
+/**
+ * GET /nodes, /services, and /tasks of the services on that node. One of the others that has left the list meanwhile is none
+ * of them any more. Errors: `engine.notFound`.
+ */
+export async function readDrainScene(
+  engine: Engine,
+  state: ClusterState,
+  { node: reference, together = [] }: Pick<DrainAction | RemoveAction, 'node' | 'together'>,
+  signal: AbortSignal,
+): Promise<DrainScene> {
+  const [node, all, services] = await Promise.all([
+    getNode(engine, reference, signal),
+    listNodes(engine, signal),
+    fromServices(engine, normalizeService, signal),
+  ])
+  const nodes = new Map(all.map((each) => [each.id, each]))
+  const names = { service: () => undefined, nodeName: () => node.hostname }
+  // Of a job's tasks it is wanted that they complete.
+  const wanted = { node: [node.id], 'desired-state': ['running', 'complete'] }
+  const now = liveTasks(await readTasks(engine, wanted, names, signal))
+  const seen = [...state.tasks.values()]
+  const here = new Set(
+    [...seen.filter(({ nodeId }) => nodeId === node.id), ...now].map(({ serviceId }) => serviceId),
+  )
+  const concerned = services.filter(({ id }) => here.has(id))
+  const fresh = await listTasksOf(engine, concerned, nodes, signal)
+  return {
+    node: nodes.get(node.id) ?? node,
+    nodes,
+    together: new Set(
+      all
+        .filter(({ id, hostname }) => together.includes(id) || together.includes(hostname))
+        .map(({ id }) => id)
+        .filter((id) => id !== node.id),
+    ),
+    services: new Map(services.map((each) => [each.id, each])),
+    tasks: [...seen.filter(({ serviceId }) => !here.has(serviceId)), ...[...fresh.values()].flat()],
+  }
+}

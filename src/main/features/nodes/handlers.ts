@@ -1,0 +1,79 @@
+// Nodes, read afresh each time, and the links to them. What is set for a link is written to the audit log.
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { NodeLink } from '../../../shared/model/nodeLink.ts'
+import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
+import { readDisk } from '../../core/nodeLinks/readDisk.ts'
+import { readMachine } from '../../core/nodeLinks/readMachine.ts'
+import { inPortions } from '../../core/jobs/inPortions.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
+import { listNodeTasks } from '../../core/state/read/tasks.ts'
+import type { NetworkTests } from './network/networkTests.ts'
+import { nodeFailure } from './nodeFailure.ts'
+import type { ReadClusters } from '../../core/state/readClusters.ts'
+
+export interface NodesParts {
+  readonly clusters: ReadClusters
+  /** The name of a connection, for the audit log. */
+  readonly nameOf: (connectionId: string) => string
+  readonly nodeLinks: NodeLinks
+  readonly network: Pick<NetworkTests, 'state' | 'watch' | 'setInterval' | 'test'>
+  readonly audit: Pick<AuditLog, 'add'>
+}
+
+export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
+  const { clusters, nodeLinks: links, network } = parts
+  const record = (caller: Caller, connectionId: string, what: string, link: NodeLink, text: string): void => {
+    const where = { connectionId, connectionName: parts.nameOf(connectionId), target: link.hostname }
+    const { user: who, via } = caller
+    parts.audit.add({ ...where, who, via, what, text, command: null, outcome: 'done', detail: '' })
+  }
+  return {
+    list: async ({ connectionId }, { signal }) =>
+      listNodes(await clusters.engine(connectionId, signal), signal),
+    get: async ({ connectionId, node }, { signal }) =>
+      getNode(await clusters.engine(connectionId, signal), node, signal),
+    inspect: async ({ connectionId, node }, { signal }) =>
+      inspectNode(await clusters.engine(connectionId, signal), node, signal),
+    tasks: async ({ connectionId, node }, { signal }) =>
+      listNodeTasks(await clusters.engine(connectionId, signal), node, signal),
+    failure: async ({ connectionId, node }, { signal }) => {
+      const engine = await clusters.engine(connectionId, signal)
+      const picture = await clusters.get(connectionId).feed.synced(signal)
+      return inPortions(
+        nodeFailure(picture, picture.nodes.get(node) ?? (await getNode(engine, node, signal))),
+      )
+    },
+    machine: async ({ connectionId, node }, { signal }) =>
+      readMachine(await links.host(connectionId, node, signal), signal),
+    disk: async ({ connectionId, node }, { signal }) =>
+      readDisk(await links.host(connectionId, node, signal), signal),
+    network: async ({ connectionId }) => network.state(connectionId),
+    watchNetwork: ({ connectionId }, { signal }) => network.watch(connectionId, signal),
+    testNetwork: async ({ connectionId }, { signal }) => {
+      await clusters.engine(connectionId, signal)
+      await clusters.get(connectionId).feed.synced(signal)
+      return network.test(connectionId)
+    },
+    setNetworkInterval: async ({ connectionId, minutes }) => network.setInterval(connectionId, minutes),
+    watchLinks: ({ connectionId }, { signal }) => links.watch(connectionId, signal),
+    testLink: ({ connectionId, node, ask }, { signal }) => links.test(connectionId, node, signal, ask),
+    answerLink: async ({ connectionId, node, askId, answers }) =>
+      links.answer(connectionId, node, askId, answers),
+    setLink: async ({ connectionId, node, endpoint }, { signal, caller }) => {
+      const link = await links.set(connectionId, node, endpoint, signal)
+      record(caller, connectionId, 'node.setLink', link, `reached by ${link.address}`)
+      return link
+    },
+    setLogin: async ({ connectionId, node, login }, { signal, caller }) => {
+      const link = await links.setLogin(connectionId, node, login, signal)
+      record(caller, connectionId, 'node.setLink', link, `reached by ${link.address}`)
+      return link
+    },
+    clearLink: async ({ connectionId, node }, { caller }) => {
+      const link = await links.clear(connectionId, node)
+      record(caller, connectionId, 'node.clearLink', link, 'forgot its own way')
+      return link
+    },
+  }
+}

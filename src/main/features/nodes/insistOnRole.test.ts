@@ -1,0 +1,61 @@
+// A leader that is demoted as part of a step, while another manager is not at rest.
+import { afterEach, expect, test, vi } from 'vitest'
+import { insistOnRole } from './changeRole.ts'
+import { rawNode, swarmStandIn, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+
+let swarm: SwarmStandIn | undefined
+afterEach(async () => {
+  vi.useRealTimers()
+  await swarm?.close()
+})
+
+const demoting = (on: SwarmStandIn) =>
+  insistOnRole(on.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
+
+/** Demotes node1, which leads, with the clock running fast but slow enough for the stand-in to answer in time. */
+async function demoted(on: SwarmStandIn): Promise<{ readonly said: string[]; readonly seconds: number }> {
+  vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
+  const began = Date.now()
+  const said: string[] = []
+  const taking = { done: false }
+  const over = (async () => {
+    try {
+      for await (const { detail } of demoting(on)) said.push(detail)
+    } finally {
+      taking.done = true
+    }
+  })()
+  while (!taking.done && Date.now() - began < 120_000) {
+    await new Promise((resolve) => setImmediate(resolve))
+    await vi.advanceTimersByTimeAsync(20)
+  }
+  if (taking.done) await over
+  return { said: [...new Set(said)], seconds: (Date.now() - began) / 1000 }
+}
+
+test('waits no longer than 45 s for a manager that something goes on changing, and never calls the engine silent', async () => {
+  const on = await swarmStandIn([rawNode('node1', 'leader'), rawNode('node2', 'manager')])
+  swarm = on
+  on.before = () => {
+    const other = on.nodes.get('id-node2')
+    if (other !== undefined) other.UpdatedAt = new Date().toISOString()
+  }
+  const { said, seconds } = await demoted(on)
+  expect(said).toEqual(['Waiting until a manager that has just come knows the others'])
+  expect(seconds).toBeGreaterThan(45)
+  expect(seconds).toBeLessThan(60)
+  expect(on.changes()).toEqual(['POST /nodes/id-node1/update'])
+})
+
+test('is refused at once where it would break the quorum', async () => {
+  const on = await swarmStandIn([
+    rawNode('node1', 'leader'),
+    rawNode('node2', 'manager'),
+    rawNode('node3', 'manager'),
+  ])
+  swarm = on
+  const [, , down] = [...on.nodes.values()]
+  if (down !== undefined) down.Status.State = 'down'
+  await expect(demoting(on).next()).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
+  expect(on.changes()).toEqual([])
+})

@@ -1,0 +1,71 @@
+// The network test of the demo: no packet travels there, its engine says which ways are shut.
+import { z } from 'zod'
+import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { explainLosses } from './explainLoss.ts'
+import { parseRules } from './firewall/readRules.ts'
+import { swarmPorts, type TestWish } from './testNetwork.ts'
+
+const shutWays = z.array(z.object({ from: z.string(), to: z.string() }))
+
+export async function demoTest(
+  { nodes, dataPathPort }: Pick<TestWish, 'nodes' | 'dataPathPort'>,
+  { simulated }: Pick<Host, 'simulated'>,
+  signal: AbortSignal,
+): Promise<NetworkTest> {
+  const shut = shutWays.parse(await simulated?.('network', signal))
+  const isShut = (from: string, to: string): boolean => shut.some((way) => way.from === from && way.to === to)
+  const pairs = nodes.flatMap((from, row) =>
+    nodes.map((to, column) => ({ from, to, isSame: row === column })),
+  )
+  const letters = (of: (pair: (typeof pairs)[number]) => string): string =>
+    pairs.map((pair) => (pair.isSame ? '-' : of(pair))).join('')
+  const now = Date.now()
+  const broken = shut.flatMap((way): BrokenWay[] => {
+    const [from, to] = [way.from, way.to].map((id) => nodes.find((node) => node.id === id))
+    if (from === undefined || to === undefined) return []
+    const rule = `-A INPUT -s ${from.address}/32 -p udp -m udp --dport ${dataPathPort} -j DROP`
+    const [before, after] = [0, 50].map((packets) =>
+      parseRules(`=== os\ndebian|12||\n=== iptables\n*filter\n[${packets}:0] ${rule}\n=== end\n`),
+    )
+    if (!before || !after) return []
+    const lost = {
+      from,
+      to,
+      proto: 'udp',
+      port: dataPathPort,
+      sent: 50,
+      isRefused: false,
+      worksBack: true,
+    } as const
+    return explainLosses([lost], new Map([[to.id, { before, after }]])).map((cause) => ({
+      ...way,
+      port: 'data',
+      label: `${dataPathPort}/udp`,
+      state: 'blocked',
+      sent: 50,
+      arrived: 0,
+      latencyMs: null,
+      holder: '',
+      ...cause,
+      remedies: [...cause.remedies],
+      tests: 4,
+      since: new Date(now - 32 * 60_000).toISOString(),
+    }))
+  })
+  return {
+    at: new Date(now).toISOString(),
+    tookMs: 2400,
+    probes: swarmPorts(dataPathPort).length * pairs.filter(({ isSame }) => !isSame).length,
+    nodes: nodes.map(({ id, name, address, manager }) => ({ id, name, address, manager, untested: '' })),
+    ways: {
+      manage: letters(({ to }) => (to.manager ? 'o' : '-')),
+      gossipTcp: letters(() => 'o'),
+      gossipUdp: letters(() => 'o'),
+      data: letters(({ from, to }) => (isShut(from.id, to.id) ? 'x' : 'o')),
+    },
+    // The same again for the same pair.
+    latencies: pairs.map(({ isSame }, at) => (isSame ? null : 0.4 + ((at * 7) % 9) / 10)),
+    broken,
+  }
+}

@@ -1,0 +1,137 @@
+// The rules on a machine that drop packets, each with how many it has dropped. Read before and after a test, the one that drops the
+// test's packets is the one whose count has grown: nothing of how a packet filter works is played here.
+import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
+import type { Host } from '../../../../core/hosts/host.ts'
+
+/** Where a port is opened, and by which tool. */
+export type Place =
+  | { readonly tool: 'ufw' }
+  /** `denies`: rules of its own, which win over one that accepts unless that one comes first. */
+  | { readonly tool: 'firewalld'; readonly zone: string; readonly denies: boolean }
+  | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
+  | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
+export type IptablesTool = (typeof iptablesTools)[number]
+const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
+
+export interface DropRule {
+  /** As the packet filter prints it, without its counts. */
+  readonly rule: string
+  readonly place: Place
+  /** Null where it does not count. */
+  readonly packets: number | null
+}
+
+export interface Rules {
+  readonly os: MachineFacts['os']
+  /** Of the network that the machine's address is in, as the 24 of 10.0.0.5/24; null where it is not known. */
+  readonly bits: number | null
+  /** The tool that keeps the rules, where one is in use. */
+  readonly keeper: Extract<Place, { tool: 'ufw' | 'firewalld' }> | null
+  readonly drops: readonly DropRule[]
+}
+
+/** Only reads. Each tool's answer follows a line that names it. */
+const script = (address: string): string => String.raw`
+LC_ALL=C; export LC_ALL
+exec 2>/dev/null
+has() { command -v "$1" >/dev/null; }
+part() { printf '\n=== %s\n' "$1"; }
+part os; (. /etc/os-release; printf '%s|%s|%s|%s\n' "$ID" "$VERSION_ID" "$PRETTY_NAME" "$ID_LIKE")
+own=$(ip -o addr show to ${address} | head -n 1)
+part own; echo "$own"
+part ufw; if has ufw; then ufw status | head -n 1; fi
+part firewalld
+if has firewall-cmd && [ "$(firewall-cmd --state)" = running ]; then
+  zone=$(firewall-cmd --get-zone-of-interface="$(echo "$own" | cut -d' ' -f2)") || zone=$(firewall-cmd --get-default-zone)
+  echo "$zone"
+  firewall-cmd --zone="$zone" --list-rich-rules
+fi
+for tool in ${iptablesTools.join(' ')}; do
+  part $tool; if has $tool-save; then $tool-save -c; fi
+done
+part nft; if has nft; then nft -a list ruleset; fi
+part end
+`
+
+/** Null where the login cannot become root there, or the machine does not answer. @throws only the signal's reason */
+export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<Rules | null> {
+  try {
+    const shell = await host.shell(signal)
+    const { stdout } = await shell.run(script(address), { signal, asRoot: true })
+    return parseRules(stdout)
+  } catch {
+    signal.throwIfAborted()
+    return null
+  }
+}
+
+/** @param said what the script printed; null where it was cut off */
+export function parseRules(said: string): Rules | null {
+  const parts = new Map(
+    said.split(/^=== /m).map((part) => {
+      const end = part.indexOf('\n')
+      return [part.slice(0, end).trim(), part.slice(end + 1).trim()] as const
+    }),
+  )
+  if (!parts.has('end')) return null
+  const of = (name: string): string => parts.get(name) ?? ''
+  const [id = '', version = '', name = '', like = ''] = of('os').split('|')
+  const [, bits] = / inet6? \S+\/(\d+)/.exec(of('own')) ?? []
+  const [zone = '', ...rich] = of('firewalld').split('\n')
+  const known = new Set(iptablesTools.flatMap((tool) => (of(tool) === '' ? [] : [tool.slice(0, -6)])))
+  return {
+    os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
+    bits: bits === undefined ? null : Number(bits),
+    keeper: of('ufw').startsWith('Status: active')
+      ? { tool: 'ufw' }
+      : zone === ''
+        ? null
+        : { tool: 'firewalld', zone, denies: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
+    drops: [
+      ...iptablesTools.flatMap((tool) => iptablesDrops(of(tool), tool)),
+      // iptables has told of its own tables already.
+      ...nftDrops(of('nft')).filter(
+        ({ place }) =>
+          !(
+            place.tool === 'nft' &&
+            known.has(place.family) &&
+            /^(filter|nat|mangle|raw|security)$/.test(place.table)
+          ),
+      ),
+    ],
+  }
+}
+
+function iptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
+  let table = ''
+  return saved.split('\n').flatMap((line): DropRule[] => {
+    if (line.startsWith('*')) table = line.slice(1)
+    const [, policy, dropped] = /^:(\S+) DROP \[(\d+):/.exec(line) ?? []
+    if (policy !== undefined)
+      return [{ rule: `-P ${policy} DROP`, place: { tool, table, chain: policy }, packets: Number(dropped) }]
+    const [, packets, rule = '', chain = ''] =
+      /^\[(\d+):\d+\] (-A (\S+) .*-j (?:DROP|REJECT)\b.*)$/.exec(line) ?? []
+    return packets === undefined ? [] : [{ rule, place: { tool, table, chain }, packets: Number(packets) }]
+  })
+}
+
+function nftDrops(ruleset: string): DropRule[] {
+  let [family, table, chain] = ['', '', '']
+  return ruleset.split('\n').flatMap((raw): DropRule[] => {
+    const line = raw.replace(/ # handle \d+$/, '').trim()
+    const [, ofFamily, ofTable] = /^table (\S+) (\S+) \{/.exec(line) ?? []
+    if (ofFamily !== undefined && ofTable !== undefined) [family, table] = [ofFamily, ofTable]
+    const [, ofChain] = /^chain (\S+) \{/.exec(line) ?? []
+    if (ofChain !== undefined) chain = ofChain
+    const isPolicy = /^type .*policy drop;/.test(line)
+    if (!isPolicy && !/(^|\s)(drop|reject)(\s|$)/.test(line)) return []
+    const [, packets] = /counter packets (\d+) bytes \d+/.exec(line) ?? []
+    return [
+      {
+        rule: line.replace(/counter packets \d+ bytes \d+ ?/, ''),
+        place: { tool: 'nft', family, table, chain },
+        packets: packets === undefined ? null : Number(packets),
+      },
+    ]
+  })
+}

@@ -1,0 +1,74 @@
+// Packets of the overlay dropped on one of three real nodes: named within minutes with direction and rule, wherever one looks, and well
+// again after the rule is gone.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { askHost, startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import type { WebHost } from '../../../server/webHost.ts'
+import { addressOfNode, hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
+
+/** Milliseconds. */
+const minutes = 5 * 60_000
+
+describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', () => {
+  let lab: LabApp
+  let host: WebHost
+  const rule = ['INPUT', '-p', 'udp', '-s', addressOfNode(2), '--dport', '4789', '-j', 'DROP']
+  beforeAll(async () => {
+    lab = await labApp([1, 2, 3], true)
+    const { connectionId, context, app } = lab
+    await app.handlers.connections.connect({ id: connectionId }, context)
+    await app.handlers.nodes.setNetworkInterval({ connectionId, minutes: 1 }, context)
+    host = await startTestHost(app.handlers)
+  })
+  afterAll(async () => {
+    tryOn(3, 'iptables', '-F', 'INPUT')
+    await host.close()
+    await lab.close()
+  })
+  const textOf = async (path: string): Promise<string> => (await askHost(host, 'GET', path)).text
+  const lasting = async (): Promise<string[]> => {
+    const { connectionId, context, app } = lab
+    for await (const all of app.handlers.alerts.watch({ connectionId }, context))
+      return all.filter(({ endedAt }) => endedAt === null).map(({ text }) => text)
+    return []
+  }
+
+  it('is opened from here, and the overlay then works from container to container', async () => {
+    labScript('exec', 'node3', 'iptables', '-I', ...rule)
+    const before = await askHost(host, 'POST', '/api/swarm/network-test')
+    expect(before.text).toContain('"port":"4789/udp"')
+    const opened = await lab.ended({ kind: 'node.openPort', node: 'node3', port: '4789/udp' })
+    expect([opened.state, opened.detail]).toEqual(['converged', '4789/udp on node3 is open'])
+    expect(opened.commands).toEqual([
+      `iptables -I INPUT 1 -p udp --dport 4789 -s ${addressOfNode(2)} -j ACCEPT`,
+    ])
+    const tried = await lab.ended({ kind: 'cluster.testOverlay', image: 'registry.lab:5000/web:1.0' })
+    expect([tried.state, tried.detail]).toEqual(['converged', 'All 6 directions of the overlay work'])
+    await eventually(() =>
+      expect(dockerOn(1, 'network', 'ls', '-q', '-f', 'name=swarmdeck-network-test')).toBe(''),
+    )
+    labScript('exec', 'node3', 'iptables', '-F', 'INPUT')
+  })
+
+  it('is found by itself, told in health, metrics and alerts, and solved again', async () => {
+    await eventually(
+      async () => expect(await textOf('/api/swarm/network-test')).toContain('"tested":6,"broken":[]'),
+      minutes,
+    )
+    labScript('exec', 'node3', 'iptables', '-I', ...rule)
+    const text = 'node3 gets nothing from node2 on UDP 4789'
+    await eventually(async () => expect(await textOf('/api/swarm/health')).toContain(text), minutes)
+    const health = await textOf('/api/swarm/health')
+    expect(health).toContain('A rule of iptables on node3 drops UDP 4789')
+    expect(health).toContain(`-A INPUT -s ${addressOfNode(2)}/32 -p udp -m udp --dport 4789 -j DROP`)
+    const metric = 'swarmdeck_network_broken{connection="lab",from="node2",to="node3",port="4789/udp"} 1'
+    expect(await textOf('/metrics')).toContain(metric)
+    await eventually(async () => expect(await lasting()).toContain(text))
+
+    labScript('exec', 'node3', 'iptables', '-D', ...rule)
+    await eventually(async () => expect(await textOf('/api/swarm/health')).not.toContain(text), minutes)
+    expect(await textOf('/metrics')).not.toContain('swarmdeck_network_broken{')
+    await eventually(async () => expect(await lasting()).toEqual([]))
+  })
+})

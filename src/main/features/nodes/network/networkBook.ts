@@ -1,0 +1,131 @@
+// Network tests in the database, where the desktop and the browser host both find them: the latest result of each cluster, and the
+// earlier ones, of which those with the same result are one row.
+import type { DatabaseSync } from 'node:sqlite'
+import { isDeepStrictEqual } from 'node:util'
+import { z } from 'zod'
+import {
+  directionsOf,
+  networkRun,
+  networkTest,
+  overlayTest,
+  type NetworkRun,
+  type NetworkState,
+  type NetworkTest,
+  type OverlayTest,
+} from '../../../../shared/model/networkTest.ts'
+import { inStore } from '../../../core/store/database.ts'
+
+export type KeptNetwork = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
+
+/** All throw `store.failed`. */
+export interface NetworkBook {
+  of(connectionId: string): KeptNetwork
+  /** When something of it was written last; empty where nothing was. */
+  changedAt(connectionId: string): string
+  earlier(connectionId: string): NetworkRun[]
+  setInterval(connectionId: string, minutes: number): void
+  addTest(connectionId: string, test: NetworkTest): void
+  addOverlay(connectionId: string, test: OverlayTest): void
+}
+
+export const usualMinutes = 10
+const mostEarlier = 50
+/** Days. */
+const keptFor = 30
+
+const row = z.object({
+  every_minutes: z.number(),
+  changed_at: z.string(),
+  latest: z.string().nullable(),
+  overlay: z.string().nullable(),
+})
+const runRow = z.object({ id: z.number(), document: z.string() })
+
+/** What a later release wrote may not be understood: then there is none. */
+const read = <T>(schema: z.ZodType<T>, text: string | null): T | null =>
+  text === null ? null : (schema.safeParse(JSON.parse(text)).data ?? null)
+
+export function networkBook(database: DatabaseSync): NetworkBook {
+  const set = (
+    connectionId: string,
+    column: 'every_minutes' | 'latest' | 'overlay',
+    value: string | number,
+  ) =>
+    inStore('save the network test', () => {
+      database
+        .prepare(
+          "INSERT OR IGNORE INTO network_tests (connection_id, every_minutes, changed_at) VALUES (?, ?, '')",
+        )
+        .run(connectionId, usualMinutes)
+      database
+        .prepare(`UPDATE network_tests SET ${column} = ?, changed_at = ? WHERE connection_id = ?`)
+        .run(value, new Date().toISOString(), connectionId)
+    })
+  const runs = (connectionId: string, most: number) =>
+    inStore('read earlier network tests', () =>
+      database
+        .prepare('SELECT id, document FROM network_runs WHERE connection_id = ? ORDER BY id DESC LIMIT ?')
+        .all(connectionId, most)
+        .flatMap((each) => {
+          const { id, document } = runRow.parse(each)
+          const run = read(networkRun, document)
+          return run === null ? [] : [{ id, run }]
+        }),
+    )
+  return {
+    of: (connectionId) =>
+      inStore('read the network test', () => {
+        const found = database
+          .prepare('SELECT * FROM network_tests WHERE connection_id = ?')
+          .get(connectionId)
+        if (found === undefined)
+          return { everyMinutes: usualMinutes, latest: null, overlay: null, changedAt: '' }
+        const { every_minutes: everyMinutes, changed_at: changedAt, latest, overlay } = row.parse(found)
+        return {
+          everyMinutes,
+          changedAt,
+          latest: read(networkTest, latest),
+          overlay: read(overlayTest, overlay),
+        }
+      }),
+    changedAt: (connectionId) =>
+      inStore('read the network test', () => {
+        const found = database
+          .prepare('SELECT changed_at FROM network_tests WHERE connection_id = ?')
+          .get(connectionId)
+        return found === undefined ? '' : row.pick({ changed_at: true }).parse(found).changed_at
+      }),
+    earlier: (connectionId) => runs(connectionId, mostEarlier).map(({ run }) => run),
+    setInterval: (connectionId, minutes) => set(connectionId, 'every_minutes', minutes),
+    addOverlay: (connectionId, test) => set(connectionId, 'overlay', JSON.stringify(test)),
+    addTest: (connectionId, test) => {
+      set(connectionId, 'latest', JSON.stringify(test))
+      const names = new Map(test.nodes.map(({ id, name }) => [id, name]))
+      const broken = test.broken.map(({ from, to, label }) => ({
+        from: names.get(from) ?? from,
+        to: names.get(to) ?? to,
+        label,
+      }))
+      const { tried: directions } = directionsOf(test)
+      const [last] = runs(connectionId, 1)
+      const isSame = last !== undefined && isDeepStrictEqual(last.run.broken, broken)
+      const run: NetworkRun = {
+        since: isSame ? last.run.since : test.at,
+        until: test.at,
+        tests: isSame ? last.run.tests + 1 : 1,
+        broken,
+        directions,
+      }
+      inStore('save the network test', () => {
+        database
+          .prepare(
+            'INSERT OR REPLACE INTO network_runs (id, connection_id, until, document) VALUES (?, ?, ?, ?)',
+          )
+          .run(isSame ? last.id : null, connectionId, test.at, JSON.stringify(run))
+        database
+          .prepare('DELETE FROM network_runs WHERE until < ?')
+          .run(new Date(Date.parse(test.at) - keptFor * 24 * 3_600_000).toISOString())
+      })
+    },
+  }
+}

@@ -1,0 +1,103 @@
+// Opens a port of the swarm in a node's firewall, as the latest network test offers it, and tests again.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import { consequence } from '../../../core/actions/consequence.ts'
+import { defineAction, type Asked } from '../../../core/actions/define.ts'
+import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../core/actions/steps.ts'
+import { getNode } from '../../../core/state/read/nodes.ts'
+
+interface Offered {
+  readonly id: string
+  readonly name: string
+  readonly remedy: Remedy
+  /** All that runs there. */
+  readonly commands: readonly string[]
+}
+
+async function offered(
+  { node, port, lasting }: { readonly node: string; readonly port: string; readonly lasting: boolean },
+  { engine, tools, signal }: Asked,
+): Promise<Offered> {
+  const { id, hostname: name } = await getNode(engine, node, signal)
+  const remedy = tools.network.remedy(id, port)
+  if (remedy === null) {
+    throw new AppError(
+      'input.invalid',
+      `The latest network test found no rule on ${name} that shuts ${port}.`,
+      {
+        field: 'port',
+        hint: 'Test the network again: it may be open by now.',
+      },
+    )
+  }
+  if (lasting && remedy.keep?.length === 0) {
+    throw new AppError('input.invalid', `How ${name} keeps its firewall rules is not known.`, {
+      field: 'lasting',
+      hint: 'Open the port until the next restart, and save the rules there by hand.',
+    })
+  }
+  return { id, name, remedy, commands: [...remedy.commands, ...(lasting ? (remedy.keep ?? []) : [])] }
+}
+
+export const openPort = defineAction<'node.openPort'>({
+  preview: async (wish, asked) => {
+    const { name, remedy, commands } = await offered(wish, asked)
+    return {
+      title: `${remedy.label}?`,
+      intro: `This runs as root on ${name}.`,
+      consequences: [consequence('ok', remedy.note)],
+      commands: [...commands],
+      confirm: remedy.label,
+      destructive: false,
+      typedName: null,
+      note: 'Swarmdeck then tests the network again.',
+    }
+  },
+  run: async (wish, asked) => {
+    const { id, name, remedy, commands } = await offered(wish, asked)
+    const { tools } = asked
+    const steps: Step[] = [
+      {
+        title: remedy.label,
+        async *take(_, signal): AsyncGenerator<Glimpse, Outcome> {
+          yield { detail: `${name} runs the commands` }
+          const host = await tools.nodeHost(id, signal)
+          if (host.simulated !== undefined) await host.simulated('openPort', signal)
+          else
+            await (
+              await host.shell(signal)
+            ).must(['set -e', ...commands].join('\n'), { signal, asRoot: true })
+          return { state: 'done', detail: remedy.note }
+        },
+      },
+      {
+        title: 'Test the network again',
+        async *take(): AsyncGenerator<Glimpse, Outcome> {
+          yield { detail: 'Every node sends to every other one' }
+          await tools.network.test()
+          return tools.network.remedy(id, wish.port) === null
+            ? { state: 'done', detail: `${wish.port} on ${name} is open` }
+            : {
+                state: 'failed',
+                detail: 'Packets are still dropped',
+                error: new AppError('engine.failed', `${wish.port} on ${name} is still shut.`, {
+                  hint: 'Another rule may drop the packets: Nodes, Network test names it.',
+                }),
+              }
+        },
+      },
+    ]
+    const closing = {
+      done: () => `${wish.port} on ${name} is open`,
+      standing: () => `${name} was asked to open ${wish.port}`,
+    }
+    return {
+      target: { kind: 'node', id, name },
+      follow: { kind: 'steps', run: (around, signal) => takeSteps(steps, closing, around, signal) },
+      warnings: [],
+      undo: null,
+      action: { ...wish, node: name },
+      commands,
+    }
+  },
+})

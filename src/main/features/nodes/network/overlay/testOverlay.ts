@@ -1,0 +1,102 @@
+// The whole proof that nodes reach each other: a container on each, in an overlay network of their own, fetches from all others.
+import { AppError } from '../../../../../shared/errors.ts'
+import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
+import type { StepTools } from '../../../../core/actions/accepted.ts'
+import { consequence } from '../../../../core/actions/consequence.ts'
+import { defineAction } from '../../../../core/actions/define.ts'
+import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../../core/actions/steps.ts'
+import { whileSpeaking } from '../../../../core/docker/whileSpeaking.ts'
+import { isTooLong, tryOverlay, verdictOf, works, type TriedOverlay } from './tryOverlay.ts'
+
+/** By this it is found again where it was cut off. */
+const testId = 'network-test'
+
+/** Where a global service has a task. */
+const placesOf = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
+  new Map(
+    [...nodes.values()]
+      .filter(({ state, availability }) => state === 'ready' && availability === 'active')
+      .map(({ id, hostname }) => [id, hostname]),
+  )
+
+export const testOverlay = defineAction<'cluster.testOverlay'>({
+  preview: async (_, { tools, signal }) => {
+    const count = placesOf(await tools.picture(signal)).size
+    return {
+      title: 'Test the overlay network?',
+      intro: 'This proves more than the network test: whole answers from container to container.',
+      consequences: [
+        consequence(
+          'busy',
+          `${count} containers start, one on each active node.`,
+          'They fetch a page from each other.',
+        ),
+        consequence('ok', 'Service and network are removed at the end.'),
+      ],
+      confirm: 'Test overlay',
+      destructive: false,
+      typedName: null,
+      note: null,
+    }
+  },
+  run: async ({ kind, image }, { tools, signal }) => {
+    const picture = await tools.picture(signal)
+    if (placesOf(picture).size < 2)
+      throw new AppError('input.invalid', 'Fewer than two nodes take tasks: there is no way to test.')
+    let result: OverlayTest | null = null
+    const steps: Step[] = [
+      {
+        title: 'Try it from container to container',
+        async *take(around, stop): AsyncGenerator<Glimpse, Outcome> {
+          const engine = await around.engine(stop)
+          const names = placesOf(around.state())
+          const tried = yield* whileSpeaking((say) =>
+            tryOverlay(
+              {
+                engine,
+                names,
+                image,
+                name: 'swarmdeck-network-test',
+                id: testId,
+                options: {},
+                engineAt: async (nodeId) => (await tools.nodeHost(nodeId, stop)).engine(stop),
+                mayBeSilent: () => true,
+                patienceMs: 0,
+                say,
+              },
+              stop,
+            ),
+          )
+          result = resultOf(tried, names)
+          tools.network.addOverlay(result)
+          return { state: 'done', detail: verdictOf(tried, names) }
+        },
+      },
+    ]
+    const closing = {
+      done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
+      standing: () => 'The overlay test has ended',
+    }
+    return {
+      target: { kind: 'cluster', id: null, name: tools.connection.name },
+      follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+      warnings: [],
+      undo: null,
+      action: { kind, image },
+    }
+  },
+})
+
+const resultOf = ({ pairs }: TriedOverlay, names: ReadonlyMap<string, string>): OverlayTest => ({
+  at: new Date().toISOString(),
+  ways: pairs.length,
+  broken: pairs
+    .filter((pair) => !works(pair))
+    .map((pair) => ({
+      from: names.get(pair.from) ?? pair.from,
+      to: names.get(pair.to) ?? pair.to,
+      reason: isTooLong(pair)
+        ? 'Short answers arrive, long ones do not: lower the MTU of the network.'
+        : 'No answer arrived.',
+    })),
+})

@@ -1,0 +1,25 @@
+// Why a node cannot get an image. The swarm says only that there is none; the node's own engine says more when it is asked.
+import type { Engine } from '../../../../core/docker/engine.ts'
+import { engineRequest, messagesIn } from '../../../../core/docker/engineRequest.ts'
+import { streamFailure } from '../../../../core/docker/streamFailure.ts'
+
+/** POST /images/create. @returns one clause, or null where the engine can pull it now. Never rejects. */
+export async function whyNoImage(engine: Engine, image: string, signal: AbortSignal): Promise<string | null> {
+  const query = { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` }
+  const request = { method: 'POST', path: '/images/create', query, about: `image ${image}` } as const
+  const said = await engineRequest(engine, request, signal).catch((error: unknown) => ({
+    error: error instanceof Error ? error.message : String(error),
+  }))
+  const words = messagesIn(said)
+    .map(streamFailure)
+    .find((each) => each !== null)
+  return words ? pullFailureInWords(words) : null
+}
+
+export function pullFailureInWords(words: string): string {
+  const [, unknown] = /lookup ([^\s:]+)/.exec(words) ?? []
+  if (unknown !== undefined) return `its DNS does not find ${unknown}`
+  const [, silent] = /dial tcp ([^\s]+): (?:i\/o timeout|connect:)/.exec(words) ?? []
+  if (silent !== undefined) return `it cannot reach the registry at ${silent}`
+  return words.replace(/\.$/, '')
+}

@@ -1,0 +1,180 @@
+// One node that takes part in a network test: a small script there counts the UDP packets that come in, sends some, and opens
+// connections, each when it is told to. It needs no root and no container; sending needs bash or Python 3.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+
+/** The test's own word after each answer. */
+const done = 'done'
+
+/** `count`, `send ADDRESS PORT TIMES`, `connect PORT ADDRESS…`: a line each. */
+const program = String.raw`
+if command -v bash >/dev/null; then with=bash
+elif command -v python3 >/dev/null; then with=python3
+else with=; fi
+limit() { if command -v timeout >/dev/null; then timeout 3 "$@"; else "$@"; fi; }
+one() {
+  if [ $with = bash ]; then
+    limit bash -c 'a=$EPOCHREALTIME
+if exec 3<>"/dev/tcp/$0/$1"; then r=open; else r=refused; fi
+b=$EPOCHREALTIME
+echo "$r $0 $((${'$'}{b/./} - ${'$'}{a/./}))"' "$2" "$1" 2>/dev/null </dev/null
+  else
+    python3 -c 'import socket, sys, time
+a = time.monotonic()
+r = "open"
+try: socket.create_connection((sys.argv[2], int(sys.argv[1])), 3).close()
+except ConnectionRefusedError: r = "refused"
+except OSError: sys.exit()
+print(r, sys.argv[2], int((time.monotonic() - a) * 1e6))' "$1" "$2" 2>/dev/null </dev/null
+  fi
+}
+while read -r what rest; do
+  set -- $rest
+  case $what in
+    count) grep -hE '^(Udp|Tcp)' /proc/net/snmp /proc/net/snmp6 2>/dev/null;;
+    send)
+      case $with in
+        bash) bash -c 'exec 3>"/dev/udp/$0/$1" && for ((i = 0; i < $2; i++)); do echo >&3; done' "$@" 2>/dev/null </dev/null; echo sent;;
+        python3) python3 -c 'import socket, sys
+host, port, times = sys.argv[1:]
+to = socket.getaddrinfo(host, int(port), 0, socket.SOCK_DGRAM)[0]
+s = socket.socket(to[0], to[1])
+for i in range(int(times)): s.sendto(b"\n", to[4])' "$@" 2>/dev/null </dev/null; echo sent;;
+        *) echo unable;;
+      esac;;
+    connect)
+      if [ -z "$with" ]; then echo unable; else
+        port=$1; shift
+        for address; do one "$port" "$address" & done
+        wait
+      fi;;
+  esac
+  echo ${done}
+done
+`.trimStart()
+
+export interface Counts {
+  /** UDP packets that came in, taken by a program or not. */
+  readonly packets: number
+  /** Connections that the kernel refused because nothing listens. What a packet filter refuses is not among them. */
+  readonly refusals: number
+}
+
+export interface Answered {
+  /** `refused`: by the kernel there, or by a packet filter. */
+  readonly state: 'open' | 'refused'
+  /** Milliseconds. */
+  readonly latencyMs: number
+}
+
+export interface Station {
+  /** All since the machine started. */
+  count(): Promise<Counts>
+  /** False where the node has nothing to send with. */
+  send(address: string, port: number, times: number): Promise<boolean>
+  /** By address; missing where nobody answered. Null where it has nothing to try it with. */
+  connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, Answered> | null>
+}
+
+/** No order takes longer on a node that is well; milliseconds. */
+const patienceMs = 10_000
+
+/** @param opening how long it may take to begin @param signal ends it. Errors: those of the host. */
+export async function openStation(host: Host, opening: AbortSignal, signal: AbortSignal): Promise<Station> {
+  const shell = await host.shell(opening)
+  const orders = new Orders()
+  let heard: string[] = []
+  let rest = ''
+  let answer: ((lines: string[]) => void) | null = null
+  const ended = shell
+    .run(program, {
+      signal,
+      input: orders,
+      onOutput: (text, from) => {
+        if (from !== 'stdout') return
+        const lines = (rest + text).split('\n')
+        rest = lines.pop() ?? ''
+        for (const line of lines) {
+          if (line !== done) heard.push(line)
+          else {
+            answer?.(heard)
+            heard = []
+          }
+        }
+      },
+    })
+    .then((): never => {
+      throw new AppError('host.commandFailed', `The network test on ${host.address} ended early.`)
+    })
+  ended.catch(() => {})
+  let last: Promise<unknown> = Promise.resolve()
+  const ask = (order: string): Promise<string[]> => {
+    // After one that was not answered, nobody knows what an answer is about.
+    const next = last.then(async () => {
+      const told = new Promise<string[]>((resolve, reject) => {
+        answer = resolve
+        setTimeout(
+          () => reject(new AppError('timeout', `${host.address} does not answer.`)),
+          patienceMs,
+        ).unref()
+      })
+      orders.give(order)
+      return Promise.race([told, ended])
+    })
+    last = next
+    return next
+  }
+  // So that a machine on which no script can run is known at once.
+  await Promise.race([ask('count'), ended])
+  return {
+    count: async () => countIn(await ask('count')),
+    send: async (address, port, times) => (await ask(`send ${address} ${port} ${times}`))[0] === 'sent',
+    connect: async (port, addresses) => {
+      const lines = await ask(`connect ${port} ${addresses.join(' ')}`)
+      if (lines[0] === 'unable') return null
+      return new Map(
+        lines.flatMap((line): [string, Answered][] => {
+          const [state, address = '', micros] = line.split(' ')
+          if (state !== 'open' && state !== 'refused') return []
+          return [[address, { state, latencyMs: Math.round(Number(micros) / 10) / 100 }]]
+        }),
+      )
+    },
+  }
+}
+
+/** Lines of /proc/net/snmp, whose figures follow a line of their names, and of snmp6. */
+export function countIn(lines: readonly string[]): Counts {
+  const figures = new Map<string, number>()
+  for (const [index, line] of lines.entries()) {
+    const [kind = '', ...words] = line.trim().split(/\s+/)
+    const names = lines[index - 1]?.split(/\s+/) ?? []
+    if (/^Udp6\w+$/.test(kind)) figures.set(kind, Number(words[0]))
+    else if (names[0] === kind && /^-?\d/.test(words[0] ?? ''))
+      for (const [at, value] of words.entries()) figures.set(`${kind}${names[at + 1]}`, Number(value))
+  }
+  const sum = (...names: string[]): number => names.reduce((all, name) => all + (figures.get(name) ?? 0), 0)
+  return {
+    packets: sum('Udp:InDatagrams', 'Udp:NoPorts', 'Udp6InDatagrams', 'Udp6NoPorts'),
+    refusals: sum('Tcp:OutRsts'),
+  }
+}
+
+/** What is fed to the script, line by line. */
+class Orders implements AsyncIterable<Uint8Array> {
+  readonly #waiting: string[] = []
+  #wake: () => void = () => {}
+
+  give(order: string): void {
+    this.#waiting.push(`${order}\n`)
+    this.#wake()
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    for (;;) {
+      const order = this.#waiting.shift()
+      if (order === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
+      else yield Buffer.from(order)
+    }
+  }
+}

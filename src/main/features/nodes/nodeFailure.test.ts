@@ -1,0 +1,189 @@
+// What a node's failure would mean, and what depends on one node alone.
+import { expect, test } from 'vitest'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { atOnce } from '../../../testing/inPortionsFixture.ts'
+import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { nodeFailure } from './nodeFailure.ts'
+import { singlePoints } from './singlePoints.ts'
+
+const three = [manager('node1'), manager('node2'), manager('node3')]
+const workers = [nodeOf('node4'), nodeOf('node5')]
+const picture = (services: Service[], tasks: Task[], nodes: SwarmNode[] = [...three, ...workers]) => ({
+  nodes: byId(nodes),
+  services: byId(services),
+  tasks: byId(tasks),
+})
+const replicas = (count: number) =>
+  ({ mode: { kind: 'replicated', replicas: count }, running: count, desired: count }) as const
+const volume = (Source: string) => ({ ContainerSpec: { Mounts: [{ Type: 'volume', Source, Target: '/d' }] } })
+const pinned = { Placement: { Constraints: ['node.labels.disk==ssd'] } }
+const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
+
+const failureOf = (name: string, seen: ReturnType<typeof picture>) => {
+  const node = seen.nodes.get(`id-${name}`)
+  if (node === undefined) throw new Error(`There is no ${name}.`)
+  return atOnce(nodeFailure(seen, node))
+}
+const said = (name: string, seen: ReturnType<typeof picture>) =>
+  failureOf(name, seen).findings.map(({ tone, text }) => `${tone}: ${text}`)
+
+test('a pinned database stays down, with its data out of reach; what other nodes can take goes on there', () => {
+  const ssd = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
+  const seen = picture(
+    [
+      serviceOf('db', asking({ ...volume('pg'), ...pinned })),
+      serviceOf('api', replicas(2)),
+      serviceOf('web'),
+    ],
+    [taskOf('db.1', 'node4'), taskOf('api.1', 'node4'), taskOf('api.2', 'node5'), taskOf('web.1', 'node4')],
+    ssd,
+  )
+  expect(failureOf('node4', seen)).toMatchObject({
+    quorumLost: false,
+    down: ['db'],
+    interrupted: ['web'],
+    reduced: [],
+    data: [{ service: 'db', source: 'pg', only: true }],
+  })
+  expect(said('node4', seen)).toEqual([
+    'bad: db stays down until node4 is back.',
+    'bad: Data on node4 has no backup.',
+    'warn: web is down until Docker starts it on another node.',
+    'ok: 1 task starts on other nodes, which have room.',
+  ])
+  expect(failureOf('node4', seen).findings[0]).toMatchObject({
+    detail: 'Its data in pg is on node4 only. Only node4 meets node.labels.disk==ssd.',
+    remedies: [
+      'Keep this data on a share that other nodes reach, or let the application replicate it.',
+      'Add the label disk=ssd to a second node.',
+    ],
+  })
+  expect(said('node5', seen)).toEqual(['ok: 1 task starts on other nodes, which have room.'])
+  expect(said('node1', seen)).toEqual(['ok: The other 2 managers keep the swarm working.'])
+})
+
+test('an app whose image only one node has needs another deploy, not a label', () => {
+  const label = 'swarmdeck.app.shop.aaaaaaaaaaaa'
+  const nodes = [...three, nodeOf('node4', { labels: { [label]: '1' } }), nodeOf('node5')]
+  const shop = serviceOf('shop', asking({ Placement: { Constraints: [`node.labels.${label}==1`] } }))
+  expect(failureOf('node4', picture([shop], [taskOf('shop.1', 'node4')], nodes)).findings[0]).toMatchObject({
+    detail: expect.stringContaining('Only node4 has its image.'),
+    remedies: expect.arrayContaining([expect.stringContaining('deploy the app again')]),
+  })
+})
+
+test('without a quorum nothing starts elsewhere, however much room there is', () => {
+  const seen = picture(
+    [serviceOf('web'), serviceOf('api', replicas(2))],
+    [taskOf('web.1', 'node1'), taskOf('api.1', 'node1'), taskOf('api.2', 'node4')],
+    [manager('node1'), ...workers],
+  )
+  expect(failureOf('node1', seen)).toMatchObject({
+    quorumLost: true,
+    down: ['web'],
+    reduced: [{ name: 'api', running: 1, desired: 2 }],
+  })
+  expect(said('node1', seen).slice(0, 2)).toEqual([
+    'bad: The swarm loses its quorum.',
+    'bad: 1 service stays down until node1 is back.',
+  ])
+  expect(failureOf('node1', seen).findings[0]?.remedies).toEqual([
+    'Promote 2 workers to manager: of 3 managers, one may fail.',
+  ])
+  expect(failureOf('node4', seen).quorumLost).toBe(false)
+})
+
+test('what the others have no room for is told with how much is missing', () => {
+  const big = asking({ Resources: { Reservations: { MemoryBytes: 10 * 2 ** 30 } } })
+  const tasks = [1, 2, 3, 4, 5].map((at) => taskOf(`big.${at}`, `node${at}`))
+  const seen = picture([serviceOf('big', { ...replicas(5), ...big })], tasks)
+  expect(failureOf('node5', seen).reduced).toEqual([{ name: 'big', running: 4, desired: 5 }])
+  expect(failureOf('node5', seen).findings[0]).toMatchObject({
+    text: 'big runs 4 of 5 replicas.',
+    detail: expect.stringContaining('node1 has 6 GiB of memory free, big reserves 10 GiB'),
+  })
+})
+
+test('jobs stop halfway, and a port on the node itself goes silent', () => {
+  const seen = picture(
+    [
+      serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
+      serviceOf('edge', { mode: { kind: 'global' }, ports: hostPort, running: 5, desired: 5 }),
+    ],
+    [taskOf('backup.0', 'node4'), ...[1, 2, 3, 4, 5].map((at) => taskOf(`edge.${at}`, `node${at}`))],
+  )
+  expect(said('node4', seen)).toEqual([
+    'warn: 1 job stops halfway.',
+    'idle: node4.lab no longer answers on 80/tcp.',
+  ])
+})
+
+test('each single point of failure says what removes it, the lasting ones first', async () => {
+  const nodes = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
+  const seen = picture(
+    [
+      serviceOf('web'),
+      serviceOf('both', replicas(2)),
+      serviceOf('spread', replicas(2)),
+      serviceOf('edge', { ports: hostPort }),
+      serviceOf('files', asking(volume('files'))),
+      serviceOf('db', asking({ ...volume('pg'), ...pinned })),
+      serviceOf('once', { restart: 'none' }),
+    ],
+    [
+      ...['web.1', 'both.1', 'both.2', 'spread.1', 'edge.1', 'db.1', 'once.1'].map((each) =>
+        taskOf(each, 'node4'),
+      ),
+      ...['spread.2', 'files.1'].map((each) => taskOf(each, 'node5')),
+    ],
+    nodes,
+  )
+  const points = await singlePoints(seen)
+  expect(
+    points.map(({ service, outcome, causes }) => [service?.name, outcome, causes.map(({ kind }) => kind)]),
+  ).toEqual([
+    ['db', 'down', ['volume', 'constraint']],
+    ['once', 'down', ['restart', 'oneReplica']],
+    ['files', 'interrupted', ['volume']],
+    ['both', 'interrupted', ['sameNode']],
+    ['edge', 'interrupted', ['hostPort', 'oneReplica']],
+    ['web', 'interrupted', ['oneReplica']],
+  ])
+  expect(points[2]?.effect).toBe('If node5 fails, it starts on another node without its data.')
+  expect(points.at(-1)?.causes[0]?.action).toEqual({
+    label: 'Scale to 2…',
+    action: { kind: 'service.scale', service: 'web', replicas: 2, from: 1 },
+  })
+})
+
+test.each([
+  ['one', [manager('node1')], 'node1 is the only manager'],
+  ['two', [manager('node1'), manager('node2')], 'none of the 2 managers may fail'],
+  ['three', three, undefined],
+  [
+    'three, one of them down',
+    [manager('node1'), manager('node2'), manager('node3', { state: 'down' })],
+    'only 2 of 3 managers answer, and none of them may fail',
+  ],
+  ['four', [...three, manager('node6')], undefined],
+])('of managers: %s', async (_, managers, text) => {
+  const [first] = await singlePoints(picture([], [], [...managers, ...workers]))
+  expect(first?.text).toBe(text)
+})
+
+test('beside the only manager, a service is down until that node is back', async () => {
+  const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1'), ...workers])
+  const [, web] = await singlePoints(seen)
+  expect(web).toMatchObject({ outcome: 'down', causes: [{ kind: 'oneReplica' }] })
+  expect(web?.effect).toMatch(/^If node1 fails, it is down until the node is back: no majority/)
+})
+
+test('a swarm of one node has one point for everything on it', async () => {
+  const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1')])
+  expect((await singlePoints(seen)).map(({ text }) => text)).toEqual([
+    'node1 is the only manager',
+    'node1 is the only node that takes tasks',
+  ])
+})

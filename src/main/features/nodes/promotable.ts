@@ -1,0 +1,15 @@
+// Before one more manager is made: whether it could reach those that are there.
+import type { Engine } from '../../core/docker/engine.ts'
+import { oldAddresses, refuseOldAddress } from '../cluster/oldAddress.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { RoleAction } from './rolePreview.ts'
+
+/** Errors: `swarm.oldAddress` for a promotion that is not forced. */
+export async function promotable(
+  engine: Engine,
+  { role, force }: RoleAction,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<void> {
+  if (role === 'manager' && !force) refuseOldAddress(await oldAddresses(engine, tools, signal))
+}

@@ -1,0 +1,125 @@
+// What restarting services so that their tasks spread anew would do.
+import type { Consequence } from '../../../shared/model/operation.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { Load } from '../../../shared/swarm/placement.ts'
+import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { SpecFacts } from '../services/specFacts.ts'
+import { leavesGap, pace } from '../services/replacement.ts'
+import type { PreviewBody } from '../../core/actions/define.ts'
+
+export type RebalanceAction = ActionOf<'cluster.rebalance'>
+
+export interface RebalanceScene {
+  /** Those asked for, as far as they are there. */
+  readonly services: readonly Service[]
+  readonly nodes: readonly SwarmNode[]
+  /** Their tasks that have not ended, by service. */
+  readonly tasks: ReadonlyMap<string, readonly Task[]>
+  /** What the tasks of all services hold, by node. */
+  readonly loads: ReadonlyMap<string, Load>
+  readonly facts: ReadonlyMap<string, SpecFacts>
+}
+
+const mostServices = 10
+
+export function rebalancePreview({ services: asked }: RebalanceAction, scene: RebalanceScene): PreviewBody {
+  const { services } = scene
+  const gone = asked.length - services.length
+  const [only] = services
+  const name = services.length === 1 && only !== undefined ? only.name : counted(services.length, 'service')
+  const rest = services.length - mostServices
+  return {
+    title: `Rebalance ${name}?`,
+    intro:
+      services.length > 1
+        ? 'They are restarted one after the other, so that their tasks are placed anew.'
+        : 'It is restarted, so that its tasks are placed anew.',
+    consequences: [
+      ...services.slice(0, rest > 1 ? mostServices : services.length).flatMap((each) => restart(each, scene)),
+      ...(rest > 1 ? [consequence('busy', `${rest} more services restart.`)] : []),
+      ...(gone > 0
+        ? [consequence('idle', `${counted(gone, 'service')} ${gone === 1 ? 'is' : 'are'} gone meanwhile.`)]
+        : []),
+    ],
+    commands: rebalanceCommands(services.map((each) => each.name)),
+    confirm: `Rebalance ${name}`,
+    destructive: false,
+    typedName: null,
+    note: services.length > 1 ? 'Can be stopped between two services.' : null,
+  }
+}
+
+/** The commands that do the same. */
+export const rebalanceCommands = (services: readonly string[]): string[] =>
+  services.map((each) => shellLine(['docker', 'service', 'update', '--force', each]))
+
+function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScene): Consequence[] {
+  const { name } = service
+  const own = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
+  const why = unfit(service)
+  if (why !== null) return [consequence('idle', `${name} is left out.`, why)]
+  if (own.length === 0) return [consequence('idle', `${name} runs no task.`)]
+  const spec = facts.get(service.id)
+  const { spread, moves } = spreadOf(service, nodes, own, loads)
+  const where = listed(
+    spread.map((each) => `${each.tasks === 0 ? 'none' : each.tasks} on ${each.node.hostname}`),
+    6,
+  )
+  const count = `${counted(own.length, 'task')} of ${name} ${own.length === 1 ? 'restarts' : 'restart'}`
+  const volumes = spec?.localVolumes ?? []
+  const paths = spec?.hostPaths ?? []
+  return [
+    consequence(
+      'busy',
+      `${count}${spec === undefined ? '' : pace(own.length, spec.update)}.`,
+      moves === 0
+        ? `Already balanced: ${where}.`
+        : `Now ${where}; about ${moves} of them ${moves === 1 ? 'moves' : 'move'}.`,
+    ),
+    ...(spec !== undefined && leavesGap(own.length, spec.update)
+      ? [
+          consequence(
+            'warn',
+            `${name} serves nothing in between.`,
+            'All of its old tasks stop before the first new one runs.',
+          ),
+        ]
+      : []),
+    ...(moves > 0 && volumes.length > 0
+      ? [
+          consequence(
+            'warn',
+            `Local volumes of ${name} stay where they are.`,
+            `A task that moves finds an empty ${listed(volumes)}.`,
+          ),
+        ]
+      : []),
+    ...(moves > 0 && paths.length > 0
+      ? [
+          consequence(
+            'warn',
+            `Data of ${name} in host paths stays where it is.`,
+            `Every node that it may run on must have ${listed(paths)}.`,
+          ),
+        ]
+      : []),
+  ]
+}
+
+/** Why a restart would not spread it; null where it may. */
+export function unfit({
+  mode,
+  health,
+  spreadOver,
+}: Pick<Service, 'mode' | 'health' | 'spreadOver'>): string | null {
+  if (mode.kind === 'global') return 'It is global: one task runs on every node that fits.'
+  if (mode.kind !== 'replicated') return 'It is a job.'
+  if (spreadOver.length > 0) return `It is spread over ${listed(spreadOver)} first, not over nodes.`
+  if (health === 'updating' || health === 'rollingBack') return 'Its update is under way.'
+  return health === 'paused' ? 'Its update is paused.' : null
+}

@@ -1,0 +1,111 @@
+// Removing what is down: the machine is told where it can be, and the entry goes even where another machine took its place.
+import { afterEach, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import {
+  machine,
+  made,
+  managers,
+  run,
+  states,
+  taken,
+  three,
+} from '../../../testing/nodes/nodeActionFixture.ts'
+import { rawNode, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+
+const removal = { kind: 'node.remove', node: 'node3' } as const
+afterEach(() => void vi.useRealTimers())
+
+/** Three managers, the third of which the others hear no more. */
+async function oneDown(): Promise<SwarmStandIn> {
+  const on = await made(managers())
+  const down = on.nodes.get('id-node3')
+  if (down === undefined) throw new Error('no node3')
+  down.Status.State = 'down'
+  on.after = () => {
+    if (down.Spec.Role === 'worker') delete down.ManagerStatus
+  }
+  return on
+}
+
+test('a manager that is down only for the others is demoted, leaves by force and is removed', async () => {
+  const on = await oneDown()
+  const { own, host } = await machine('id-node3', () => {}, true)
+  const accepted = await run(on, removal, { nodeHost: async () => host })
+  expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave --force')
+  const last = await taken(on, accepted)
+  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and is removed' })
+  expect(own.changes()).toEqual(['POST /swarm/leave'])
+  expect(own.requests.at(-1)?.query.get('force')).toBe('1')
+})
+
+test('a node that is down and lets nobody in any more is removed all the same, its login offered once', async () => {
+  const on = await oneDown()
+  const { own, host } = await machine('id-node3', () => {}, true)
+  let asked = 0
+  const nodeHost = async () => {
+    asked += 1
+    if (asked > 1) throw new AppError('ssh.authFailed', '10.0.0.13 did not accept the key.')
+    return host
+  }
+  const last = await taken(on, await run(on, removal, { nodeHost }))
+  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('docker swarm leave') })
+  expect(asked).toBe(2)
+  expect(own.changes()).toEqual([])
+})
+
+test('what does not say that it is the node that is down is left alone', async () => {
+  const on = await oneDown()
+  const { own, host } = await machine('', () => {})
+  const accepted = await run(on, removal, { nodeHost: async () => host })
+  expect(await taken(on, accepted)).toMatchObject({ state: 'converged' })
+  expect(own.changes()).toEqual([])
+})
+
+test('a node that is down and silent keeps nobody waiting for more than some seconds', async () => {
+  const on = await oneDown()
+  const nodeHost: ActionTools['nodeHost'] = (_, signal) =>
+    new Promise((_resolve, reject) => signal.addEventListener('abort', () => reject(new Error('given up'))))
+  const began = performance.now()
+  const accepted = await run(on, removal, { nodeHost })
+  expect(performance.now() - began).toBeLessThan(6000)
+  expect(accepted.commands).toEqual(['docker node demote node3', 'docker node rm node3'])
+})
+
+test('a manager that is dead is demoted and removed', async () => {
+  const on = await oneDown()
+  const nodeHost = () => Promise.reject(new AppError('ssh.unreachable', 'No answer from 10.0.0.13.'))
+  const accepted = await run(on, removal, { nodeHost })
+  const last = await taken(on, accepted)
+  expect(states(last)).toEqual(['done: Demote node3', 'done: Remove node3 from the list'])
+  expect(on.changes()).toEqual(['POST /nodes/id-node3/update', 'DELETE /nodes/id-node3'])
+})
+
+test('an old entry of a machine that joined again is removed, and nobody is told to make that one leave', async () => {
+  const old = { ...rawNode('node3'), ID: 'id-old', Status: { State: 'down', Addr: '10.0.0.3' } }
+  const on = await made([...three(), old])
+  const error = new AppError('nodeLink.otherMachine', '10.0.0.3 leads to node3, which is another node.')
+  const nodeHost = () => Promise.reject(error)
+  const accepted = await run(on, { kind: 'node.remove', node: 'id-old' }, { nodeHost })
+  expect(accepted.commands).toEqual(['docker node rm id-old'])
+  expect(await taken(on, accepted)).toMatchObject({
+    state: 'converged',
+    detail: 'The entry of node3 is removed',
+  })
+})
+
+test('a machine that joins again while its old entry is removed stays in the swarm', async () => {
+  const on = await oneDown()
+  const { own, host } = await machine('id-node3', () => {}, true)
+  let asked = 0
+  const nodeHost = async () => {
+    asked += 1
+    if (asked > 1) throw new AppError('nodeLink.otherMachine', '10.0.0.13 leads to node3, another node.')
+    return host
+  }
+  vi.useFakeTimers({ toFake: ['Date'] })
+  const accepted = await run(on, removal, { nodeHost })
+  const last = await taken(on, accepted, () => vi.setSystemTime(Date.now() + 20_000))
+  expect(last).toMatchObject({ state: 'converged', detail: 'The entry of node3 is removed' })
+  expect(own.changes()).toEqual([])
+})

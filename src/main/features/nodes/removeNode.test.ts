@@ -1,0 +1,164 @@
+// What a removal sends to the swarm and to the node, and how it ends: as asked, by force, stopped in the middle, refused.
+import { afterEach, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import {
+  machine,
+  made,
+  managers,
+  run,
+  states,
+  taken,
+  three,
+} from '../../../testing/nodes/nodeActionFixture.ts'
+import { rawService, rawTask } from '../../../testing/nodes/swarmStandIn.ts'
+
+const removal = { kind: 'node.remove', node: 'node3' } as const
+const silent = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
+afterEach(() => void vi.useRealTimers())
+
+test('a node is emptied, told to leave, waited for and removed', async () => {
+  const on = await made(three())
+  const { own, host } = await machine('id-node3', () => {
+    const node = on.nodes.get('id-node3')
+    if (node !== undefined) node.Status.State = 'down'
+  })
+  const accepted = await run(on, removal, { nodeHost: async () => host })
+  expect(on.changes()).toEqual([])
+  expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
+  const last = await taken(on, accepted)
+  expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and is removed' })
+  expect(states(last)).toEqual([
+    'done: Drain node3',
+    'done: Wait until node3 is empty',
+    'done: Leave the swarm on node3',
+    'done: Wait until node3 is down',
+    'done: Remove node3 from the list',
+  ])
+  expect(own.changes()).toEqual(['POST /swarm/leave'])
+  expect(on.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/nodes/id-node3' })
+  expect(on.requests.at(-1)?.query.get('force')).toBeNull()
+  expect(host.closed).toBe(false)
+})
+
+test('a node that dies before it could be told is removed all the same, and that is said', async () => {
+  const on = await made(three())
+  let isUp = true
+  const { own, host } = await machine('id-node3', () => {})
+  const accepted = await run(on, removal, { nodeHost: async () => (isUp ? host : silent) })
+  const last = await taken(on, accepted, ({ steps }) => {
+    if (steps[1]?.state !== 'done') return
+    isUp = false
+    const node = on.nodes.get('id-node3')
+    if (node !== undefined) node.Status.State = 'down'
+  })
+  expect(last).toMatchObject({
+    state: 'converged',
+    detail: 'node3 is removed; run docker swarm leave --force on it when it can be reached',
+  })
+  expect(last.steps[2]).toMatchObject({ state: 'skipped' })
+  expect(on.nodes.has('id-node3')).toBe(false)
+  expect(own.changes()).toEqual([])
+})
+
+test('by force, a node whose link drops on the way is removed without waiting for it to go down', async () => {
+  const on = await made(three())
+  const { own, host } = await machine('id-node3', () => {})
+  let isUp = true
+  const accepted = await run(
+    on,
+    { ...removal, force: true },
+    { nodeHost: async () => (isUp ? host : silent) },
+  )
+  const began = Date.now()
+  // Only the clock: the requests are real.
+  vi.useFakeTimers({ toFake: ['Date'], now: began })
+  const last = await taken(on, accepted, ({ steps }) => {
+    if (steps[1]?.state === 'done') isUp = false
+    if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(began + 61_000)
+  })
+  expect(last).toMatchObject({
+    state: 'converged',
+    detail: 'node3 is removed; run docker swarm leave --force on it when it can be reached',
+  })
+  expect(states(last).slice(2)).toEqual([
+    'skipped: Leave the swarm on node3',
+    'skipped: Wait until node3 is down',
+    'done: Remove node3 from the list',
+  ])
+  expect(on.requests.at(-1)?.query.get('force')).toBe('1')
+  expect(own.changes()).toEqual([])
+})
+
+test('stopped in the middle of a removal: the node stays in the swarm, and it is said how', async () => {
+  const on = await made(three(), [rawService('web', 1)], [rawTask('web', 1, 'node3')])
+  const { own, host } = await machine('id-node3', () => {})
+  const accepted = await run(on, removal, { nodeHost: async () => host })
+  const last = await taken(on, accepted, ({ steps }, stop) => {
+    if (steps[1]?.state === 'running') stop()
+  })
+  expect(last).toMatchObject({
+    state: 'stopped',
+    detail: 'Stopped. node3 is set to drain, still in the swarm',
+  })
+  expect(on.nodes.has('id-node3')).toBe(true)
+  expect(own.changes()).toEqual([])
+})
+
+test('stopped after the demotion: that it was a manager is said for as long as it is in the swarm', async () => {
+  const on = await made(managers(), [rawService('web', 1)], [rawTask('web', 1, 'node3')])
+  const node3 = on.nodes.get('id-node3')
+  if (node3 === undefined) throw new Error('no node3')
+  on.after = () => {
+    if (node3.Spec.Role === 'worker') delete node3.ManagerStatus
+  }
+  const { host } = await machine('id-node3', () => (node3.Status.State = 'down'))
+  const nodeHost = async () => host
+  const stopped = await taken(on, await run(on, removal, { nodeHost }), ({ steps }, stop) => {
+    if (steps[2]?.state === 'running') stop()
+  })
+  expect(stopped.detail).toBe(
+    'Stopped. node3 is set to drain, still in the swarm; it was a manager and is a worker now',
+  )
+  node3.Spec.Role = 'manager'
+  node3.ManagerStatus = { Reachability: 'reachable', Addr: '10.0.0.1:2377' }
+  on.tasks = []
+  const left = await taken(on, await run(on, removal, { nodeHost }), ({ steps }, stop) => {
+    if (steps[3]?.state === 'done') stop()
+  })
+  expect(left.detail).toBe('Stopped. node3 has left the swarm, and is still in its list')
+})
+
+test('without a link it is refused before anything is sent, and by force removed without its knowing', async () => {
+  const on = await made(three())
+  const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No way to this node can be guessed.'))
+  await expect(run(on, removal, { nodeHost })).rejects.toMatchObject({
+    code: 'nodeLink.none',
+    details: { forcible: true },
+  })
+  expect(on.changes()).toEqual([])
+  const last = await taken(on, await run(on, { ...removal, force: true }, { nodeHost }))
+  expect(last.state).toBe('converged')
+  expect(on.requests.at(-1)?.query.get('force')).toBe('1')
+})
+
+test('a node that has just joined is waited for by its link', async () => {
+  const on = await made(three())
+  const { host } = await machine('id-node3', () => {})
+  let asked = 0
+  const nodeHost = async () => {
+    asked += 1
+    if (asked === 1) throw new AppError('engine.notFound', 'No node id-node3 has been seen in this swarm.')
+    return host
+  }
+  const accepted = await run(on, removal, { nodeHost })
+  expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
+})
+
+test('the node of the connection is refused', async () => {
+  const on = await made(managers())
+  await expect(run(on, { kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
+    code: 'input.invalid',
+    field: 'node',
+  })
+})

@@ -1,0 +1,183 @@
+// What the failure of one node leaves of a service and of the managers, why, and what helps: by the drain's own forecast. Pure.
+import type { Action } from '../../../shared/actions/index.ts'
+import { imageLabels } from '../../../shared/apps/appRecord.ts'
+import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { FailureCause } from '../../../shared/model/failure.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { hostPortsOf, refusalOf, type Obstacle, type Refused } from '../../../shared/swarm/placement.ts'
+import { counted, listed } from '../../core/actions/consequence.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { DrainScene, Ground, Move } from './drainPlan.ts'
+import { quorumOf, spare } from './quorum.ts'
+import { capital } from '../../../shared/text/words.ts'
+
+export type Picture = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
+
+export const nameOf = ({ hostname, id }: SwarmNode): string => (hostname === '' ? id.slice(0, 12) : hostname)
+export const named = (node: SwarmNode) => ({ id: node.id, name: nameOf(node) })
+
+/** Without this node too few managers are left to decide anything; false where that is so already. */
+export function breaksQuorum(nodes: Picture['nodes'], { manager, state }: SwarmNode): boolean {
+  return manager?.reachability === 'reachable' && state === 'ready' && spare(quorumOf(nodes.values())) === 0
+}
+
+export const takesTasks = ({ state, availability }: SwarmNode): boolean =>
+  state === 'ready' && availability === 'active'
+
+/** What would be left of one service. */
+export interface Loss {
+  readonly move: Move
+  /** `fewer`: it goes on with fewer replicas. `moves`: another node takes what ends here. */
+  readonly outcome: 'down' | 'interrupted' | 'fewer' | 'moves'
+  readonly left: number
+}
+
+/** Jobs are told apart: their tasks are no replicas. Global services lose no more than the task of that node. */
+export function lossOf(move: Move, node: SwarmNode, ground: Ground, quorumLost: boolean): Loss | null {
+  const { service, tasks, fate, alone } = move
+  if (fate === 'finishes') return null
+  const placed = quorumLost ? 0 : move.placed
+  const left = Math.max(0, service.running - tasks) + placed
+  const ran = ground.runsOn.get(service.id)?.has(node.id) === true
+  if (alone && ran) return { move, outcome: placed === 0 ? 'down' : 'interrupted', left }
+  const isFewer = placed < tasks && service.mode.kind !== 'global'
+  return { move, outcome: isFewer ? 'fewer' : 'moves', left }
+}
+
+const obstacleKinds: Readonly<Partial<Record<Obstacle, FailureCause['kind']>>> = {
+  platform: 'image',
+  plugin: 'plugin',
+  hostPort: 'hostPort',
+  full: 'maxPerNode',
+  resources: 'room',
+}
+const obstacleRemedies: Readonly<Partial<Record<Obstacle, string>>> = {
+  platform: 'Build the image for the other nodes’ processors too.',
+  plugin: 'Install the plugin on a second node.',
+  hostPort: 'Free the port on a second node, or publish it in ingress mode.',
+  full: 'Raise its maximum of replicas per node, or add a node.',
+  resources: 'Free capacity on another node, lower its reservation, or add a node.',
+}
+
+/** Why the tasks of a service have no place on any other node. */
+export function placementCauses(
+  { service }: Move,
+  node: SwarmNode,
+  refused: readonly Refused[],
+): FailureCause[] {
+  const open = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
+  if (open.length === 0) {
+    const remedy = 'Add a node, or activate one that is drained or paused.'
+    return [{ kind: 'onlyNode', text: 'No other node takes tasks.', remedy, action: null }]
+  }
+  if (open.every(({ obstacle }) => obstacle === 'constraints')) {
+    const unmet = service.constraints.filter(
+      (constraint) => !open.some((each) => meetsConstraints(each.node, [constraint])),
+    )
+    const which = unmet.length === 0 ? service.constraints : unmet
+    // Set by the deploy of an app: with the label alone, a node without the image would only fail its tasks.
+    if (which.some((each) => each.startsWith(`node.labels.${imageLabels}`))) {
+      const remedy =
+        'Connect another node on the Nodes page, then deploy the app again: it gets the image, too.'
+      return [{ kind: 'constraint', text: `Only ${nameOf(node)} has its image.`, remedy, action: null }]
+    }
+    const text = `Only ${nameOf(node)} meets ${listed(which)}.`
+    return [{ kind: 'constraint', text, remedy: constraintRemedy(which), action: null }]
+  }
+  const kinds = Map.groupBy(
+    open.filter(({ obstacle }) => obstacle !== 'constraints'),
+    ({ obstacle }) => obstacle,
+  )
+  return [...kinds].map(([obstacle, all]) => {
+    const clauses =
+      all.length > 2
+        ? [...all.slice(0, 1).map(({ why }) => why), 'others lack it too']
+        : all.map(({ why }) => why)
+    return {
+      kind: obstacleKinds[obstacle] ?? 'room',
+      text: `${capital(clauses.join('; '))}.`,
+      remedy: obstacleRemedies[obstacle] ?? 'Add a node.',
+      action: null,
+    }
+  })
+}
+
+function constraintRemedy(constraints: readonly string[]): string {
+  const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
+  if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
+    return 'Constrain it to a label that several nodes have, instead of one node.'
+  if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
+    return 'Promote a second node to manager, or drop the constraint.'
+  if (labels.length === constraints.length)
+    return `Add the label ${listed(labels.map((each) => constraintLabel(each).replace(' = ', '=')))} to a second node.`
+  return 'Let a second node meet it, or drop the constraint.'
+}
+
+/** Everything that ties a service to this node, with what removes it. */
+export function causesOf({ move, outcome }: Loss, scene: DrainScene): FailureCause[] {
+  const { service, fate, tasks } = move
+  const { node } = scene
+  const host = nameOf(node)
+  const { localVolumes, hostPaths, written } = service.data
+  const causes: FailureCause[] = []
+  const say = (
+    kind: FailureCause['kind'],
+    text: string,
+    remedy: string,
+    action: FailureCause['action'] = null,
+  ) => causes.push({ kind, text, remedy, action })
+  const kept = [...localVolumes, ...hostPaths.filter((path) => !localVolumes.includes(path))]
+  if (kept.length > 0) {
+    say(
+      'volume',
+      `Its data in ${listed(kept)} is on ${host} only.`,
+      'Keep this data on a share that other nodes reach, or let the application replicate it.',
+    )
+  }
+  if (service.restart === 'none' && service.mode.kind === 'replicated') {
+    const text = 'Its restart condition is none, so Docker does not start it again.'
+    say('restart', text, 'Set its restart condition to any.')
+  } else if (outcome === 'down') {
+    const refused =
+      fate === 'ends'
+        ? [...scene.nodes.values()].flatMap((each) => (each === node ? [] : (refusalOf(each, service) ?? [])))
+        : move.refused
+    causes.push(...placementCauses(move, node, refused))
+  }
+  const ports = hostPortsOf(service)
+  if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {
+    say(
+      'hostPort',
+      `It publishes ${listed(ports)} on ${host} itself, not on every node.`,
+      `Publish ${ports.length === 1 ? 'it' : 'them'} in ingress mode: then every node answers.`,
+    )
+  }
+  if (service.mode.kind !== 'replicated' || kept.length > 0 || outcome === 'fewer') return causes
+  const { replicas } = service.mode
+  if (replicas === 1) {
+    const fits = outcome === 'interrupted' && written.length === 0 && ports.length === 0
+    const scale = { kind: 'service.scale', service: service.name, replicas: 2, from: 1 } as const
+    say(
+      'oneReplica',
+      'It runs one replica.',
+      written.length === 0 ? 'Run 2 replicas.' : `Run 2 replicas if both may write to ${listed(written)}.`,
+      fits ? { label: 'Scale to 2…', action: scale } : null,
+    )
+  } else if (outcome === 'interrupted' && tasks > 1) {
+    const action: Action = { kind: 'cluster.rebalance', services: [service.name] }
+    const text = `All ${tasks} replicas are on ${host}.`
+    say('sameNode', text, 'Rebalance it, so that its replicas spread.', { label: 'Rebalance…', action })
+  }
+  return causes
+}
+
+export function managersRemedy(nodes: Picture['nodes']): string {
+  const all = [...nodes.values()].filter(({ manager }) => manager !== null)
+  const away = all.filter(({ manager, state }) => manager?.reachability !== 'reachable' || state !== 'ready')
+  if (all.length > 2 && away.length > 0) return `Bring ${listed(away.map(nameOf))} back.`
+  const missing = 3 - all.length
+  const enough = nodes.size >= 3
+  return enough
+    ? `Promote ${counted(missing, 'worker')} to manager: of 3 managers, one may fail.`
+    : 'Use 3 managers: then one may fail.'
+}

@@ -1,0 +1,103 @@
+// Several nodes that are emptied at one wish: none of them counts as a place for what leaves another.
+import { afterEach, expect, test } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import { previewAction, runAction } from '../operations/registry.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import {
+  rawNode,
+  rawService,
+  rawTask,
+  swarmStandIn,
+  type SwarmStandIn,
+} from '../../../testing/nodes/swarmStandIn.ts'
+
+const never = new AbortController().signal
+let swarm: SwarmStandIn | undefined
+afterEach(() => swarm?.close())
+
+async function made(...args: Parameters<typeof swarmStandIn>): Promise<SwarmStandIn> {
+  swarm = await swarmStandIn(...args)
+  return swarm
+}
+const tools = (on: SwarmStandIn) =>
+  toolsWith({
+    picture: async () => on.tools.state(),
+    nodeHost: () => Promise.reject(new AppError('nodeLink.none', 'No way to it is known.')),
+  })
+async function said(on: SwarmStandIn, input: ActionInput): Promise<string[]> {
+  const seen = await previewAction(action.parse(input), {
+    engine: on.engine,
+    tools: tools(on),
+    signal: never,
+  })
+  return seen.consequences.map(({ text }) => text)
+}
+const three = () => [rawNode('node1', 'leader'), rawNode('node2'), rawNode('node3')]
+const spread = () => [rawTask('web', 1, 'node2'), rawTask('web', 2, 'node3')]
+const drain = (node: string, ...together: string[]): ActionInput => ({ kind: 'node.drain', node, together })
+
+test('draining all nodes says that nothing has a place any more, the same of each', async () => {
+  const on = await made(three(), [rawService('web', 2)], spread())
+  const last = 'node1, node2 and node3 are the last active nodes.'
+  expect(await said(on, drain('node2', 'id-node1', 'id-node3'))).toEqual(
+    expect.arrayContaining(['web has no other place for its task.', last]),
+  )
+  expect(await said(on, drain('node3', 'id-node1', 'id-node2'))).toContain(last)
+  expect(await said(on, drain('node1', 'id-node2', 'id-node3'))).toContain(last)
+})
+
+test('removing several says what would take everything then', async () => {
+  const on = await made([...three(), rawNode('node4')], [rawService('web', 2)], spread())
+  const removal: ActionInput = {
+    kind: 'node.remove',
+    node: 'node2',
+    together: ['node3', 'node4'],
+    force: true,
+  }
+  expect(await said(on, removal)).toContain('Without node2, node3 and node4 only node1 stays active.')
+})
+
+test('what one of them takes of the room that is left, the next one does not find', async () => {
+  const web = rawService('web', 2)
+  web.Spec.TaskTemplate['Placement'] = { MaxReplicas: 1 }
+  const on = await made(three(), [web], spread())
+  expect(await said(on, drain('node2', 'node3'))).toContain('1 task moves.')
+  expect(await said(on, drain('node3', 'node2'))).toContain('web has no other place for its task.')
+})
+
+test('a service that runs only on them has a gap, which the first of them closes for all', async () => {
+  const on = await made(three(), [rawService('web', 2)], spread())
+  expect(await said(on, drain('node2', 'node3'))).toContain('web will be down briefly.')
+  expect(await said(on, drain('node3', 'node2'))).not.toContain('web will be down briefly.')
+})
+
+test('none lets go of its tasks before the others take nothing new', async () => {
+  const on = await made(three(), [rawService('web', 2)], [rawTask('web', 1, 'node3')])
+  const accepted = await runAction(action.parse(drain('node3', 'node2')), {
+    engine: on.engine,
+    tools: tools(on),
+    signal: never,
+  })
+  const availability = (node: string) => on.nodes.get(`id-${node}`)?.Spec.Availability
+  expect(availability('node3')).toBe('pause')
+  if (accepted.follow.kind !== 'steps') throw new Error('not in steps')
+  let last: StepSighting | undefined
+  for await (const sighting of accepted.follow.run(on.tools, never)) {
+    last = sighting
+    if (sighting.detail !== 'node2 still takes new tasks') continue
+    expect(availability('node3')).toBe('pause')
+    const other = on.nodes.get('id-node2')
+    if (other !== undefined) other.Spec.Availability = 'pause'
+    on.tasks = []
+  }
+  expect(availability('node3')).toBe('drain')
+  expect(last).toMatchObject({ state: 'converged' })
+  expect(last?.steps.map(({ title }) => title)).toEqual([
+    'Pause node3',
+    'Wait until the other node takes nothing new either',
+    'Drain node3',
+    'Wait until node3 is empty',
+  ])
+})

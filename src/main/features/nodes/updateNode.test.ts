@@ -1,0 +1,20 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { rawNode, swarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import { setAvailability, setLabels } from './updateNode.ts'
+
+it('updates a node only if its availability or labels differ', async () => {
+  const swarm = await swarmStandIn([rawNode('node1', 'leader')])
+  onTestFinished(() => swarm.close())
+  const methods: string[] = []
+  swarm.before = ({ method }) => void methods.push(method)
+  const { signal } = new AbortController()
+  for (let run = 0; run < 2; run++) {
+    await setAvailability(
+      swarm.engine,
+      { kind: 'node.availability', node: 'node1', availability: 'pause' },
+      signal,
+    )
+    await setLabels(swarm.engine, { kind: 'node.labels', node: 'node1', labels: { a: '1' } }, signal)
+  }
+  expect(methods.filter((method) => method === 'POST')).toHaveLength(2)
+})

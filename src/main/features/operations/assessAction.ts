@@ -1,0 +1,212 @@
+// Translates an action into the changes it makes to services with volumes, and has those assessed.
+import type { Action, ActionOf } from '../../../shared/actions/index.ts'
+import { markIn } from '../../../shared/apps/appPreviews.ts'
+import { recordIn } from '../../../shared/apps/appRecord.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { labelsOf } from '../apps/appSpec.ts'
+import { findService } from '../apps/beside.ts'
+import { specAfter, type AppAction } from '../apps/specAfter.ts'
+import { detaching } from '../databases/appAccess.ts'
+import { findDatabase } from '../databases/findDatabase.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
+import {
+  imageOf,
+  rawService,
+  readService,
+  type RawService,
+  type RawSpec,
+} from '../../core/state/read/rawService.ts'
+import { rawServices } from '../../core/state/read/rawServices.ts'
+import { listObjects } from '../../core/state/read/swarmObjects.ts'
+import { readNode } from '../nodes/rawNode.ts'
+import { mergedLabels } from '../nodes/updateNode.ts'
+import { planRotation } from '../secrets/rotationPlan.ts'
+import {
+  assessChanges,
+  depsFor,
+  NO_ASSESSMENT,
+  readNodes,
+  type AssessedAction,
+  type AssessmentContext,
+} from '../services/assessChanges.ts'
+import { assessData } from '../services/assessData.ts'
+import { canonical, restartsTasks } from '../services/canonical.ts'
+import { readMountedTasks } from '../services/dataLocation.ts'
+import { findMove, mountsOf, writableVolumes, type SpecChange } from '../services/dataRisk.ts'
+import { editedSpec } from '../services/edit.ts'
+import { specForRestart } from '../services/restart.ts'
+import { namesFor } from '../services/specNames.ts'
+import { scaledTo } from '../storage/stopServices.ts'
+
+type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 'node.labels' | 'node.role'>
+type ServiceAction = ActionOf<
+  'service.scale' | 'service.image' | 'service.edit' | 'service.restart' | 'service.rollback' | 'task.replace'
+>
+type RestartingAction = ActionOf<
+  | 'cluster.rebalance'
+  | 'volume.mount'
+  | 'volume.unmount'
+  | 'secret.rotate'
+  | 'config.rotate'
+  | 'database.add'
+  | 'database.attach'
+  | 'database.detach'
+  | 'database.remove'
+>
+
+export async function assessAction(action: Action, context: AssessmentContext): Promise<AssessedAction> {
+  if (isServiceAction(action)) return assessChanges(await findServiceChanges(action, context), context)
+  if (isAppAction(action)) return assessChanges(await findAppChanges(action, context), context)
+  if (isNodeAction(action)) return assessNodeChange(action, context)
+  if (!isRestartingAction(action)) return NO_ASSESSMENT
+  const withData = await findServicesWithData(context)
+  if (withData.length === 0) return NO_ASSESSMENT
+  const restarted = new Set(await findRestarted(action, context))
+  const chosen = withData.filter(({ id, name }) => restarted.has(id) || restarted.has(name))
+  // An unmounted volume still counts: if the service moves, mounting it again would not bring its data back.
+  return assessChanges(await readUnchanged(chosen, true, context), context)
+}
+
+/** @returns names or ids */
+async function findRestarted(
+  action: RestartingAction,
+  context: AssessmentContext,
+): Promise<readonly string[]> {
+  const { engine, signal } = context
+  if (action.kind === 'cluster.rebalance') return action.services
+  if (action.kind === 'volume.mount' || action.kind === 'volume.unmount') return [action.service]
+  if (action.kind === 'database.add' || action.kind === 'database.attach') return [action.app]
+  if (action.kind === 'database.detach' || action.kind === 'database.remove') {
+    const database = await findDatabase(action.service, context)
+    return (await detaching(database, context)) === null ? [] : [database.record.app]
+  }
+  const objects = await listObjects(engine, action.kind === 'secret.rotate' ? 'secret' : 'config', signal)
+  return planRotation(action, objects).movers.map(({ id }) => id)
+}
+
+const isRestartingAction = (action: Action): action is RestartingAction =>
+  /^(?:cluster\.rebalance|volume\.(?:un)?mount|(?:secret|config)\.rotate|database\.(?:add|attach|detach|remove))$/.test(
+    action.kind,
+  )
+const isServiceAction = (action: Action): action is ServiceAction =>
+  /^(?:service\.(?:scale|image|edit|restart|rollback)|task\.replace)$/.test(action.kind)
+const isAppAction = (action: Action): action is AppAction =>
+  /^app\.(?:deploy|switch|beside|settle|settings)$/.test(action.kind)
+const isNodeAction = (action: Action): action is NodeAction =>
+  action.kind === 'node.availability'
+    ? action.availability === 'drain'
+    : /^node\.(?:drain|remove|labels|role)$/.test(action.kind)
+
+async function findServiceChanges(action: ServiceAction, context: AssessmentContext): Promise<SpecChange[]> {
+  const { engine, state, signal } = context
+  // A rule submits its image change through `guardData`, once it knows that something changes.
+  if (action.kind === 'service.image' && context.tools.caller.ruleId !== undefined) return []
+  const known =
+    state?.services.get(action.service) ??
+    [...(state?.services.values() ?? [])].find(({ name }) => name === action.service)
+  if (known?.data.written.length === 0) return []
+  const service = await readService(engine, action.service, signal)
+  const { Spec: before, PreviousSpec: previous } = service
+  if (action.kind === 'service.restart')
+    return [{ ...unchanged(service, true), after: specForRestart(service), isPinned: true }]
+  if (action.kind === 'task.replace') return [{ ...unchanged(service, true), isPinned: true }]
+  if (action.kind === 'service.scale')
+    return [{ ...unchanged(service, false), after: scaledTo(before, action.replicas), isPinned: true }]
+  if (action.kind === 'service.image')
+    return [unchanged(service, action.newest !== undefined || action.image !== imageOf(before))]
+  const after: RawSpec =
+    action.kind === 'service.edit'
+      ? editedSpec(before, action.changes, await namesFor(engine, action.changes, signal))
+      : (previous ?? before)
+  return [changedTo(service, after)]
+}
+
+async function findAppChanges(action: AppAction, context: AssessmentContext): Promise<SpecChange[]> {
+  const service = await findService(context.engine, action.app, context.signal)
+  if (service === null || writableVolumes(mountsOf(service.Spec)).length === 0) return []
+  const labels = labelsOf(service.Spec)
+  // The data of a preview is disposable.
+  if (recordIn(labels) === null || markIn(labels) !== null) return []
+  return [changedTo(service, await specAfter(action, service.Spec, context))]
+}
+
+function changedTo(service: RawService, after: RawSpec): SpecChange {
+  const restarts = restartsTasks(canonical(service.Spec, new Map()), canonical(after, new Map()))
+  return { ...unchanged(service, restarts), after }
+}
+
+const unchanged = ({ ID: id, Spec: spec }: RawService, restarts: boolean): SpecChange => ({
+  id,
+  name: spec.Name,
+  before: spec,
+  after: spec,
+  restarts,
+})
+
+async function assessNodeChange(action: NodeAction, context: AssessmentContext): Promise<AssessedAction> {
+  const { engine, signal } = context
+  const withData = await findServicesWithData(context)
+  if (withData.length === 0) return NO_ASSESSMENT
+  const before = await readNodes(context)
+  const node = await getNode(engine, action.node, signal)
+  const changed = await changeNode(action, node, context)
+  // Nodes that are emptied at the same time take no tasks. Their own actions report their own services.
+  const together = new Set('together' in action ? action.together : [])
+  const others = new Map(
+    [...before].map(([id, each]) => {
+      const isClosed = id !== node.id && (together.has(id) || together.has(each.hostname))
+      return [id, isClosed ? { ...each, availability: 'pause' as const } : each]
+    }),
+  )
+  const nodes = new Map(others).set(node.id, changed)
+  const tasks = await readMountedTasks(engine, { node: [node.id], 'desired-state': ['running'] }, signal)
+  const here = new Set(tasks.map(({ serviceId }) => serviceId))
+  // Removing a node deletes its tasks. Assessing the services that wait for it records where their data was.
+  const mayWaitForIt = ({ running, desired, constraints }: Service): boolean =>
+    action.kind === 'node.remove' && running < desired && meetsConstraints(node, constraints)
+  const affected = withData.filter(
+    (service) =>
+      here.has(service.id) ||
+      mayWaitForIt(service) ||
+      meetsConstraints(node, service.constraints) !== meetsConstraints(changed, service.constraints),
+  )
+  const changes = await readUnchanged(affected, false, context)
+  const assessments = (await assessData(changes, depsFor(context, nodes), signal)).map((each) => {
+    // A risk that exists without this change is not its doing.
+    const earlier = findMove(each.change, each.location, each.volumes, others)
+    return { ...each, risks: each.risks.filter(({ text }) => text !== earlier?.text) }
+  })
+  return { assessments, nodes }
+}
+
+async function changeNode(
+  action: NodeAction,
+  node: SwarmNode,
+  { engine, signal }: AssessmentContext,
+): Promise<SwarmNode> {
+  if (action.kind === 'node.role') return { ...node, role: action.role }
+  if (action.kind !== 'node.labels') return { ...node, availability: 'drain' }
+  return { ...node, labels: { ...mergedLabels(await readNode(engine, node.id, signal), action) } }
+}
+
+async function findServicesWithData({ state, tools, signal }: AssessmentContext): Promise<Service[]> {
+  const { services } = state?.synced === true ? state : await tools.picture(signal)
+  return [...services.values()].filter(
+    ({ mode, data }) =>
+      mode.kind === 'replicated' &&
+      mode.replicas > 0 &&
+      data.localVolumes.some((volume) => data.written.includes(volume)),
+  )
+}
+
+async function readUnchanged(
+  services: readonly Service[],
+  restarts: boolean,
+  { engine, signal }: AssessmentContext,
+): Promise<SpecChange[]> {
+  if (services.length === 0) return []
+  const ids = services.map(({ id }) => id)
+  return (await rawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
+}

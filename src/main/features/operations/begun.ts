@@ -1,0 +1,32 @@
+// An operation as it stands when the engine has accepted its action.
+import { randomUUID } from 'node:crypto'
+import { commandLine, inWords, withoutSecrets } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+
+export function begun(
+  connectionId: string,
+  { action: accepted, target, warnings, undo, commands, follow: next }: Accepted,
+): Operation {
+  const at = new Date().toISOString()
+  const action = withoutSecrets(accepted)
+  const detail = next.kind === 'steps' ? 'Begun' : 'Accepted by the engine'
+  return {
+    id: randomUUID(),
+    connectionId,
+    action,
+    title: inWords(action).title,
+    commands: [...(commands ?? commandLine(action))],
+    target,
+    state: 'running',
+    progress: null,
+    steps: [],
+    ending: next.kind === 'steps' ? 'stop' : 'detach',
+    detail,
+    error: null,
+    startedAt: at,
+    endedAt: null,
+    log: [detail, ...warnings].map((text) => ({ at, text })),
+    undo,
+  }
+}

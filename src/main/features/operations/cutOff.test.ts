@@ -1,0 +1,252 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { openStore, type Store } from '../../core/store/store.ts'
+import { recordCutOff } from '../apps/recordBuild.ts'
+import { appBook } from '../../core/store/appBook.ts'
+import { nodeOf } from '../../../testing/services/sceneFixture.ts'
+import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
+import { tellCutOff } from './cutOff.ts'
+import { unfinishedBook } from './unfinishedBook.ts'
+
+const draining: Operation = {
+  id: 'o1',
+  connectionId: 'c1',
+  action: { kind: 'node.drain', node: 'node3', scaleUpFirst: true },
+  title: 'Draining node3',
+  commands: [],
+  target: { kind: 'node', id: 'id-node3', name: 'node3' },
+  state: 'running',
+  progress: null,
+  steps: [
+    { title: 'Pause node3', state: 'done', detail: 'Nothing new is placed there' },
+    { title: 'Wait until web runs elsewhere too', state: 'running', detail: '0 of 1' },
+    { title: 'Drain node3', state: 'waiting', detail: '' },
+  ],
+  ending: 'stop',
+  detail: '0 of 1',
+  error: null,
+  startedAt: '2026-01-01T10:00:00.000Z',
+  endedAt: null,
+  log: [{ at: '2026-01-01T10:00:00.000Z', text: 'what a program printed' }],
+  undo: { kind: 'node.availability', node: 'id-node3', availability: 'active' },
+}
+let folder: string
+let store: Store
+beforeEach(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'cut-off-'))
+  store = await openStore({
+    dataDir: folder,
+    secrets: {
+      persistent: false,
+      reason: 'tests',
+      seal: () => Promise.reject(new Error('never asked')),
+      open: () => Promise.reject(new Error('never asked')),
+    },
+    log: () => {},
+  })
+  const endpoint = { kind: 'local', socket: '/var/run/docker.sock' } as const
+  store.connections.insert({ id: 'c1', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
+})
+afterEach(() => {
+  store.close()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+/** The program that starts after the one that noted, on a cluster that is not seen yet. */
+function next() {
+  const book = unfinishedBook(store.database, () => false)
+  const listed = new Map<string, Operation>()
+  const listeners = new Set<() => void>()
+  let picture: ClusterState | null = null
+  tellCutOff({
+    left: book.left(),
+    clusters: {
+      picture: () => picture,
+      onChange: (listener) => {
+        listeners.add(listener)
+        return () => listeners.delete(listener)
+      },
+    },
+    operations: {
+      list: (operation) => void listed.set(operation.id, operation),
+      clear: (ids) => {
+        for (const id of ids) {
+          listed.delete(id)
+          book.forget(id)
+        }
+      },
+    },
+  })
+  return {
+    listed,
+    watched: () => listeners.size,
+    see: (...nodes: readonly SwarmNode[]) => {
+      picture = {
+        ...emptyClusterState({ state: 'idle' }),
+        synced: true,
+        nodes: new Map(nodes.map((each) => [each.id, each])),
+      }
+      for (const listener of listeners) listener()
+    },
+  }
+}
+
+it('reports the leftovers of a restore after a crash', () => {
+  const source = { destination: 'nas', copy: 'uploads.json', name: 'uploads' }
+  const action = { kind: 'backup.restore', ...source, into: { kind: 'inPlace' }, stackFile: true } as const
+  unfinishedBook(store.database).note({ ...draining, action, undo: null }, 'ana', ['web stays stopped'])
+  expect(next().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
+})
+
+describe('an operation whose program was killed', () => {
+  beforeEach(() => unfinishedBook(store.database, () => true).note(draining, 'ana'))
+
+  it('is told by the next one, with how the node was left, who began it, and the way back', () => {
+    const program = next()
+    expect(program.listed.size).toBe(0)
+    program.see(nodeOf('node3', { availability: 'pause' }))
+    expect(program.listed.get('o1')).toMatchObject({
+      state: 'stopped',
+      detail: 'node3 is still paused: it takes no new tasks',
+      steps: [{ state: 'done' }, { state: 'skipped', detail: 'Cut off in the middle' }, { state: 'skipped' }],
+      error: { message: expect.stringContaining('begun by ana'), details: { cutOff: true } },
+      undo: { kind: 'node.availability', node: 'id-node3', availability: 'active' },
+    })
+  })
+
+  it('is told again by each further one, until the node is as before', () => {
+    next().see(nodeOf('node3', { availability: 'drain' }))
+    const program = next()
+    program.see(nodeOf('node3', { availability: 'drain' }))
+    expect(program.listed.get('o1')?.detail).toBe('node3 is still set to drain: it takes no tasks')
+    program.see(nodeOf('node3'))
+    expect(program.listed.size).toBe(0)
+    expect(program.watched()).toBe(0)
+    expect(unfinishedBook(store.database, () => false).left()).toEqual([])
+  })
+
+  it('offers the way back once a node is up again that was down when the next one saw it', () => {
+    const program = next()
+    program.see(nodeOf('node3', { availability: 'drain', state: 'down' }))
+    expect(program.listed.get('o1')).toMatchObject({ undo: null })
+    program.see(nodeOf('node3', { availability: 'drain' }))
+    expect(program.listed.get('o1')).toMatchObject({
+      detail: 'node3 is still set to drain: it takes no tasks',
+      undo: { kind: 'node.availability', availability: 'active' },
+    })
+  })
+
+  it('is not told where the node left the list meanwhile', () => {
+    const program = next()
+    program.see(nodeOf('node2'))
+    expect(program.listed.size).toBe(0)
+  })
+
+  it('keeps nothing of what programs printed', () => {
+    const [left] = unfinishedBook(store.database, () => false).left()
+    expect(left?.operation.log).toEqual([])
+  })
+})
+
+describe('a deploy of an app that was cut off', () => {
+  const deploy: Operation = {
+    ...draining,
+    action: {
+      kind: 'app.deploy',
+      app: 'shop',
+      source: { url: 'https://git.example/shop', ref: '', path: '' },
+      context: 'held',
+      commit: 'b09e3d4a7f15',
+      subject: 'Recommendations',
+      type: 'nodejs',
+      dockerfile: 'FROM node:24',
+      keepsDockerfile: false,
+      port: 3000,
+      automatic: false,
+    },
+    undo: null,
+  }
+  beforeEach(() => unfinishedBook(store.database, () => true).note(deploy, 'ana'))
+
+  it('is told with what runs now, and is among the builds once', () => {
+    const program = next()
+    program.see()
+    expect(program.listed.get('o1')).toMatchObject({ state: 'stopped', detail: 'shop was not created' })
+    const book = appBook(store.database)
+    for (let start = 0; start < 2; start += 1) recordCutOff([{ operation: deploy, who: 'ana' }], book)
+    expect(book.builds('c1', 'shop')).toMatchObject([{ commit: 'b09e3d4a7f15', state: 'stopped', by: 'ana' }])
+  })
+})
+
+describe('a removal that was cut off after the node was demoted', () => {
+  const removal: Operation = {
+    ...draining,
+    action: { kind: 'node.remove', node: 'node3', force: false, was: 'manager' },
+    undo: null,
+  }
+  beforeEach(() => unfinishedBook(store.database, () => true).note(removal, 'ana'))
+
+  it('is told although the node takes tasks as before, and offers to promote it again', () => {
+    const program = next()
+    program.see(nodeOf('node3'))
+    expect(program.listed.get('o1')).toMatchObject({
+      detail: 'node3 was a manager and is a worker now',
+      undo: { kind: 'node.role', node: 'id-node3', role: 'manager' },
+    })
+    program.see(nodeOf('node3', { role: 'manager' }))
+    expect(program.listed.size).toBe(0)
+  })
+
+  it('offers to activate it once it is promoted again, where it was drained too', () => {
+    const program = next()
+    program.see(nodeOf('node3', { availability: 'drain' }))
+    expect(program.listed.get('o1')?.detail).toMatch(/^node3 was a manager and is a worker now; .*drain/)
+    program.see(nodeOf('node3', { availability: 'drain', role: 'manager' }))
+    expect(program.listed.get('o1')).toMatchObject({
+      detail: 'node3 is still set to drain: it takes no tasks',
+      undo: { kind: 'node.availability', availability: 'active' },
+    })
+  })
+
+  it('is not told of a node that was a worker before', () => {
+    const action = { kind: 'node.remove', node: 'node3', force: false, was: 'worker' } as const
+    unfinishedBook(store.database, () => true).note({ ...removal, action }, 'ana')
+    const program = next()
+    program.see(nodeOf('node3'))
+    expect(program.listed.size).toBe(0)
+  })
+})
+
+describe('an operation that is under way', () => {
+  it('is no other program’s to tell', () => {
+    unfinishedBook(store.database).note(draining, 'ana')
+    store.database.exec(
+      `UPDATE unfinished_operations SET program = '1 other', at = '${new Date().toISOString()}'`,
+    )
+    expect(unfinishedBook(store.database, () => true).left()).toEqual([])
+  })
+
+  it('of another kind is told at once, whatever its cluster shows', () => {
+    const action = { kind: 'cluster.rebalance', services: ['web'] } as const
+    unfinishedBook(store.database).note({ ...draining, action: { ...action, services: ['web'] } }, 'ana')
+    const program = next()
+    expect(program.listed.get('o1')?.detail).toBe('What had not begun was left out')
+    expect(program.watched()).toBe(0)
+  })
+
+  it('promises no way on or back where it offers none', () => {
+    const action = { kind: 'swarm.restore', backup: 'b1' } as const
+    const steps: Operation['steps'] = [
+      { title: 'Make node4 the only manager', state: 'running', detail: 'Asking node4 to go on alone' },
+    ]
+    unfinishedBook(store.database).note({ ...draining, action, steps, undo: null }, 'ana')
+    const told = next().listed.get('o1')
+    expect(told?.detail).toBe('Whether node4 leads is not known')
+    expect(told?.error?.hint).toMatch(/^Look how it stands now/)
+    expect(told?.log.map(({ text }) => text)).toContain('Or put back what was there before, on node4:')
+  })
+})

@@ -1,0 +1,94 @@
+// A program that is killed in the middle of a drain with second tasks: the next one takes them back.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { killAmid } from '../../../testing/lab/killAmid.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a drain whose program is killed, on the lab', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram | null = null
+  const docker = async (...words: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...words)).trim()
+  const replicas = (name: string): Promise<string> =>
+    docker('service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', name)
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3, managers: 1 })
+  })
+  afterAll(async () => {
+    await program?.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('has its second tasks taken back by the next program, which names the node that was left paused', async () => {
+    const place = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
+    // So long the second task is watched before the node is drained: the program is dead by then.
+    const watched = ['--update-monitor', '60s']
+    const image = 'registry.lab:5000/web:1.0'
+    await docker('service', 'create', '--detach', '--name', 'one', ...place, ...watched, image)
+    await eventually(async () => {
+      expect(
+        await docker(
+          'service',
+          'ps',
+          '--filter',
+          'desired-state=running',
+          '--format',
+          '{{.CurrentState}}',
+          'one',
+        ),
+      ).toMatch(/^Running/)
+    })
+    const node = await docker(
+      'service',
+      'ps',
+      '--filter',
+      'desired-state=running',
+      '--format',
+      '{{.Node}}',
+      'one',
+    )
+    await killAmid(lab, folder, { kind: 'node.drain', node, scaleUpFirst: true }, 2)
+    expect(await replicas('one')).toBe('2')
+
+    program = await openLabProgram(lab, folder)
+    const connection = await program.connect('node1')
+    await program.preview(connection, { kind: 'service.restart', service: 'one' })
+    await eventually(async () => expect(await replicas('one')).toBe('1'))
+    const { context } = program
+    const { actions } = program.app.handlers
+    // Written down once the engine has answered, which has done it by then.
+    await eventually(async () => {
+      const audit = await actions.audit({ limit: 5 }, context)
+      expect(audit.map(({ what }) => what)).toContain('service.scale')
+    })
+
+    const listed = async () => {
+      const stop = new AbortController()
+      const given = { ...context, signal: stop.signal }
+      for await (const { operations } of actions.watch(undefined, given)) {
+        stop.abort()
+        return operations.filter(({ error }) => error?.details?.['cutOff'] === true)
+      }
+      return []
+    }
+    const [left] = await listed()
+    expect(left).toMatchObject({
+      title: `Draining ${node}`,
+      state: 'stopped',
+      detail: `${node} is still paused: it takes no new tasks`,
+    })
+    const availability = (): Promise<string> =>
+      docker('node', 'inspect', '--format', '{{.Spec.Availability}}', node)
+    expect(await availability()).toBe('pause')
+    if (left?.undo === null || left === undefined) throw new Error('it cannot be put back')
+    await program.ended(connection, left.undo)
+    expect(await availability()).toBe('active')
+    await eventually(async () => expect(await listed()).toEqual([]))
+  })
+})

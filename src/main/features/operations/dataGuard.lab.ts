@@ -1,0 +1,277 @@
+// On a real swarm, no action separates a service from its local volume unless that was confirmed.
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { tryOn } from '../../../testing/lab/labMachines.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { removeStack } from '../../../testing/lab/labStack.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+
+const image = 'registry.lab:5000/web:1.0'
+const DATA = { tags: ['data'] }
+const atRisk = { code: 'data.atRisk' }
+
+describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('a service with a local volume', () => {
+  let lab: LabApp
+  const services: string[] = []
+
+  const inspect = (name: string, format: string): string =>
+    dockerOn(1, 'service', 'inspect', '--format', format, name)
+  const constraintsOf = (name: string): string =>
+    inspect(name, '{{range .Spec.TaskTemplate.Placement.Constraints}}{{.}} {{end}}')
+  const runningOn = (name: string): string =>
+    dockerOn(
+      1,
+      'service',
+      'ps',
+      '--filter',
+      'desired-state=running',
+      '--format',
+      '{{.Node}} {{.CurrentState}}',
+      name,
+    )
+  const expectOn = (name: string, node: RegExp): Promise<unknown> =>
+    eventually(() => expect(runningOn(name)).toMatch(new RegExp(`^${node.source} Running[^\n]*$`)), 90_000)
+  const inContainer = (name: string, script: string): string => {
+    const id = dockerOn(2, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${name}`)
+    return dockerOn(2, 'exec', id, 'sh', '-c', script)
+  }
+  const converge = async (input: ActionInput): Promise<void> => {
+    const ended = await lab.ended(input)
+    expect(ended.state, told(ended)).toBe('converged')
+  }
+  const known = (
+    name: string,
+    check: (constraints: readonly string[]) => void = () => {},
+  ): Promise<unknown> =>
+    eventually(async () => {
+      const listed = await lab.app.handlers.services.list({ connectionId: lab.connectionId }, lab.context)
+      const service = listed.find((each) => each.name === name)
+      expect(service?.running).toBe(1)
+      check(service?.constraints ?? [])
+    })
+  const create = (name: string, ...flags: string[]): string =>
+    dockerOn(
+      1,
+      'service',
+      'create',
+      '-d',
+      '--name',
+      name,
+      '--stop-grace-period',
+      '100ms',
+      '--update-monitor',
+      '1s',
+      '--restart-delay',
+      '1s',
+      '--constraint',
+      'node.hostname==node2',
+      ...flags,
+      image,
+    )
+
+  /** Runs on node2 with a row in its volume and no constraint. Swarm would put its next task on another node. */
+  async function createUnpinned(name: string): Promise<void> {
+    services.push(name)
+    create(name, '--mount', `type=volume,source=${name},target=/data`)
+    await expectOn(name, /node2/)
+    inContainer(name, 'echo kept > /data/row')
+    dockerOn(1, 'service', 'update', '-d', '--constraint-rm', 'node.hostname==node2', name)
+    await known(name, (constraints) => expect(constraints).toEqual([]))
+  }
+  function expectWithData(name: string): void {
+    expect(inContainer(name, 'cat /data/row')).toBe('kept')
+    expect(constraintsOf(name)).toBe('')
+  }
+
+  async function plan(stack: string, volume: string) {
+    const text = `services:
+  app:
+    image: ${image}
+    stop_grace_period: 100ms
+    volumes: ['${volume}:/data']
+    deploy: { placement: { constraints: [node.hostname==node2] }, update_config: { monitor: 1s } }
+volumes: { ${volume}: {} }
+`
+    const files = [{ path: 'stack.yml', text, encoding: 'utf8' as const }]
+    const source = { files, compose: ['stack.yml'], env: {}, readsDotEnv: false, profiles: [] }
+    const request = {
+      connectionId: lab.connectionId,
+      stack,
+      source,
+      prune: false,
+      resolveImage: 'always' as const,
+    }
+    return lab.app.handlers.stacks.plan(request, lab.context)
+  }
+
+  beforeAll(async () => {
+    lab = await labApp()
+    create('guard-ballast', '--replicas', '3')
+  })
+  afterEach(() => {
+    dockerOn(1, 'node', 'update', '--availability', 'active', 'node2')
+    for (const name of services.splice(0)) tryOn(1, 'docker', 'service', 'rm', name)
+  })
+  afterAll(async () => {
+    await lab.close()
+    tryOn(1, 'docker', 'service', 'rm', 'guard-ballast')
+    await removeStack('guard')
+    await eventually(() => {
+      for (const node of [1, 2, 3]) {
+        const left = dockerOn(node, 'volume', 'ls', '-q', '--filter', 'name=guard')
+          .split('\n')
+          .filter(Boolean)
+        if (left.length > 0) dockerOn(node, 'volume', 'rm', ...left)
+      }
+    }, 60_000)
+  })
+
+  it('stays on its node through a restart, and through a stop and a start', DATA, async () => {
+    const service = 'guard-restart'
+    await createUnpinned(service)
+    await converge({ kind: 'service.restart', service })
+    expectWithData(service)
+
+    // With an old volume of that name on another node, only the recorded node is right.
+    dockerOn(3, 'volume', 'create', service)
+    await converge({ kind: 'service.scale', service, replicas: 0 })
+    await converge({ kind: 'service.scale', service, replicas: 1 })
+    expectWithData(service)
+    // Removing the constraint replaced no task.
+    expect(dockerOn(1, 'service', 'ps', '-q', service).split('\n')).toHaveLength(1)
+  })
+
+  it('comes back on its node after a backup that stops it', DATA, async () => {
+    const service = 'guard-backup'
+    await createUnpinned(service)
+    const place = { kind: 'folder', path: mkdtempSync(join(lab.app.home, 'backups-')) } as const
+    await lab.app.handlers.backups.saveDestination({ name: 'folder', place, isNew: true }, lab.context)
+    const sources = [{ kind: 'volume', volume: service, node: 'node2' } as const]
+    const before = dockerOn(1, 'service', 'ps', '-q', service)
+    await converge({ kind: 'backup.create', sources, destination: 'folder', meanwhile: 'stop' })
+    expect(dockerOn(1, 'service', 'ps', '-q', service)).not.toBe(before)
+    expectWithData(service)
+  })
+
+  it('comes back on its node after a migration that stops it', async () => {
+    const service = 'guard-stop'
+    await createUnpinned(service)
+    const name = 'guard-stop-2'
+    await converge({
+      kind: 'volume.migrate',
+      volume: service,
+      name,
+      options: {},
+      copy: true,
+      stopFirst: true,
+      image,
+    })
+    expectWithData(service)
+  })
+
+  it('keeps its node when one task is replaced', async () => {
+    const service = 'guard-task'
+    await createUnpinned(service)
+    await converge({ kind: 'task.replace', service, task: `${service}.1` })
+    expectWithData(service)
+  })
+
+  it('is not drained away from its data without confirmation', DATA, async () => {
+    const service = 'guard-drain'
+    await createUnpinned(service)
+    const drain = { kind: 'node.drain', node: 'node2' } as const
+    expect((await lab.preview(drain)).dataRisks).toContainEqual(expect.objectContaining({ service }))
+    await expect(lab.run(drain)).rejects.toMatchObject(atRisk)
+    await expect(
+      lab.run({ kind: 'node.availability', node: 'node2', availability: 'drain' }),
+    ).rejects.toMatchObject(atRisk)
+    expectWithData(service)
+    await converge({ ...drain, acceptDataLoss: true })
+    await expectOn(service, /node[13]/)
+  })
+
+  it('gets another volume from a deploy or a rollback only with confirmation', DATA, async () => {
+    const stack = 'guard'
+    await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
+    inContainer('guard_app', 'echo kept > /data/row')
+    const { id, dataRisks } = await plan(stack, 'two')
+    expect(dataRisks).toMatchObject([{ service: 'guard_app', volumes: ['guard_one'] }])
+    await expect(lab.run({ kind: 'stack.deploy', stack, plan: id })).rejects.toMatchObject(atRisk)
+    expect(inContainer('guard_app', 'cat /data/row')).toBe('kept')
+    await converge({ kind: 'stack.deploy', stack, plan: id, acceptDataLoss: true })
+    await expect(lab.run({ kind: 'service.rollback', service: 'guard_app' })).rejects.toMatchObject(atRisk)
+  })
+
+  it('refuses an unconfirmed update or mount', async () => {
+    const service = 'guard-update'
+    await createUnpinned(service)
+    const update: ActionInput = {
+      kind: 'service.edit',
+      service,
+      changes: [{ field: 'env', name: 'A', to: '1' }],
+    }
+    const mount: ActionInput = { kind: 'volume.mount', service, name: 'guard-more', target: '/more' }
+    expect((await lab.preview(mount)).dataRisks).toMatchObject([{ pin: { node: 'node2' } }])
+    const asRule = { ...lab.context, caller: { ...lab.context.caller, ruleId: 'rule' } }
+    const request = {
+      connectionId: lab.connectionId,
+      action: action.parse({ ...update, acceptDataLoss: true }),
+    }
+    await expect(lab.app.handlers.actions.run(request, asRule)).rejects.toMatchObject(atRisk)
+    await expect(lab.ended(update)).rejects.toMatchObject(atRisk)
+    await expect(lab.run(mount)).rejects.toMatchObject(atRisk)
+    expectWithData(service)
+    await converge({ ...mount, acceptDataLoss: true })
+  })
+
+  it('waits for its node instead of starting empty, and loses the temporary constraint once it runs', async () => {
+    const service = 'guard-wait'
+    await createUnpinned(service)
+    const name = 'guard-wait-2'
+    const begun = await lab.run({
+      kind: 'volume.migrate',
+      volume: service,
+      name,
+      options: {},
+      copy: true,
+      stopFirst: true,
+      image,
+    })
+    await lab.until(begun, () => inspect(service, '{{.Spec.Mode.Replicated.Replicas}}') === '0')
+    dockerOn(1, 'node', 'update', '--availability', 'pause', 'node2')
+    await eventually(async () => {
+      const node = await lab.app.handlers.nodes.get(
+        { connectionId: lab.connectionId, node: 'node2' },
+        lab.context,
+      )
+      expect(node.availability).toBe('pause')
+    })
+    expect((await lab.stop(begun)).state).toBe('failed')
+    expect(runningOn(service)).toMatch(/^Pending/)
+    dockerOn(1, 'node', 'update', '--availability', 'active', 'node2')
+    await eventually(() => expectWithData(service), 60_000)
+  })
+
+  it('loses its volume only if the removal names it, and never while it runs', DATA, async () => {
+    const stack = 'guard-gone'
+    const volumes = [{ node: 'node2', name: `${stack}_one` }]
+    const remaining = (): string => dockerOn(2, 'volume', 'ls', '-q', '--filter', `name=${stack}_`)
+    await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
+    inContainer(`${stack}_app`, 'echo kept > /data/row')
+    const removal = await lab.ended({ kind: 'volume.remove', volumes }).then(
+      ({ error }) => error,
+      (error: unknown) => error,
+    )
+    expect(removal).toMatchObject({ code: 'volume.inUse' })
+    expect(inContainer(`${stack}_app`, 'cat /data/row')).toBe('kept')
+
+    const second = (await plan(stack, 'two')).id
+    await converge({ kind: 'stack.deploy', stack, plan: second, acceptDataLoss: true })
+    await converge({ kind: 'stack.remove', stack, volumes: [{ node: 'node2', name: `${stack}_two` }] })
+    expect(remaining()).toBe(`${stack}_one`)
+    await converge({ kind: 'volume.remove', volumes })
+    expect(remaining()).toBe('')
+  })
+})

@@ -1,0 +1,141 @@
+// The one place that keeps actions from separating a service from its data. A change that can do so needs `acceptDataLoss`,
+// and a plain restart is pinned to its node. Deploys, and restores that move services, submit their changes through `guardData`.
+// The volume that a restore, migration or upgrade replaces on purpose is not checked here, and neither is a stop for a backup.
+import type { Action } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { consequence } from '../../core/actions/consequence.ts'
+import type { Asked } from '../../core/actions/define.ts'
+import { previewAction, runAction } from './registry.ts'
+import { runToEnd } from '../../core/actions/steps.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { assessChanges, type AssessedAction } from '../services/assessChanges.ts'
+import { atRisk } from '../services/atRisk.ts'
+import { dataSettings, type Assessment } from '../services/assessData.ts'
+import { nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
+import { pinService, removePin, type PinJournal } from '../storage/nodePin.ts'
+import { returnToNode } from '../storage/stopServices.ts'
+import { assessAction } from './assessAction.ts'
+import type { PinStore } from '../storage/pinStore.ts'
+
+interface DataGuardDeps {
+  readonly store: PinStore
+  readonly journal: (connectionId: string) => PinJournal
+  /** The cluster state as far as it is loaded. */
+  readonly state: (connectionId: string) => ClusterState | null
+}
+
+export interface DataGuard {
+  preview(action: Action, asked: Asked): Promise<ActionPreview>
+  /** Errors: `data.atRisk`, and those of the action. */
+  run(action: Action, asked: Asked): Promise<Accepted>
+}
+
+export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
+  const contextOf = (asked: Asked) => {
+    const { id } = asked.tools.connection
+    return { ...asked, state: state(id), lastLocation: (serviceId: string) => store.location(id, serviceId) }
+  }
+
+  async function preview(action: Action, asked: Asked): Promise<ActionPreview> {
+    const body = await previewAction(action, asked)
+    const { assessments, nodes } = await assessAction(action, contextOf(asked))
+    const dataRisks = [...(body.dataRisks ?? []), ...assessments.flatMap(({ risks }) => risks)]
+    const stays = assessments
+      .filter(needsPin)
+      .map(({ change, location }) =>
+        consequence('ok', `${change.name} starts on ${nodeNames(location.nodes, nodes)}, where its data is.`),
+      )
+    return {
+      ...body,
+      consequences: [...body.consequences, ...stays],
+      // Undoing the change does not bring back what is written in the meantime.
+      ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),
+    }
+  }
+
+  async function run(action: Action, asked: Asked): Promise<Accepted> {
+    const { engine, tools, signal } = asked
+    const connectionId = tools.connection.id
+    const isRule = tools.caller.ruleId !== undefined
+    const isAccepted = !isRule && 'acceptDataLoss' in action && action.acceptDataLoss === true
+    const assessed: Assessment[] = []
+    const check = ({ assessments }: AssessedAction): void => {
+      const risks = assessments.flatMap((each) => each.risks)
+      if (risks.length > 0 && !isAccepted) throw atRisk(risks, isRule)
+      assessed.push(...assessments)
+    }
+    const own = await assessAction(action, contextOf(asked))
+    check(own)
+
+    const pins = journal(connectionId)
+    const pinned = assessed.filter(needsPin)
+    let accepted: Accepted
+    try {
+      for (const { change, location } of pinned)
+        await pinService(engine, change.id, location.nodes, { nodes: own.nodes, journal: pins }, signal)
+      // A deploy knows its changes only after it has made its plan.
+      accepted = await runAction(action, {
+        ...asked,
+        tools: {
+          ...tools,
+          guardData: async (changes) => check(await assessChanges(changes, contextOf(asked))),
+        },
+      })
+    } catch (error) {
+      for (const { change } of pinned) await undoPin(change.id, pins, asked, error)
+      throw error
+    }
+    if (assessed.length === 0) return accepted
+
+    for (const { change, location, risks } of assessed) {
+      if (location.isAmbiguous === true || location.nodes.length === 0) continue
+      const stopped = replicaCount(change.after) === 0
+      const moves = !stopped && risks.length > 0
+      store.saveLocation(connectionId, change.id, {
+        nodes: moves ? [] : location.nodes,
+        ...(stopped && { stoppedWith: dataSettings(change.after) }),
+      })
+    }
+    const risks = assessed.flatMap((each) => each.risks)
+    return {
+      ...accepted,
+      // Repeating the operation must ask again.
+      action:
+        'acceptDataLoss' in accepted.action
+          ? { ...accepted.action, acceptDataLoss: undefined }
+          : accepted.action,
+      warnings: [...accepted.warnings, ...risks.map(({ text }) => `Data loss was accepted: ${text}`)],
+      verify: async (steps, until) => {
+        for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, until))
+      },
+      ended: (how, detail) => {
+        for (const { change } of pinned) pins.releaseLater(change.id)
+        accepted.ended?.(how, detail)
+      },
+    }
+  }
+
+  return { preview, run }
+}
+
+const needsPin = ({ change, location, volumes, risks }: Assessment): boolean =>
+  change.isPinned === true &&
+  startsTasks(change) &&
+  volumes.length > 0 &&
+  location.nodes.length > 0 &&
+  risks.length === 0
+
+/** After a refused action. If the action may have been applied after all, the pin stays until the service runs. */
+async function undoPin(
+  id: string,
+  pins: PinJournal,
+  { engine, signal }: Asked,
+  cause: unknown,
+): Promise<void> {
+  const pin = pins.get(id)
+  const wasRefused = cause instanceof AppError && ['input.invalid', 'engine.conflict'].includes(cause.code)
+  if (pin !== null && wasRefused) await removePin(engine, pin, pins, signal).catch(() => {})
+  pins.releaseLater(id)
+}

@@ -1,0 +1,130 @@
+// What a swarm is left with when several of its nodes go at once, or one manager fewer than it seems, on real machines.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { told } from '../../../testing/lab/labApp.ts'
+import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { killAmid } from '../../../testing/lab/killAmid.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a swarm with fewer nodes, on the lab', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram | null = null
+  const opened = async (): Promise<LabProgram> => (program ??= await openLabProgram(lab, folder))
+  const docker = async (...words: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...words)).trim()
+  const standing = (node: string): Promise<string> =>
+    docker('node', 'inspect', '--format', '{{.Spec.Role}} {{.Spec.Availability}} {{.Status.State}}', node)
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3, managers: 3 })
+  })
+  afterAll(async () => {
+    await program?.close()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('a removal that was killed after the demotion is told, and puts the manager back', async () => {
+    // The one that is killed knows no host key but node1's by itself.
+    const before = await openLabProgram(lab, folder)
+    await before.connect('node1')
+    await before.close()
+    // Its task does not heed the request to stop, so that the node is long in emptying.
+    const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '20s']
+    const stubborn = ['sh', '-c', "trap '' TERM; while :; do sleep 1; done"]
+    await docker('service', 'create', '--name', 'held', ...place, 'registry.lab:5000/web:1.0', ...stubborn)
+    await killAmid(lab, folder, { kind: 'node.remove', node: 'node3' }, 2)
+    await docker('service', 'rm', 'held')
+    expect(await standing('node3')).toMatch(/^worker /)
+
+    const own = await opened()
+    const connection = await own.connect('node1')
+    await own.preview(connection, { kind: 'node.drain', node: 'node2' })
+    const listed = async () => {
+      const stop = new AbortController()
+      for await (const { operations } of own.app.handlers.actions.watch(undefined, {
+        ...own.context,
+        signal: stop.signal,
+      })) {
+        stop.abort()
+        return operations.filter(({ error }) => error?.details?.['cutOff'] === true)
+      }
+      return []
+    }
+    await eventually(async () => expect(await listed()).toHaveLength(1))
+    expect((await listed())[0]?.detail).toMatch(/^node3 was a manager and is a worker now/)
+    // Promoted first; then, where it was drained too, activated.
+    await eventually(async () => {
+      const [left] = await listed()
+      if (left !== undefined && left.undo !== null) await own.ended(connection, left.undo)
+      expect(await standing('node3')).toBe('manager active ready')
+      expect(await listed()).toEqual([])
+    })
+  })
+
+  it('of nodes that are drained together none takes what leaves another', async () => {
+    const own = await opened()
+    const connection = await own.connect('node1')
+    await docker(
+      'service',
+      'create',
+      '--detach',
+      '--name',
+      'web',
+      '--replicas',
+      '6',
+      'registry.lab:5000/web:1.0',
+    )
+    const running = async (): Promise<string[]> =>
+      (
+        await docker(
+          'service',
+          'ps',
+          'web',
+          '--filter',
+          'desired-state=running',
+          '--format',
+          '{{.Node}} {{.CurrentState}}',
+        )
+      )
+        .split('\n')
+        .filter((line) => line.includes(' Running'))
+        .map((line) => line.split(' ')[0] ?? '')
+    let before: string[] = []
+    await eventually(async () => {
+      before = await running()
+      expect(before).toHaveLength(6)
+    })
+    const begun = await own.run(connection, { kind: 'node.drain', node: 'node2', together: ['node3'] })
+    const next = await own.run(connection, { kind: 'node.drain', node: 'node3', together: ['node2'] })
+    for (const each of [begun, next]) {
+      const ended = await own.until(each, ({ state }) => state !== 'running')
+      expect(ended.state, told(ended)).toBe('converged')
+    }
+    await eventually(async () => expect(await running()).toEqual(Array(6).fill('node1')))
+    // Those that were elsewhere have moved, and each once.
+    const moved = before.filter((node) => node !== 'node1').length
+    expect(moved).toBeGreaterThan(0)
+    expect((await docker('service', 'ps', 'web', '-q')).split('\n')).toHaveLength(6 + moved)
+    await docker('node', 'update', '--availability', 'active', 'node2')
+    await docker('node', 'update', '--availability', 'active', 'node3')
+  })
+
+  it('a backup stops no engine while another manager has only just gone down', async () => {
+    const own = await opened()
+    const connection = await own.connect('node1')
+    // One that dies says nothing: the list calls it ready for some time yet.
+    await lab.exec('node3', 'sh', '-c', 'kill -9 "$(cat /var/run/docker.pid)"')
+    const end = await own.run(connection, { kind: 'swarm.backup', node: 'node2' }).then(
+      (begun) => own.until(begun, ({ state }) => state !== 'running'),
+      (error: unknown) => ({ error }),
+    )
+    expect(end).toMatchObject({ error: { code: 'swarm.quorumAtRisk' } })
+    expect(await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toMatch(
+      /^active/,
+    )
+  })
+})

@@ -1,0 +1,34 @@
+// Changing the cluster: look first, run, follow. Read-only connections are refused in the operations, for every caller.
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { Operations } from './operations.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { engineFor } from './registry.ts'
+import type { DataGuard } from './dataGuard.ts'
+
+interface Parts {
+  readonly clusters: Clusters
+  readonly operations: Operations
+  readonly audit: AuditLog
+  readonly guard: Pick<DataGuard, 'preview'>
+  readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
+}
+
+export function actionsHandlers({ clusters, operations, audit, guard, tools }: Parts): Handlers['actions'] {
+  return {
+    preview: async ({ connectionId, action }, { signal, caller }) => {
+      const engine = await engineFor(action, () => clusters.engine(connectionId, signal))
+      const { name } = clusters.connection(connectionId)
+      return guard.preview(action, { engine, tools: tools({ id: connectionId, name }, caller), signal })
+    },
+    run: ({ connectionId, action }, { caller }) => operations.run(connectionId, action, caller),
+    detach: async ({ operationId }) => operations.detach(operationId),
+    clear: async ({ operationIds }) => operations.clear(operationIds),
+    get: async ({ operationId }) => operations.get(operationId),
+    watch: (_, { signal }) => operations.watch(signal),
+    // Entries of other stacks are left out afterwards.
+    audit: async (filter, { caller }) =>
+      audit.list(caller.access?.stacks ? { ...filter, limit: 5000 } : filter),
+  }
+}

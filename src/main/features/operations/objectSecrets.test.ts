@@ -1,0 +1,111 @@
+// Every way to give a secret a value, through the whole application, with an engine that accepts it, and one that refuses
+// it and repeats what it was told: the value is in no answer, no operation, no audit entry, no log line and no file.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { sealed } from '../../../testing/appFixture.ts'
+import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
+
+const value = 'correct-horse "battery"\nstaple'
+const repeated = [value, Buffer.from(value).toString('base64'), Buffer.from(value).toString('hex')]
+const forms = [...repeated, 'correct-horse', 'staple']
+const password = 'registry-p4ssw0rd'
+const answer = answerOf({
+  '/secrets': [{ ID: 's1', Spec: { Name: 'db', Labels: {} } }],
+  '/configs': [{ ID: 'c1', Spec: { Name: 'site', Labels: {}, Data: '' } }],
+})
+let watched: WatchedApp
+let connectionId = ''
+
+beforeEach(async () => {
+  watched = await watchedApp(answer)
+  ;({ connectionId } = watched)
+})
+afterEach(() => watched.close())
+
+function accepts(): void {
+  watched.standIn.scene.instead = (request) =>
+    request.method === 'POST' ? { status: 201, body: { ID: 'new' } } : answer(request)
+}
+
+function echoes(): void {
+  watched.standIn.scene.instead = (request) =>
+    request.method === 'POST'
+      ? {
+          status: 500,
+          body: {
+            message: `cannot do ${JSON.stringify(request.body)}, that is ${[...repeated, 'staple'].join(' or ')}`,
+          },
+        }
+      : answer(request)
+}
+
+function expectNone(text: string, secrets: readonly string[]): void {
+  for (const secret of secrets) {
+    expect(text).not.toContain(secret)
+    expect(text).not.toContain(JSON.stringify(secret).slice(1, -1))
+  }
+}
+
+const text = { from: 'text', text: value } as const
+const base64 = { from: 'base64', text: Buffer.from(value).toString('base64') } as const
+const every: readonly ActionInput[] = [
+  { kind: 'secret.create', name: 'fresh', data: text },
+  { kind: 'secret.create', name: 'other', data: base64 },
+  { kind: 'secret.rotate', secret: 'db', data: text },
+  { kind: 'secret.rotate', secret: 'db', data: base64, keep: 0 },
+  { kind: 'config.create', name: 'page', data: text },
+  { kind: 'config.rotate', config: 'site', data: base64 },
+]
+
+it('no value leaves with any action, accepted or refused, and none is written down', async () => {
+  for (const input of every) {
+    accepts()
+    await watched.tell(input)
+    echoes()
+    await watched.tell(input)
+  }
+  const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
+  expect(new Set(audit.map(({ what }) => what))).toEqual(
+    new Set(['connection.add', ...every.map(({ kind }) => kind)]),
+  )
+  expect(audit.filter(({ outcome }) => outcome === 'refused')).toHaveLength(every.length)
+  expectNone(JSON.stringify(watched.seen), forms)
+  expectNone(JSON.stringify(audit), forms)
+  expectNone(watched.logged.join('\n'), forms)
+  expectNone(watched.lying(), forms)
+  // The engine did get it whole.
+  expect(JSON.stringify(watched.standIn.sent('/secrets/create'))).toContain(base64.text)
+})
+
+it('a generated value is nowhere but in the engine', async () => {
+  await watched.tell({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
+  const body = JSON.stringify(watched.standIn.sent('/secrets/create').at(-1)?.body)
+  const made = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
+  expect(made).toMatch(/^[A-Za-z0-9]{40}$/)
+  for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
+    expect(place).not.toContain(made)
+})
+
+it('a registry’s password lies sealed in the data folder and is nowhere else, also where it was refused', async () => {
+  const login = { connectionId, server: 'registry.example.com', username: 'ana', password }
+  watched.standIn.scene.instead = (request) =>
+    request.path === '/auth'
+      ? { status: 500, body: { message: `unauthorized: ${JSON.stringify(request.body)}` } }
+      : answer(request)
+  await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
+  expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])
+  watched.standIn.scene.instead = (request) =>
+    request.path === '/auth' ? { body: { Status: 'Login Succeeded' } } : answer(request)
+  await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
+  expect(await watched.app.handlers.registries.list(undefined, context)).toMatchObject([
+    { server: 'registry.example.com', username: 'ana', source: 'saved', kept: 'saved', shadowed: false },
+  ])
+  await watched.attempt(() => watched.app.handlers.registries.test(login, context))
+  watched.seen.push(await watched.app.handlers.actions.audit({ limit: 500 }, context))
+  expect(watched.lying()).toContain(sealed(JSON.stringify({ password })).toString('latin1'))
+  for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
+    expectNone(place, [password])
+  expect(JSON.stringify(watched.standIn.sent('/auth').at(-1)?.body)).toContain(password)
+  await watched.app.handlers.registries.logOut({ server: 'registry.example.com' }, context)
+  expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])
+})

@@ -1,0 +1,451 @@
+// Runs actions: the engine accepts or refuses, then each is followed to its end in the cluster and written down.
+import { setTimeout as pause } from 'node:timers/promises'
+import {
+  commandLine,
+  type Action,
+  inWords,
+  withoutSecrets,
+  withoutValues,
+} from '../../../shared/actions/index.ts'
+import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { Log } from '../../core/deps.ts'
+import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+import type { Accepted, ActionTools, Follow, StepSighting } from '../../core/actions/accepted.ts'
+import type { Sighting } from '../../core/actions/sighting.ts'
+import { engineFor } from './registry.ts'
+import { begun } from './begun.ts'
+import { emptiesNode } from './cutOff.ts'
+import type { DataGuard } from './dataGuard.ts'
+import { follow, type Followed } from '../../core/actions/follow.ts'
+import { operationChanges, type OperationChange } from './operationChanges.ts'
+import { OperationList } from './operationList.ts'
+import { publishedAt } from './publishedAt.ts'
+import {
+  describeLeftovers,
+  describeOutcome,
+  finishCleanup,
+  ScaledServices,
+  type Cleanup,
+} from './quitCleanup.ts'
+import type { UnfinishedBook } from './unfinishedBook.ts'
+
+interface Parts {
+  readonly clusters: Clusters
+  readonly audit: AuditLog
+  readonly log: Log
+  /** What actions may use besides the engine, for one connection. */
+  readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
+  /** Where operations of several steps stand while they are taken, for the next program should this one be killed. */
+  readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
+  readonly work: WorkTracker
+  readonly guard: Pick<DataGuard, 'run'>
+}
+
+/**
+ * The engine has this long to accept or refuse; a registry may have to be asked first. And a leader that has just let another
+ * manager in may decide nothing for a minute, gives its lead away then, and takes the change after all (seen with Engine 20.10
+ * on a busy machine). Milliseconds.
+ */
+const acceptMs = 100_000
+/** Between the engine's change and its answer; milliseconds. */
+const answerMs = 500
+/** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
+const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
+
+/** A multi-step operation whose steps or cleanup are still running. */
+interface ActiveOperation extends Cleanup {
+  readonly auditId: number
+  readonly clusterName: string
+  readonly user: string
+}
+
+/** Owns every operation and whoever follows it. */
+export class Operations {
+  readonly #parts: Parts
+  readonly #list = new OperationList()
+  readonly #closing = new AbortController()
+  readonly #stopAccepting = new AbortController()
+  readonly #active = new Map<string, ActiveOperation>()
+  /** What shutdown could not revert. */
+  readonly #leftovers: string[] = []
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+    const { signal } = parts.work
+    signal.addEventListener('abort', () => {
+      for (const { id } of this.#list.all()) this.#list.detach(id, { reason: signal.reason })
+      setTimeout(() => this.#stopAccepting.abort(), SHUTDOWN_ACCEPT_TIMEOUT_MS).unref()
+    })
+  }
+
+  /**
+   * Sends an action; resolves when the engine has accepted it and follows it from then on. What it refuses is thrown
+   * and written to the audit log as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, the verb's own.
+   */
+  async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
+    const { clusters, work } = this.#parts
+    if (work.signal.aborted) throw shuttingDown()
+    const { title } = inWords(withoutSecrets(action))
+    const clusterName = clusters.connection(connectionId).name
+    return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller))
+  }
+
+  async #run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
+    const { clusters, tools, log, work } = this.#parts
+    const { name, readOnly } = clusters.connection(connectionId)
+    const record = (
+      about: Action,
+      outcome: 'running' | 'refused',
+      detail: string,
+      commands: readonly string[] = commandLine(withoutValues(about)),
+    ): number => {
+      const words = inWords(about)
+      return this.#parts.audit.add({
+        connectionId,
+        connectionName: name,
+        who: caller.user,
+        via: caller.via,
+        what: about.kind,
+        target: words.target.name,
+        text: words.clause,
+        command: commands.join('\n') || null,
+        outcome,
+        detail,
+      })
+    }
+    // A change that was sent is not called back because a page was closed: only time and the program's end stop it.
+    const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(acceptMs)])
+    const scaled = new ScaledServices()
+    let accepted: Accepted
+    try {
+      // A move changes the always-on host, not the cluster.
+      if (readOnly && action.kind !== 'alwaysOn.move')
+        throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
+      const connecting = AbortSignal.any([signal, work.signal])
+      const engine = await engineFor(action, () => clusters.engine(connectionId, connecting))
+      work.signal.throwIfAborted()
+      const available = tools({ id: connectionId, name }, caller)
+      accepted = await this.#parts.guard.run(action, {
+        engine,
+        tools: { ...available, secondTasks: scaled.recording(available.secondTasks) },
+        signal,
+      })
+    } catch (error) {
+      const said = this.#refusal(error, signal)
+      record(action, 'refused', said.message)
+      throw said
+    }
+    const auditId = record(accepted.action, 'running', '', accepted.commands)
+    log('info', 'An action was accepted', { what: action.kind, connectionId })
+    const operation = begun(connectionId, accepted)
+    this.#dropCutOff(operation)
+    const following = this.#list.add(operation, (now) => {
+      const { id, state, detail } = now
+      // At shutdown, the journal entry stays until the cleanup is verified.
+      if (!work.signal.aborted && !this.#closing.signal.aborted)
+        this.#write(() => this.#parts.unfinished.forget(id))
+      if (state === 'running') return
+      this.#parts.audit.settle(auditId, state, detail)
+      this.#write(() => accepted.ended?.(state, detail))
+      this.clear(this.#list.settledBy(now))
+    })
+    this.#write(() => accepted.begun?.(operation.id))
+    this.#refresh(connectionId, accepted)
+    if (accepted.follow.kind === 'nothing') {
+      const { detail } = accepted.follow
+      this.#list.see(operation.id, { state: 'converged', progress: null, detail, log: [detail] })
+    }
+    if (work.signal.aborted) this.#list.detach(operation.id, { reason: work.signal.reason })
+    if (accepted.follow.kind === 'steps') {
+      const { id, title } = operation
+      const { follow: steps } = accepted
+      const note = (): void =>
+        void this.#write(() =>
+          this.#parts.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
+        )
+      note()
+      this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
+      void work.track({ title, clusterName: name }, async () => {
+        await this.#takeSteps(id, connectionId, accepted, steps, { signal: following, note })
+        await this.#afterSteps(id, connectionId)
+      })
+    } else if (accepted.follow.kind !== 'nothing') {
+      void this.#follow(operation.id, connectionId, accepted, accepted.follow, following)
+    }
+    return this.get(operation.id)
+  }
+
+  /** Errors: `engine.notFound` where this run of the program knows no such operation. */
+  find(id: string): Operation | undefined {
+    return this.#list.find(id)
+  }
+
+  get(id: string): Operation {
+    return this.#list.get(id)
+  }
+
+  /** Whether one on a service of this name is under way. */
+  isChanging(connectionId: string, service: string): boolean {
+    return this.#list
+      .all()
+      .some(
+        ({ state, connectionId: on, target }) =>
+          state === 'running' && on === connectionId && target.kind === 'service' && target.name === service,
+      )
+  }
+
+  /** Stops following; what the engine was told goes on there. An ended operation stays as it is. */
+  detach(id: string): Operation {
+    return this.#list.detach(id)
+  }
+
+  /** Detaches all of one connection that is about to go. */
+  detachAll(connectionId: string): void {
+    for (const operation of this.#list.all()) {
+      if (operation.connectionId === connectionId) this.detach(operation.id)
+    }
+  }
+
+  /** Drops ended operations; those still running stay. */
+  clear(ids: readonly string[]): void {
+    for (const id of ids) {
+      if (this.#list.find(id)?.state !== 'running') this.#write(() => this.#parts.unfinished.forget(id))
+    }
+    this.#list.clear(ids)
+  }
+
+  /** Takes one in that ended in an earlier run of the program. */
+  list(ended: Operation): void {
+    this.#list.add(ended, () => {})
+  }
+
+  /** All operations, then each as it changes. */
+  watch(signal: AbortSignal): CoalescedSource<OperationChange> {
+    return operationChanges(this.#list, signal)
+  }
+
+  /**
+   * Abandons operations that are still running; the crash journal keeps them for the next start.
+   * @returns one sentence for each temporary change that shutdown did not revert
+   */
+  close(): readonly string[] {
+    const abandoned = [...this.#active].map(([id, active]) => ({ operation: this.get(id), active }))
+    this.#active.clear()
+    this.#closing.abort()
+    this.#stopAccepting.abort()
+    for (const { id } of this.#list.all()) this.#list.detach(id, { atOnce: true })
+    for (const { operation, active } of abandoned) this.#recordQuit(operation, active, null)
+    return this.#leftovers
+  }
+
+  async #afterSteps(id: string, connectionId: string): Promise<void> {
+    const { clusters, log, work } = this.#parts
+    const active = this.#active.get(id)
+    if (active === undefined) return
+    if (!work.signal.aborted) return void this.#active.delete(id)
+    const getEngine = (signal: AbortSignal) => clusters.engine(connectionId, signal)
+    const reverted = await finishCleanup(active, getEngine, this.#closing.signal).catch((error: unknown) => {
+      if (!this.#closing.signal.aborted)
+        log('warn', 'The cleanup of an operation failed', { operationId: id, error: String(error) })
+      return null
+    })
+    if (this.#active.delete(id)) this.#recordQuit(this.get(id), active, reverted)
+  }
+
+  #recordQuit(operation: Operation, active: ActiveOperation, reverted: string | null): void {
+    const { audit, unfinished } = this.#parts
+    const { id, state } = operation
+    const leftovers = describeLeftovers(active, operation)
+    this.#leftovers.push(...leftovers.map((sentence) => `${active.clusterName}: ${sentence}`))
+    const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
+    audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
+    if (leftovers.length > 0) return
+    // Undo does not survive a restart, so the next start offers it for a node that is still drained or demoted.
+    if (state === 'stopped' && emptiesNode(operation))
+      this.#write(() => unfinished.note(operation, active.user))
+    else this.#write(() => unfinished.forget(id))
+  }
+
+  async #follow(
+    id: string,
+    connectionId: string,
+    accepted: Accepted,
+    what: Followed,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clusters, log } = this.#parts
+    const surroundings = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      nodes: () => clusters.get(connectionId).feed.state.nodes,
+    }
+    try {
+      for await (const sighting of follow(what, accepted.target.name, surroundings, signal)) {
+        if (signal.aborted) return
+        const next = sighting.state === 'superseded' ? await this.#nextOn(id) : null
+        const detail =
+          next === null ? sighting.detail : `Replaced by the next change from here: ${next.title}`
+        const seen = next === null ? sighting : { ...sighting, detail, log: [detail] }
+        if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#see(id, connectionId, seen)
+      }
+      this.#refresh(connectionId, accepted)
+    } catch (error) {
+      if (signal.aborted) return
+      const said =
+        error instanceof AppError ? error : new AppError('internal', 'Following failed.', { cause: error })
+      log('warn', 'An operation could not be followed', {
+        operationId: id,
+        code: said.code,
+        error: String(error),
+      })
+      this.#list.see(id, { state: 'failed', progress: null, detail: said.message, log: [said.message] }, said)
+    }
+  }
+
+  async #takeSteps(
+    id: string,
+    connectionId: string,
+    accepted: Accepted,
+    { run }: Extract<Follow, { kind: 'steps' }>,
+    { signal, note }: { readonly signal: AbortSignal; readonly note: () => void },
+  ): Promise<void> {
+    const { clusters, log } = this.#parts
+    const surroundings = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      state: () => clusters.get(connectionId).feed.state,
+    }
+    try {
+      let at = ''
+      for await (const sighting of run(surroundings, signal)) {
+        if (sighting.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#see(id, connectionId, sighting)
+        const now = [
+          ...sighting.steps.map((step) => step.state),
+          ...(lastingLeftovers(accepted) ?? []),
+        ].join()
+        if (now !== at && sighting.state === 'running' && !signal.aborted) note()
+        at = now
+      }
+      const { state, progress } = this.#list.get(id)
+      if (state === 'running') {
+        const detail = signal.aborted ? 'Stopped; what had not begun was left out' : 'All steps are done'
+        this.#list.see(id, {
+          state: signal.aborted ? 'stopped' : 'converged',
+          progress,
+          detail,
+          log: [detail],
+        })
+      }
+    } catch (error) {
+      const said =
+        error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
+      const { progress } = this.#list.get(id)
+      if (signal.aborted && said.code === 'cancelled') {
+        this.#list.see(id, { state: 'stopped', progress, detail: said.message, log: [said.message] })
+        return this.#refresh(connectionId, accepted)
+      }
+      log('warn', 'An operation failed in one of its steps', {
+        operationId: id,
+        code: said.code,
+        error: String(error),
+      })
+      this.#list.see(id, { state: 'failed', progress, detail: said.message, log: [said.message] }, said)
+    }
+    this.#refresh(connectionId, accepted)
+  }
+
+  /** Runs the action's final check before success is reported. If the check throws, the caller fails the operation. */
+  async #verify(connectionId: string, { verify }: Accepted, signal: AbortSignal): Promise<void> {
+    const { clusters } = this.#parts
+    const tools = {
+      engine: (each: AbortSignal) => clusters.engine(connectionId, each),
+      state: () => clusters.get(connectionId).feed.state,
+    }
+    await verify?.(tools, signal)
+  }
+
+  /** Once a deploy has converged, its last line says where its ports answer. */
+  #see(id: string, connectionId: string, sighting: Sighting | StepSighting): void {
+    const { clusters } = this.#parts
+    // Nobody is at the made-up addresses of a demo.
+    const open =
+      sighting.state === 'converged' && !clusters.connection(connectionId).demo
+        ? publishedAt(this.get(id), clusters.get(connectionId).feed.state)
+        : null
+    this.#list.see(id, open === null ? sighting : { ...sighting, log: [...sighting.log, open] })
+  }
+
+  /** A later operation on the same service, or on its stack: then it was nobody else who changed it. */
+  async #nextOn(id: string): Promise<Operation | null> {
+    // The engine may tell of a change before it has answered whoever asked for it here.
+    await pause(answerMs)
+    const { connectionId, target } = this.#list.get(id)
+    const all = this.#list.all()
+    const later = all.slice(all.findIndex((each) => each.id === id) + 1)
+    const isSame = ({ target: other }: Operation): boolean =>
+      other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
+    return later.find((each) => each.connectionId === connectionId && isSame(each)) ?? null
+  }
+
+  /** Whoever acts on it again has decided what becomes of what an earlier program left in the middle. */
+  #dropCutOff({ connectionId, target }: Operation): void {
+    const left = this.#list
+      .all()
+      .filter(
+        (each) =>
+          each.error?.details?.['cutOff'] === true &&
+          each.connectionId === connectionId &&
+          each.target.kind === target.kind &&
+          each.target.id === target.id,
+      )
+    this.clear(left.map(({ id }) => id))
+  }
+
+  #refusal(error: unknown, signal: AbortSignal): AppError {
+    if (this.#stopAccepting.signal.aborted)
+      return new AppError(
+        'cancelled',
+        'Swarmdeck quit before Docker confirmed the change; it may have been applied.',
+        { cause: error },
+      )
+    if (signal.aborted) {
+      return new AppError('timeout', `The engine did not accept the change within ${acceptMs / 1000} s.`, {
+        hint: 'It may have been accepted all the same: look at the present state before trying again.',
+        cause: error,
+      })
+    }
+    if (error instanceof AppError) return error
+    this.#parts.log('error', 'An action failed unexpectedly', { error: String(error) })
+    return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
+  }
+
+  /** Lets the live picture read what changed now instead of at its next turn. */
+  #refresh(connectionId: string, { target }: Accepted): void {
+    try {
+      const { feed } = this.#parts.clusters.get(connectionId)
+      if (target.kind === 'cluster') feed.reread()
+      else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
+    } catch {
+      // The connection was removed meanwhile: nobody looks at it.
+    }
+  }
+
+  /** What the engine has accepted is followed even where it cannot be written down. */
+  #write<T>(write: () => T): T | null {
+    try {
+      return write()
+    } catch (error) {
+      this.#parts.log('error', 'An operation could not be written down', { error: String(error) })
+      return null
+    }
+  }
+}
+
+/** The next start reverts the leftovers of other actions, but not those of a restore. */
+function lastingLeftovers({ action, leftovers }: Accepted): readonly string[] | undefined {
+  return action.kind === 'backup.restore' ? leftovers?.() : undefined
+}

@@ -1,0 +1,99 @@
+// Removes the pins that no operation waits for any more, after a crash, a cancel or a failed start, once their services run.
+import type { Log } from '../../core/deps.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import { checkPin, removePin, removePinCommand, type Pin, type PinJournal } from '../storage/nodePin.ts'
+import type { PinStore } from '../storage/pinStore.ts'
+
+const POLL_INTERVAL_MS = 3000
+const REQUEST_TIMEOUT_MS = 30_000
+
+interface PinReleaseDeps {
+  readonly store: PinStore
+  readonly clusters: Pick<Clusters, 'picture' | 'engine' | 'connection'>
+  /** Changing the spec under a running operation would end it as superseded. */
+  readonly isChanging: (connectionId: string, service: string) => boolean
+  readonly log: Log
+}
+
+interface TrackedPin {
+  readonly connectionId: string
+  readonly pin: Pin
+  isReleased: boolean
+}
+
+export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps) {
+  const tracked = new Map<string, TrackedPin>()
+  const keyOf = (connectionId: string, serviceId: string): string => `${connectionId} ${serviceId}`
+  const closing = new AbortController()
+  let timer: NodeJS.Timeout | null = null
+
+  const journal = (connectionId: string): PinJournal => ({
+    get: (serviceId) => store.pin(connectionId, serviceId),
+    add: (pin) => {
+      store.addPin(connectionId, pin)
+      tracked.set(keyOf(connectionId, pin.id), { connectionId, pin, isReleased: false })
+    },
+    remove: (serviceId) => {
+      store.removePin(connectionId, serviceId)
+      tracked.delete(keyOf(connectionId, serviceId))
+    },
+    releaseLater: (serviceId) => {
+      const found = tracked.get(keyOf(connectionId, serviceId))
+      if (found === undefined) return
+      found.isReleased = true
+      schedule()
+    },
+  })
+
+  function schedule(): void {
+    const isNeeded = [...tracked.values()].some(({ isReleased }) => isReleased)
+    if (timer !== null || closing.signal.aborted || !isNeeded) return
+    timer = setTimeout(() => {
+      void Promise.all([...tracked.values()].filter(({ isReleased }) => isReleased).map(release)).then(() => {
+        timer = null
+        return schedule()
+      })
+    }, POLL_INTERVAL_MS).unref()
+  }
+
+  async function release(entry: TrackedPin): Promise<void> {
+    const { connectionId, pin } = entry
+    const state = clusters.picture(connectionId)
+    if (state?.synced !== true || state.problem !== null) return
+    const service = state.services.get(pin.id)
+    if (service !== undefined && (service.running === 0 || isChanging(connectionId, pin.name))) return
+    const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    try {
+      if (clusters.connection(connectionId).readOnly) return
+      const engine = await clusters.engine(connectionId, signal)
+      const status = await checkPin(engine, pin, state.nodes, signal)
+      // An operation may have pinned the service again in the meantime.
+      if (tracked.get(keyOf(connectionId, pin.id)) !== entry) return
+      if (status.state !== 'running' && status.state !== 'removed' && status.state !== 'elsewhere') return
+      await removePin(engine, pin, journal(connectionId), signal)
+      log('info', 'Removed a temporary constraint', { connectionId, service: pin.name })
+    } catch (error) {
+      if (!closing.signal.aborted)
+        log('warn', 'A temporary constraint could not be removed yet', { connectionId, error: String(error) })
+    }
+  }
+
+  for (const each of store.abandoned())
+    tracked.set(keyOf(each.connectionId, each.pin.id), { ...each, isReleased: true })
+  schedule()
+
+  return {
+    journal,
+    /** @returns one sentence for each temporary constraint that is still in place */
+    close: (): string[] => {
+      closing.abort()
+      if (timer !== null) clearTimeout(timer)
+      return [...tracked.values()]
+        .filter(({ pin }) => pin.constraints.length > 0)
+        .map(
+          ({ pin }) =>
+            `${pin.name} still has a temporary constraint, which Swarmdeck removes after its next start; to remove it yourself once the service runs, run: ${removePinCommand(pin)}`,
+        )
+    },
+  }
+}

@@ -1,0 +1,130 @@
+// What a multi-step operation has changed temporarily, so that shutdown can verify the cleanup and name what is left.
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { passes } from '../../core/actions/follow.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, replicasOf } from '../../core/state/read/rawService.ts'
+import type { NotedTasks } from '../nodes/secondTasks.ts'
+import type { AddedTask } from './secondTaskBook.ts'
+
+const POLL_INTERVAL_MS = 500
+
+/** Services that one operation scaled for its own duration. */
+export class ScaledServices {
+  /** Not scaled back yet. */
+  readonly pending = new Map<string, AddedTask>()
+  /** Stopped and scaled back, but not yet seen with a task. */
+  readonly restarted = new Map<string, AddedTask>()
+
+  /** Records every entry that goes into the crash journal. */
+  recording(journal: NotedTasks): NotedTasks {
+    return {
+      pins: journal.pins,
+      note: (service) => {
+        journal.note(service)
+        this.restarted.delete(service.id)
+        this.pending.set(service.id, service)
+      },
+      forget: (id) => {
+        journal.forget(id)
+        const service = this.pending.get(id)
+        this.pending.delete(id)
+        if (service?.to === 0 && service.from > 0) this.restarted.set(id, service)
+      },
+    }
+  }
+}
+
+export interface Cleanup extends Pick<Accepted, 'leftovers' | 'revertOnQuit'> {
+  readonly scaled: ScaledServices
+}
+
+/**
+ * Runs after the steps have ended. Retries while the cluster is unreachable, until `signal` aborts.
+ * @returns a sentence for the audit log if it reverted something
+ */
+export async function finishCleanup(
+  { scaled, revertOnQuit }: Cleanup,
+  getEngine: (signal: AbortSignal) => Promise<Engine>,
+  signal: AbortSignal,
+): Promise<string | null> {
+  let revert = revertOnQuit
+  let reverted: string | null = null
+  while ((revert !== undefined || scaled.restarted.size > 0) && !signal.aborted) {
+    try {
+      const engine = await getEngine(signal)
+      if (revert !== undefined) reverted = await revert(engine, signal)
+      revert = undefined
+      for (const id of scaled.restarted.keys())
+        if (await hasStarted(engine, id, signal)) scaled.restarted.delete(id)
+      if (scaled.restarted.size === 0) break
+    } catch (error) {
+      if (!passes(error)) throw error
+    }
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return reverted
+}
+
+/** Does not wait for health checks, which can take minutes. Also true if someone else removed or stopped the service. */
+async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    if (replicasOf((await readService(engine, serviceId, signal)).Spec) === 0) return true
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return true
+    throw error
+  }
+  const filters = { service: [serviceId], 'desired-state': ['running'] }
+  const tasks = await readTasks(
+    engine,
+    filters,
+    { service: () => undefined, nodeName: () => undefined },
+    signal,
+  )
+  return tasks.some(({ state }) => state === 'starting' || state === 'running')
+}
+
+/** One sentence for each temporary change that is still in place, with the command that fixes it. */
+export function describeLeftovers({ scaled, leftovers }: Cleanup, operation: Operation): string[] {
+  const known = [
+    ...[...scaled.pending.values()].map(
+      ({ name, from, to }) =>
+        `${name} may still be scaled to ${to}; to fix it, run: ${docker('service', 'scale', `${name}=${from}`)}`,
+    ),
+    ...[...scaled.restarted.values()].map(
+      ({ name, from }) =>
+        `${name} was scaled back to ${from}, but no task was seen starting; to check it, run: ${docker('service', 'ps', name)}`,
+    ),
+    ...(leftovers?.() ?? []),
+  ]
+  if (known.length > 0 || operation.state !== 'running') return known
+  const step = operation.steps.find(({ state }) => state === 'running')
+  const { kind } = operation.target
+  const check = kind === 'node' || kind === 'cluster' ? docker('node', 'ls') : docker('service', 'ls')
+  return [
+    `“${operation.title}” did not stop in time${step === undefined ? '' : ` (at “${step.title}”)`}; to check the result, run: ${check}`,
+  ]
+}
+
+/** The detail of the audit entry. */
+export function describeOutcome({ state, detail }: Operation, notes: readonly string[]): string {
+  const summary =
+    state === 'running'
+      ? ['Canceled because Swarmdeck quit', 'The cleanup did not finish in time']
+      : state === 'stopped'
+        ? [
+            'Canceled because Swarmdeck quit',
+            detail.replace(/^(?:Stopped|Swarmdeck is shutting down)\. ?/, ''),
+          ]
+        : [detail]
+  return [...summary, ...notes]
+    .filter((sentence) => sentence !== '')
+    .map((sentence) => sentence.replace(/\.$/, ''))
+    .join('. ')
+}
+
+const docker = (...args: string[]): string => shellLine(['docker', ...args])

@@ -1,0 +1,397 @@
+// Every action on the swarm as such, on real machines that begin without one, checked with the docker CLI there.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import type { HandlerContext } from '../../../shared/contract/index.ts'
+import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
+import { type ActionPreview, type Operation } from '../../../shared/model/operation.ts'
+import { connectionDraft } from '../../../shared/model/connection.ts'
+import { testApp, type TestApp } from '../../../testing/appFixture.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+
+const ready = (process.env['SWARMDECK_LAB'] ?? '') !== ''
+// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
+if (!ready) console.warn('swarmActions.lab: skipped, no lab can run here (SWARMDECK_LAB is not set)')
+
+const context: HandlerContext = {
+  signal: new AbortController().signal,
+  caller: { via: 'rest', user: 'tester' },
+}
+/** Every token and key that was ever shown. */
+const shown = new Set<string>()
+/** All that was answered but for what was asked for by name. */
+const answered: unknown[] = []
+const ids = new Map<string, string>()
+let lab: FreshLab
+let app: TestApp
+
+const idOf = (node: string): string => ids.get(node) ?? ''
+const docker = async (node: string, ...words: string[]): Promise<string> =>
+  (await lab.exec(node, 'docker', ...words)).trim()
+const localState = (node: string): Promise<string> =>
+  docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
+const restart = async (node: string): Promise<void> =>
+  void (await lab.exec(node, 'service', 'docker', 'restart'))
+
+async function noted<T>(asked: Promise<T>): Promise<T> {
+  try {
+    const answer = await asked
+    answered.push(answer)
+    return answer
+  } catch (error) {
+    answered.push(error instanceof Error && 'toData' in error ? JSON.stringify(error) : String(error))
+    throw error
+  }
+}
+const run = (node: string, input: ActionInput): Promise<Operation> =>
+  noted(app.handlers.actions.run({ connectionId: idOf(node), action: actionSchema.parse(input) }, context))
+const preview = (node: string, input: ActionInput): Promise<ActionPreview> =>
+  noted(
+    app.handlers.actions.preview({ connectionId: idOf(node), action: actionSchema.parse(input) }, context),
+  )
+const now = ({ id }: Operation): Promise<Operation> =>
+  noted(app.handlers.actions.get({ operationId: id }, context))
+
+async function ended(begun: Operation, within = 150_000): Promise<Operation> {
+  let last = begun
+  await eventually(async () => {
+    last = await now(begun)
+    expect(last.state).not.toBe('running')
+  }, within)
+  return last
+}
+const converged = async (node: string, input: ActionInput): Promise<Operation> => {
+  const end = await ended(await run(node, input))
+  expect(end).toMatchObject({ state: 'converged', error: null })
+  return end
+}
+/** The live picture as a page sees it. */
+const health = (node: string) => app.handlers.cluster.health({ connectionId: idOf(node) }, context)
+const details = (node: string) => noted(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
+
+async function tokenOf(role: 'worker' | 'manager'): Promise<{ token: string; command: string }> {
+  const way = await app.handlers.swarm.joinToken({ connectionId: idOf('node1'), role }, context)
+  shown.add(way.token)
+  return way
+}
+async function unlockKey(): Promise<string> {
+  const { key } = await app.handlers.swarm.unlockKey({ connectionId: idOf('node1') }, context)
+  if (key !== '') shown.add(key)
+  return key
+}
+
+describe.skipIf(!ready)('the swarm as such, on the lab', () => {
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3 })
+    app = await testApp()
+    for (const node of ['node1', 'node2', 'node3']) {
+      const draft = connectionDraft.parse({ name: node, endpoint: lab.ssh(node) })
+      ids.set(node, (await app.handlers.connections.add(draft, context)).id)
+    }
+  })
+  afterAll(async () => {
+    await app?.close()
+    await lab?.down()
+  })
+
+  it('makes a swarm where there was none, and the picture is live at once', async () => {
+    await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
+    expect(await app.handlers.swarm.standing({ connectionId: idOf('node1') }, context)).toEqual({
+      nodeName: 'node1',
+      swarm: 'none',
+      swarmId: null,
+    })
+    const init: ActionInput = {
+      kind: 'swarm.init',
+      advertiseAddr: lab.address('node1'),
+      defaultAddrPool: ['10.90.0.0/16'],
+      subnetSize: 26,
+      autolock: true,
+    }
+    expect((await preview('node1', init)).commands).toEqual([
+      `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
+    ])
+    const end = await converged('node1', init)
+    // Its own node reports to it a moment after it leads.
+    await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
+    const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
+    expect(end.target).toMatchObject({ kind: 'cluster', id })
+    expect(await details('node1')).toMatchObject({
+      swarmId: id,
+      autolock: true,
+      unlockKeyKept: false,
+      defaultAddressPool: ['10.90.0.0/16'],
+      subnetSize: 26,
+      joinAddress: `${lab.address('node1')}:2377`,
+      ca: { rotating: false, validUntil: expect.stringMatching(/^20\d\d-/) },
+    })
+    expect(await unlockKey()).toBe(await docker('node1', 'swarm', 'unlock-key', '-q'))
+    await expect(run('node1', init)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview('node1', init)).rejects.toMatchObject({ code: 'swarm.already' })
+  })
+
+  it('refuses an address that is none of a machine, and leaves the machine as it was', async () => {
+    await expect(run('node2', { kind: 'swarm.init', advertiseAddr: 'eth9' })).rejects.toMatchObject({
+      code: 'engine.invalid',
+    })
+    expect(await localState('node2')).toBe('inactive')
+  })
+
+  it('prints the join line that docker prints', async () => {
+    for (const role of ['worker', 'manager'] as const) {
+      const { command } = await tokenOf(role)
+      expect((await docker('node1', 'swarm', 'join-token', role)).split('\n')).toContain(`    ${command}`)
+    }
+  })
+
+  it('refuses a wrong token, and an address where nobody listens', async () => {
+    const { token } = await tokenOf('worker')
+    const remoteAddrs = [`${lab.address('node1')}:2377`]
+    const wrong = `${token.slice(0, -1)}${token.endsWith('x') ? 'y' : 'x'}`
+    shown.add(wrong)
+    await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: wrong })).rejects.toMatchObject({
+      code: 'swarm.tokenRefused',
+    })
+    const other = token.replace(/^SWMTKN-1-./, `SWMTKN-1-${token.startsWith('SWMTKN-1-0') ? '1' : '0'}`)
+    shown.add(other)
+    await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: other })).rejects.toMatchObject({
+      code: 'swarm.tokenRefused',
+    })
+    const nobody = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
+    await expect(run('node2', { ...nobody, remoteAddrs: [...nobody.remoteAddrs] })).rejects.toMatchObject({
+      code: 'docker.unreachable',
+      message: expect.stringContaining(lab.address('node3')),
+    })
+    expect(await localState('node2')).toBe('inactive')
+  })
+
+  it('takes a join back that goes nowhere and is stopped', async () => {
+    const { token } = await tokenOf('worker')
+    const begun = await run('node2', {
+      kind: 'swarm.join',
+      remoteAddrs: [`${lab.net}.77:2377`],
+      joinToken: token,
+    })
+    expect(begun).toMatchObject({ state: 'running', ending: 'stop' })
+    expect(await localState('node2')).toBe('pending')
+    await expect(
+      run('node2', { kind: 'swarm.init', advertiseAddr: lab.address('node2') }),
+    ).rejects.toMatchObject({
+      code: 'swarm.already',
+      message: expect.stringContaining('still trying to join'),
+    })
+    await app.handlers.actions.detach({ operationId: begun.id }, context)
+    expect(await ended(begun)).toMatchObject({
+      state: 'stopped',
+      detail: 'Stopped: the machine is in no swarm, as before',
+    })
+    expect(await localState('node2')).toBe('inactive')
+  })
+
+  it('lets machines join as what their token says', async () => {
+    const remoteAddrs = [`${lab.address('node1')}:2377`]
+    const worker = (await tokenOf('worker')).token
+    const manager = (await tokenOf('manager')).token
+    const [second, third] = await Promise.all([
+      converged('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker }),
+      converged('node3', { kind: 'swarm.join', remoteAddrs, joinToken: manager }),
+    ])
+    expect(second.detail).toBe('node2 is a worker of the swarm')
+    expect(third.detail).toBe('node3 is a manager of the swarm')
+    expect(second.commands).toEqual([`docker swarm join --token SWMTKN-1-… ${remoteAddrs[0]}`])
+    await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.notManager' })
+    await eventually(async () => expect((await health('node3')).overall).toBe('healthy'))
+    await eventually(async () =>
+      expect(await docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}')).toMatch(
+        /node2 Ready[^]*node3 Ready|node3 Ready[^]*node2 Ready/,
+      ),
+    )
+    await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker })).rejects.toMatchObject({
+      code: 'swarm.already',
+    })
+  })
+
+  it('changes settings as docker info shows them, and back', async () => {
+    const { settings } = await details('node1')
+    const wish = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
+    const end = await converged('node1', { kind: 'swarm.settings', settings: wish, from: settings })
+    expect(end.commands).toEqual([
+      'docker swarm update --task-history-limit 3 --dispatcher-heartbeat 7s --cert-expiry 24h',
+    ])
+    const info = await docker('node1', 'info')
+    expect(info).toMatch(/Task History Retention Limit: 3\n/)
+    expect(info).toMatch(/Heartbeat Period: 7 seconds\n/)
+    expect(info).toMatch(/Expiry Duration: 24 hours\n/)
+    await docker('node1', 'swarm', 'update', '--task-history-limit', '9')
+    await expect(
+      run('node1', { kind: 'swarm.settings', settings: { ...wish, taskHistory: 4 }, from: wish }),
+    ).rejects.toMatchObject({ code: 'engine.conflict' })
+    await docker('node1', 'swarm', 'update', '--task-history-limit', '3')
+    if (end.undo === null) throw new Error('it cannot be undone')
+    await converged('node1', end.undo)
+    expect((await details('node1')).settings).toEqual(settings)
+  })
+
+  it('rotates join tokens: nodes stay, the token before lets nobody in', async () => {
+    const old = (await tokenOf('worker')).token
+    const manager = (await tokenOf('manager')).token
+    await converged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
+    const { token } = await tokenOf('worker')
+    expect(token).not.toBe(old)
+    expect(token).toBe(await docker('node1', 'swarm', 'join-token', '-q', 'worker'))
+    expect((await tokenOf('manager')).token).toBe(manager)
+    await eventually(async () =>
+      expect(await docker('node1', 'node', 'ls', '--format', '{{.Status}}')).toBe('Ready\nReady\nReady'),
+    )
+  })
+
+  it('unlocks a manager whose engine was restarted: not with a wrong key, but with the kept one', async () => {
+    expect(
+      await app.handlers.swarm.keepUnlockKey({ connectionId: idOf('node1'), keep: true }, context),
+    ).toEqual({
+      persistent: false,
+    })
+    expect((await details('node1')).unlockKeyKept).toBe(true)
+    await restart('node1')
+    await eventually(() => expect(health('node1')).rejects.toMatchObject({ code: 'swarm.locked' }))
+    expect(await localState('node1')).toBe('locked')
+    expect(await app.handlers.swarm.standing({ connectionId: idOf('node1') }, context)).toMatchObject({
+      swarm: 'locked',
+    })
+    expect(await app.handlers.swarm.hasKeptUnlockKey({ connectionId: idOf('node1') }, context)).toBe(true)
+    const wrong = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
+    shown.add(wrong)
+    await expect(run('node1', { kind: 'swarm.unlock', key: wrong })).rejects.toMatchObject({
+      code: 'swarm.unlockKeyWrong',
+    })
+    expect(await localState('node1')).toBe('locked')
+    await expect(run('node1', { kind: 'swarm.autolock', on: false })).rejects.toMatchObject({
+      code: 'swarm.locked',
+    })
+    await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
+    const { detail } = await converged('node1', { kind: 'swarm.unlock' })
+    await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
+    // An engine makes none any more after some unlockings, and says so only when it is asked for one.
+    const refusal = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
+      () => '',
+      (error: unknown) => String(error),
+    )
+    if (refusal === '') await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
+    expect(detail, refusal).toMatch(
+      refusal === '' ? /has a leader$/ : /but this engine makes no overlay networks/,
+    )
+    expect(await localState('node1')).toBe('active')
+    await expect(run('node1', { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'engine.conflict' })
+  })
+
+  it('unlocks all managers one by one, though the first alone has no leader', async () => {
+    const key = await unlockKey()
+    await Promise.all([restart('node1'), restart('node3')])
+    for (const node of ['node1', 'node3']) {
+      await eventually(() => expect(health(node)).rejects.toMatchObject({ code: 'swarm.locked' }))
+    }
+    const first = await run('node1', { kind: 'swarm.unlock', key })
+    expect(first.state).toBe('running')
+    const second = await run('node3', { kind: 'swarm.unlock', key })
+    expect((await ended(first)).state).toBe('converged')
+    expect((await ended(second)).state).toBe('converged')
+    await eventually(async () => {
+      expect((await health('node1')).overall).toBe('healthy')
+      expect((await health('node3')).overall).toBe('healthy')
+    })
+  })
+
+  it('rotates the unlock key and a kept one with it, and turns autolock off', async () => {
+    const old = await unlockKey()
+    await converged('node1', { kind: 'swarm.rotateUnlockKey' })
+    const key = await unlockKey()
+    expect(key).not.toBe(old)
+    expect(key).toBe(await docker('node1', 'swarm', 'unlock-key', '-q'))
+    expect((await details('node1')).unlockKeyKept).toBe(true)
+    await converged('node1', { kind: 'swarm.autolock', on: false })
+    expect(
+      await docker('node1', 'info', '--format', '{{.Swarm.Cluster.Spec.EncryptionConfig.AutoLockManagers}}'),
+    ).toBe('false')
+    expect(await app.handlers.swarm.hasKeptUnlockKey({ connectionId: idOf('node1') }, context)).toBe(false)
+    await expect(run('node1', { kind: 'swarm.rotateUnlockKey' })).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
+  })
+
+  it('rotates the CA until every node has a certificate of the new root', async () => {
+    const root = await docker('node1', 'swarm', 'ca')
+    const { ca, maskedTokens } = await details('node1')
+    expect(await preview('node1', { kind: 'swarm.rotateCa' })).toMatchObject({
+      commands: ['docker swarm ca --rotate'],
+    })
+    const end = await converged('node1', { kind: 'swarm.rotateCa' })
+    expect(end).toMatchObject({
+      progress: { done: 3, total: 3 },
+      detail: 'Every node has a certificate of the new root',
+    })
+    expect(await docker('node1', 'swarm', 'ca')).not.toBe(root)
+    const after = await details('node1')
+    expect(after.ca.rotating).toBe(false)
+    expect(after.ca.fingerprint).not.toBe(ca.fingerprint)
+    expect(after.maskedTokens).not.toEqual(maskedTokens)
+  })
+
+  it('says which machine holds a rotation of the CA up', async () => {
+    await lab.lab('kill', 'node2')
+    let begun: Operation
+    try {
+      begun = await run('node1', { kind: 'swarm.rotateCa' })
+      await eventually(async () => {
+        expect((await now(begun)).detail).toBe('Waits for node2: it is down and must come back or be removed')
+      })
+    } finally {
+      await lab.lab('start', 'node2')
+    }
+    expect(await ended(begun)).toMatchObject({ state: 'converged' })
+  })
+
+  it('lets a worker leave, and guards the managers', async () => {
+    await converged('node2', { kind: 'swarm.leave' })
+    expect(await localState('node2')).toBe('inactive')
+    await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.none' })
+    await expect(run('node3', { kind: 'swarm.leave' })).rejects.toMatchObject({
+      code: 'swarm.quorumAtRisk',
+      details: { left: 1, managers: 2, needed: 2 },
+    })
+    await docker('node1', 'node', 'demote', 'node3')
+    await eventually(async () =>
+      expect(await docker('node3', 'info', '--format', '{{.Swarm.ControlAvailable}}')).toBe('false'),
+    )
+    await converged('node3', { kind: 'swarm.leave' })
+    expect(await localState('node3')).toBe('inactive')
+  })
+
+  it('ends the swarm with its last manager only by force, and the picture with it', async () => {
+    // Since it was unlocked it may make no overlay networks until it starts again.
+    await restart('node1')
+    // It also starts its part in the swarm anew now and then after the other managers went, and refuses meanwhile.
+    await eventually(async () => void (await docker('node1', 'secret', 'create', 'pin', '/etc/hostname')))
+    await eventually(
+      async () => void (await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')),
+    )
+    await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
+    // The picture hears of the network a moment later.
+    await eventually(async () => {
+      const before = await preview('node1', { kind: 'swarm.leave', force: true })
+      expect(before).toMatchObject({ typedName: 'node1', destructive: true })
+      expect(before.consequences.map(({ text }) => text)).toEqual(
+        expect.arrayContaining(['The swarm ends.', '1 secret and 1 network are gone.']),
+      )
+    })
+    await converged('node1', { kind: 'swarm.leave', force: true })
+    await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
+    expect(await localState('node1')).toBe('inactive')
+  })
+
+  it('wrote no token and no key anywhere on the way, and logged no error', async () => {
+    const audit = await app.handlers.actions.audit({ limit: 500 }, context)
+    expect(shown.size).toBeGreaterThan(5)
+    const all = [...app.logged, JSON.stringify(audit), JSON.stringify(answered)].join('\n')
+    for (const secret of shown) expect(all).not.toContain(secret.split('-').at(-1))
+    expect(app.logged.filter((line) => line.includes('"level":"error"'))).toEqual([])
+  })
+})

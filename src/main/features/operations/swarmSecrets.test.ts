@@ -1,0 +1,124 @@
+// Every action on the swarm through the whole application, with an engine that repeats whatever it is told: nothing that
+// leaves, and nothing that is written, holds a join token or an unlock key.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { swarmSettings } from '../../../shared/model/swarm.ts'
+import { settingsOf } from '../cluster/swarmSettings.ts'
+import {
+  nextUnlockKey,
+  startingSpec,
+  tokens,
+  unlockKey,
+  type SwarmScene,
+} from '../../../testing/cluster/swarmStandIn.ts'
+import { sealed } from '../../../testing/appFixture.ts'
+import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
+
+const secrets = [tokens.Worker, tokens.Manager, unlockKey, nextUnlockKey]
+const parts = secrets.map((secret) => secret.split('-').at(-1) ?? secret)
+const answer = answerOf()
+let watched: WatchedApp
+let connectionId = ''
+
+beforeEach(async () => {
+  watched = await watchedApp(answer)
+  ;({ connectionId } = watched)
+})
+afterEach(() => watched.close())
+
+function stands(scene: Partial<SwarmScene>): void {
+  Object.assign(watched.standIn.scene, { state: 'active', manager: true, instead: answer, ...scene })
+}
+
+/** An engine that refuses every change and repeats what it was given, and the secrets it has. */
+function echoes(scene: Partial<SwarmScene>): void {
+  stands({
+    ...scene,
+    instead: (request) =>
+      request.method === 'POST' && request.path !== '/swarm/leave'
+        ? {
+            status: 500,
+            body: { message: `cannot do ${JSON.stringify(request.body)} with ${secrets.join(' or ')}` },
+          }
+        : answer(request),
+  })
+}
+
+const settings = swarmSettings.parse(settingsOf(startingSpec()))
+const every: ReadonlyArray<readonly [Partial<SwarmScene>, ActionInput]> = [
+  [{ state: 'inactive' }, { kind: 'swarm.init', advertiseAddr: '10.0.0.11', autolock: true }],
+  [{ state: 'inactive' }, { kind: 'swarm.join', remoteAddrs: ['10.0.0.1:2377'], joinToken: tokens.Manager }],
+  [
+    { state: 'locked', unlockKey },
+    { kind: 'swarm.unlock', key: unlockKey },
+  ],
+  [
+    { state: 'locked', unlockKey },
+    { kind: 'swarm.unlock', key: nextUnlockKey },
+  ],
+  [{}, { kind: 'swarm.settings', settings: { ...settings, taskHistory: 2 }, from: settings }],
+  [{}, { kind: 'swarm.autolock', on: true, keepKey: true }],
+  [{}, { kind: 'swarm.rotateUnlockKey' }],
+  [{ state: 'locked', unlockKey: nextUnlockKey }, { kind: 'swarm.unlock' }],
+  [{}, { kind: 'swarm.rotateToken', role: 'worker' }],
+  [{}, { kind: 'swarm.rotateToken', role: 'manager' }],
+  [{}, { kind: 'swarm.rotateCa' }],
+  [{}, { kind: 'swarm.autolock', on: false }],
+  [{}, { kind: 'swarm.leave', force: true }],
+]
+
+function expectNoSecret(text: string): void {
+  for (const part of parts) expect(text).not.toContain(part)
+}
+
+it('no join token and no unlock key leaves with any action, accepted or refused', async () => {
+  for (const [scene, input] of every) {
+    stands(scene)
+    await watched.tell(input)
+    echoes(scene)
+    await watched.tell(input)
+  }
+  // What went on in the background has said its part.
+  watched.seen.push(await watched.app.handlers.swarm.details({ connectionId }, context).catch(String))
+  const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
+  const written = audit.map(({ what }) => what).filter((what) => what.startsWith('swarm.'))
+  expect(new Set(written)).toEqual(new Set(every.map(([, { kind }]) => kind)))
+  expect(audit.some(({ outcome }) => outcome === 'refused')).toBe(true)
+  expect(JSON.stringify(watched.seen)).toContain('SWMTKN-1-…')
+  expectNoSecret(JSON.stringify(watched.seen))
+  expectNoSecret(JSON.stringify(audit))
+  expectNoSecret(watched.logged.join('\n'))
+  // The engine did get them whole.
+  expect(JSON.stringify(watched.standIn.sent('/swarm/join'))).toContain(tokens.Manager)
+})
+
+it('a kept key lies sealed in the data folder, and is forgotten when it opens nothing any more', async () => {
+  stands({})
+  await watched.tell({ kind: 'swarm.autolock', on: true, keepKey: true })
+  expectNoSecret(watched.lying())
+  expect(watched.lying()).toContain(sealed(unlockKey).toString('latin1'))
+  const kept = (): Promise<boolean> => watched.app.handlers.swarm.hasKeptUnlockKey({ connectionId }, context)
+  const { autolock, unlockKeyKept } = await watched.app.handlers.swarm.details({ connectionId }, context)
+  expect([autolock, unlockKeyKept, await kept()]).toEqual([true, true, true])
+  expect((await watched.app.handlers.swarm.unlockKey({ connectionId }, context)).key).toBe(unlockKey)
+  await watched.app.handlers.swarm.keepUnlockKey({ connectionId, keep: false }, context)
+  expect(await kept()).toBe(false)
+  await watched.app.handlers.swarm.keepUnlockKey({ connectionId, keep: true }, context)
+  expect(await kept()).toBe(true)
+  await watched.tell({ kind: 'swarm.autolock', on: false })
+  expect(await kept()).toBe(false)
+})
+
+it('a wrong form of a token or a key is refused without repeating it', () => {
+  for (const input of [
+    { kind: 'swarm.join', remoteAddrs: ['a'], joinToken: `x${tokens.Worker}` },
+    { kind: 'swarm.unlock', key: `x${unlockKey}` },
+  ]) {
+    const parsed = action.safeParse(input)
+    if (parsed.success) throw new Error('it was taken')
+    const said = AppError.fromZod(parsed.error)
+    expectNoSecret(JSON.stringify(said.toData()))
+    expect(said.field).toMatch(/^(joinToken|key)$/)
+  }
+})

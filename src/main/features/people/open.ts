@@ -1,0 +1,132 @@
+// People and programs with a token of their own for the browser host.
+import { highestRole, type Find, type Role, type Thing } from '../../../shared/access/access.ts'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { OwnedRule, Person } from '../../../shared/model/person.ts'
+import type { OwnStacks, Parts } from '../../../shared/access/stackParts.ts'
+import type { Core } from '../../core/core.ts'
+import { ownStacks, type Sources } from './ownStacks.ts'
+import { People } from './people.ts'
+
+interface Found {
+  readonly connectionId?: string
+  /** Whose tokens may use it, where that depends on the thing. */
+  readonly role?: Role
+  readonly parts: Parts
+}
+/** Where things are that calls name by their own id, and what they are about. */
+export type Things = Readonly<Record<Thing, (id: string) => Found | null | undefined>>
+
+interface TokenRules {
+  /** The enabled rules, by the id of the token that owns them. */
+  readonly byToken: () => ReadonlyMap<string, OwnedRule[]>
+  /** Disables the rules of tokens that were revoked or have expired. */
+  readonly disableOrphaned: (caller: Caller) => void
+}
+
+export function openPeople(
+  { deps, store, clusters }: Core,
+  things: Things,
+  volumes: Sources['volumes'],
+  rules: TokenRules,
+) {
+  const find: Find = (thing, ids) => {
+    const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
+    // The handler says that there is no such thing.
+    if (found.length === 0) return { clusters: 'none' }
+    const roles = found.flatMap(({ role }) => role ?? [])
+    return {
+      clusters: found.flatMap(({ connectionId }) => connectionId ?? []),
+      ...(roles.length > 0 && { role: highestRole(roles) }),
+    }
+  }
+  const sources: Sources = { clusters, volumes, thing: (kind, id) => things[kind](id) }
+  /** By token: all its pages and requests share one. */
+  const limits = new Map<string, OwnStacks>()
+  const people = new People(store.database, ({ id, stacks }) => {
+    if (stacks !== null && !limits.has(id)) limits.set(id, ownStacks(stacks, sources))
+    return { stacks: limits.get(id) ?? null, find }
+  })
+
+  const all = ({ access }: Caller, owned = rules.byToken()): Person[] => [
+    {
+      id: 'start',
+      name: deps.user,
+      role: 'admin',
+      clusters: null,
+      stacks: null,
+      createdAt: null,
+      expiresAt: null,
+      lastUsedAt: null,
+      lastUsedFrom: '',
+      isYou: access === undefined,
+      isStart: true,
+      rules: [],
+    },
+    ...people.list().map((each) => ({
+      ...each,
+      isYou: each.id === access?.id,
+      isStart: false,
+      rules: owned.get(each.id) ?? [],
+    })),
+  ]
+  const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
+    const entry = { connectionId: null, connectionName: '', who, via, what, target, text }
+    store.audit.add({ ...entry, command: null, outcome: 'done', detail: '' })
+  }
+  /** The id of a connection that is named by id or name. */
+  const idOf = (reference: string): string => {
+    const saved = clusters.all()
+    const found = saved.find(({ id }) => id === reference) ?? saved.find(({ name }) => name === reference)
+    if (found === undefined)
+      throw new AppError('input.invalid', `There is no cluster ${reference}.`, { field: 'clusters' })
+    return found.id
+  }
+
+  const handlers: Handlers['people'] = {
+    list: async (_, { caller }) => all(caller),
+    add: async (draft, { caller }) => {
+      // The activity would show both as one.
+      if (draft.name.toLowerCase() === deps.user.toLowerCase())
+        throw new AppError('object.name', `${deps.user} is the account that runs Swarmdeck.`, {
+          field: 'name',
+        })
+      if (draft.expiresAt !== null && Date.parse(draft.expiresAt) <= Date.now())
+        throw new AppError('input.invalid', 'The expiry date is in the past.', { field: 'expiresAt' })
+      if (draft.role === 'admin' && draft.stacks !== null)
+        throw new AppError('input.invalid', 'An admin has all stacks.', {
+          field: 'stacks',
+          hint: 'Choose the role operator or viewer.',
+        })
+      const { id, token } = people.add({ ...draft, clusters: draft.clusters?.map(idOf) ?? null })
+      record(
+        caller,
+        'person.add',
+        draft.name,
+        `got a token as ${draft.role}${draft.stacks === null ? '' : ` of ${draft.stacks.join(', ')}`}`,
+      )
+      const person = all(caller).find((each) => each.id === id)
+      if (person === undefined) throw new AppError('store.failed', 'The token was not kept.')
+      return { person, token }
+    },
+    revoke: async ({ person: reference }, { caller }) => {
+      const known = all(caller)
+      const found = known.find(({ name }) => name === reference) ?? known.find(({ id }) => id === reference)
+      if (found === undefined) throw new AppError('engine.notFound', `There is no token for ${reference}.`)
+      if (found.isStart)
+        throw new AppError('input.invalid', 'The token of the start cannot be revoked here.', {
+          hint: 'Start Swarmdeck with another one.',
+        })
+      if (found.isYou)
+        throw new AppError('input.invalid', 'This is your own token.', {
+          hint: 'Ask another admin to revoke it.',
+        })
+      people.remove(found.id)
+      limits.delete(found.id)
+      record(caller, 'person.revoke', found.name, 'lost their token')
+      rules.disableOrphaned(caller)
+      return { disabledRules: found.rules }
+    },
+  }
+  return { people, handlers: { people: handlers } }
+}

@@ -1,0 +1,31 @@
+// Create a secret or config.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { objectBytes } from './objectBytes.ts'
+import { makeObject } from './rawObject.ts'
+
+export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
+
+/** Errors: `object.name` where the name is taken, `input.invalid` at `data` for nothing or too much. */
+export async function createObject(
+  engine: Engine,
+  action: CreateObjectAction,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const kind = action.kind === 'secret.create' ? 'secret' : 'config'
+  const { name, labels, template } = action
+  const driver = action.kind === 'secret.create' ? action.driver : undefined
+  const bytes = driver === undefined ? objectBytes(kind, action.data) : Buffer.alloc(0)
+  const id = await makeObject(engine, kind, { name, labels, template, driver, bytes }, signal)
+  return {
+    target: { kind, id, name },
+    follow: { kind: 'nothing', detail: `${name} is there; no service uses it yet` },
+    warnings: [],
+    undo:
+      kind === 'secret'
+        ? { kind: 'secret.remove', secrets: [name] }
+        : { kind: 'config.remove', configs: [name] },
+    action: { ...action, data: { from: 'hidden' } },
+  }
+}

@@ -1,0 +1,35 @@
+// Secrets and configs, read afresh each time, or again with each event while somebody looks.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
+import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'
+import { watchObjects } from '../../core/state/watchObjects.ts'
+import type { ReadClusters } from '../../core/state/readClusters.ts'
+
+type Watch = Handlers['secrets']['watch']
+
+const watching =
+  (clusters: ReadClusters, kind: ObjectKind): Watch =>
+  ({ connectionId }, { signal }) =>
+    watchObjects(clusters.get(connectionId).feed, (each) => clusters.engine(connectionId, each), kind, signal)
+
+export function secretsHandlers(clusters: ReadClusters): Handlers['secrets'] {
+  return {
+    list: async ({ connectionId }, { signal }) =>
+      listObjects(await clusters.engine(connectionId, signal), 'secret', signal),
+    get: async ({ connectionId, secret }, { signal }) =>
+      getObject(await clusters.engine(connectionId, signal), 'secret', secret, signal),
+    watch: watching(clusters, 'secret'),
+  }
+}
+
+export function configsHandlers(clusters: ReadClusters): Handlers['configs'] {
+  return {
+    list: async ({ connectionId }, { signal }) =>
+      listObjects(await clusters.engine(connectionId, signal), 'config', signal),
+    get: async ({ connectionId, config }, { signal }) =>
+      getObject(await clusters.engine(connectionId, signal), 'config', config, signal),
+    watch: watching(clusters, 'config'),
+    read: async ({ connectionId, config }, { signal }) =>
+      readConfig(await clusters.engine(connectionId, signal), config, signal),
+  }
+}

@@ -1,0 +1,76 @@
+// Change the labels of a secret or config: all that can be changed of one.
+import { setTimeout as wait } from 'node:timers/promises'
+import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { swarmError } from '../../core/docker/swarmError.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { isOutOfSequence, movedMeanwhile } from '../services/changeService.ts'
+import { rawRequest } from '../../core/docker/engineRequest.ts'
+import { readObject } from './rawObject.ts'
+
+export type LabelObjectAction = ActionOf<'secret.labels' | 'config.labels'>
+type Labels = Readonly<Record<string, string>>
+
+const attempts = 6
+
+/**
+ * POST /secrets/{id}/update or /configs/{id}/update with the spec as it was but for its labels. Errors: `engine.conflict`
+ * where they are others than `from` by now.
+ */
+export async function labelObject(
+  engine: Engine,
+  action: LabelObjectAction,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const kind = action.kind === 'secret.labels' ? 'secret' : 'config'
+  const reference = action.kind === 'secret.labels' ? action.secret : action.config
+  for (let attempt = 1; ; attempt += 1) {
+    const { ID: id, Version: version, Spec: spec } = await readObject(engine, kind, reference, signal)
+    const was: Labels = spec.Labels ?? {}
+    const { Name: name } = spec
+    if (action.from !== undefined && countOf(labelChanges(action.from, was)) > 0) {
+      throw movedMeanwhile(`The labels of ${name}`, action.from, was, (value) => JSON.stringify(value))
+    }
+    try {
+      await rawRequest(
+        engine,
+        {
+          method: 'POST',
+          path: `/${kind}s/${encodeURIComponent(id)}/update`,
+          query: { version: version.Index },
+          body: { ...spec, Labels: action.labels },
+          about: `${kind} ${name}`,
+        },
+        signal,
+      )
+    } catch (error) {
+      if (!isOutOfSequence(error)) throw swarmError(error, `${kind} ${name}`)
+      if (attempt === attempts) {
+        throw new AppError('engine.conflict', `${name} keeps being changed by someone else.`, {
+          cause: error,
+        })
+      }
+      await wait(20 * attempt, undefined, { signal })
+      continue
+    }
+    const touched = countOf(labelChanges(was, action.labels))
+    const labels = { labels: { ...was }, from: action.labels }
+    return {
+      target: { kind, id, name },
+      follow: { kind: 'nothing', detail: touched === 1 ? '1 label changed' : `${touched} labels changed` },
+      warnings: [],
+      undo:
+        touched === 0
+          ? null
+          : kind === 'secret'
+            ? { kind: 'secret.labels', secret: name, ...labels }
+            : { kind: 'config.labels', config: name, ...labels },
+      action: action.kind === 'secret.labels' ? { ...action, secret: name } : { ...action, config: name },
+    }
+  }
+}
+
+const countOf = ({ added, changed, removed }: ReturnType<typeof labelChanges>): number =>
+  added.length + changed.length + removed.length

@@ -1,0 +1,100 @@
+// A secret or config exactly as the engine gave it, made and removed.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { parseRecord } from '../../core/docker/fields.ts'
+import { inspectObject } from '../../core/state/read/swarmObjects.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { withoutValue } from './objectBytes.ts'
+
+const rawObject = z.looseObject({
+  ID: z.string(),
+  Version: z.looseObject({ Index: z.number() }),
+  Spec: z.looseObject({ Name: z.string(), Labels: z.record(z.string(), z.string()).nullish() }),
+})
+export type RawObject = z.infer<typeof rawObject>
+
+/** Errors: `engine.notFound`. */
+export async function readObject(
+  engine: Engine,
+  kind: ObjectKind,
+  reference: string,
+  signal: AbortSignal,
+): Promise<RawObject> {
+  return parseRecord(rawObject, await inspectObject(engine, kind, reference, signal), `${kind} ${reference}`)
+}
+
+export interface NewObject {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly template: boolean
+  /** The plugin that keeps a secret; the swarm does where left out. */
+  readonly driver?: string | undefined
+  /** Nothing where a driver knows the value. */
+  readonly bytes: Buffer
+}
+
+const created = z.looseObject({ ID: z.string() })
+
+/**
+ * POST /secrets/create or /configs/create. Errors: `object.name` at `name` where it is taken, `engine.invalid`; none of
+ * them repeats the value.
+ */
+export async function makeObject(
+  engine: Engine,
+  kind: ObjectKind,
+  { name, labels, template, driver, bytes }: NewObject,
+  signal: AbortSignal,
+): Promise<string> {
+  const body = {
+    Name: name,
+    Labels: labels,
+    ...(driver === undefined ? { Data: bytes.toString('base64') } : { Driver: { Name: driver } }),
+    ...(template ? { Templating: { Name: 'golang' } } : {}),
+  }
+  try {
+    const answer = await engineRequest(
+      engine,
+      { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
+      signal,
+    )
+    return created.parse(answer).ID
+  } catch (error) {
+    if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
+      throw nameTaken(kind, name)
+    throw maybeMade(kind, name, withoutValue(error, bytes))
+  }
+}
+
+/** Where the link broke before the engine answered. */
+function maybeMade(kind: ObjectKind, name: string, error: unknown): unknown {
+  if (!(error instanceof AppError) || error.code !== 'link.lost') return error
+  return new AppError(error.code, error.message, {
+    hint: `The ${kind} ${name} may have been made all the same: see whether it is in the list before you try again.`,
+  })
+}
+
+export const nameTaken = (kind: ObjectKind | 'network', name: string): AppError =>
+  new AppError('object.name', `There is a ${kind} named ${name} already.`, { field: 'name' })
+
+/** DELETE /secrets/{id} or /configs/{id}. Errors: `engine.notFound`, `object.inUse`. */
+export async function deleteObject(
+  engine: Engine,
+  kind: ObjectKind,
+  { id, name }: { readonly id: string; readonly name: string },
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    await engineRequest(
+      engine,
+      { method: 'DELETE', path: `/${kind}s/${encodeURIComponent(id)}`, about: `${kind} ${name}` },
+      signal,
+    )
+  } catch (error) {
+    if (error instanceof AppError && /is in use by/i.test(error.message)) {
+      throw new AppError('object.inUse', error.message, { cause: error })
+    }
+    throw error
+  }
+}

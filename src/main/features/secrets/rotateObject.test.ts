@@ -1,0 +1,149 @@
+// A rotation against an engine that keeps secrets and services: what it does where others change a service meanwhile, and
+// where a service cannot show that it took the new version.
+import { afterEach, expect, it } from 'vitest'
+import { z } from 'zod'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { rotateObject } from './rotateObject.ts'
+import type { RotateAction } from './rotationPlan.ts'
+
+const { signal } = new AbortController()
+let stand: EngineStandIn | undefined
+afterEach(() => stand?.close())
+
+const specBody = z.record(z.string(), z.unknown())
+interface Kept {
+  readonly ID: string
+  Spec: Record<string, unknown>
+  Version: { Index: number }
+  UpdateStatus?: { State: string; Message: string }
+}
+const using = (name: string, secret: string, mode: object = { Replicated: { Replicas: 0 } }) => ({
+  Name: name,
+  Mode: mode,
+  TaskTemplate: {
+    ContainerSpec: {
+      Image: 'web:1',
+      Secrets: [{ SecretID: `id-${secret}`, SecretName: secret, File: { Name: 'pw', Mode: 292 } }],
+    },
+  },
+})
+const service = (name: string, secret: string, more: Partial<Kept> = {}): Kept => ({
+  ID: `id-${name}`,
+  Version: { Index: 1 },
+  Spec: using(name, secret),
+  ...more,
+})
+const secret = (Name: string, Labels = {}) => ({ ID: `id-${Name}`, Spec: { Name, Labels } })
+
+/** @param onLook runs at each look at a service after its update, with how many there were */
+async function rotate(
+  { data, keep = 0 }: { readonly data: RotateAction['data']; readonly keep?: number },
+  secrets: ReadonlyArray<ReturnType<typeof secret>>,
+  services: Kept[],
+  onLook: (service: Kept, looks: number) => void = () => {},
+) {
+  const looks = new Map<string, number>()
+  stand = await standInEngine(({ method, path, body }) => {
+    if (method === 'DELETE') return { status: 204, body: '' }
+    if (path === '/secrets/create') return { status: 201, body: { ID: 'id-db_v2' } }
+    if (path === '/secrets') return { body: secrets }
+    if (path === '/services') return { body: services }
+    if (path === '/tasks') return { body: [] }
+    const kept = services.find(({ ID }) => path.startsWith(`/services/${ID}`))
+    if (kept === undefined) return undefined
+    if (method === 'POST') {
+      kept.Spec = specBody.parse(body)
+      kept.Version = { Index: kept.Version.Index + 1 }
+      kept.UpdateStatus = { State: 'updating', Message: 'update in progress' }
+      looks.set(kept.ID, 0)
+      return { body: {} }
+    }
+    const seen = looks.get(kept.ID)
+    if (seen !== undefined) {
+      looks.set(kept.ID, seen + 1)
+      onLook(kept, seen + 1)
+    }
+    return services.includes(kept) ? { body: kept } : undefined
+  })
+  const { engine, requests } = stand
+  const action: RotateAction = { kind: 'secret.rotate', secret: 'db', data, keep }
+  const { follow, undo } = await rotateObject(engine, action, signal)
+  if (follow.kind !== 'steps') throw new Error('no steps')
+  const tools = { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) }
+  let last: StepSighting | undefined
+  for await (const sighting of follow.run(tools, signal)) last = sighting
+  const changes = requests.filter(({ method }) => method !== 'GET')
+  return { last, undo, sent: changes.map(({ method, path }) => `${method} ${path}`), changes }
+}
+const completed = (kept: Kept): void => {
+  kept.UpdateStatus = { State: 'completed', Message: 'update completed' }
+}
+const fresh = { data: { from: 'text', text: 'new' } } as const
+const toSecond = { data: { from: 'version', name: 'db_v2' } } as const
+const first = secret('db')
+const second = secret('db_v2', { 'swarmdeck.version-of': 'db' })
+const oldGone = 'DELETE /secrets/id-db'
+
+it('the new version does not belong to the stack, whose removal would take it', async () => {
+  const labels = { 'com.docker.stack.namespace': 'shop', team: 'blue' }
+  const { changes } = await rotate(fresh, [secret('db', labels)], [])
+  expect(changes[0]?.body).toMatchObject({ Labels: { team: 'blue', 'swarmdeck.version-of': 'db' } })
+  expect(changes[0]?.body).not.toHaveProperty(['Labels', 'com.docker.stack.namespace'])
+})
+
+it('a service that is scaled meanwhile is followed on: the old version stays until the new one has proven itself', async () => {
+  const rotated = rotate(fresh, [first], [service('web', 'db')], (web, looks) => {
+    if (looks === 2) web.Spec = { ...web.Spec, Labels: { scaled: 'yes' } }
+    if (looks === 4) web.UpdateStatus = { State: 'paused', Message: 'update paused due to failure' }
+  })
+  await expect(rotated).rejects.toThrow(/^web did not take the new version.*paused due to failure/)
+  expect(stand?.requests.map(({ method }) => method)).not.toContain('DELETE')
+})
+
+it('a service that is led back meanwhile ends the rotation before anything is removed', async () => {
+  const services = [service('web', 'db'), service('worker', 'db')]
+  const { last, sent } = await rotate(fresh, [first], services, (web, looks) => {
+    if (looks === 2) web.Spec = using('web', 'db')
+  })
+  expect(last).toMatchObject({
+    state: 'superseded',
+    detail: expect.stringMatching(/^Someone else led web away from db_v2 meanwhile\. No service uses db_v2/),
+  })
+  expect(sent).toEqual(['POST /secrets/create', 'POST /services/id-web/update'])
+})
+
+it('a service that is removed meanwhile is left out', async () => {
+  const services = [service('web', 'db')]
+  const { last, sent } = await rotate(fresh, [first], services, (_, looks) => {
+    if (looks === 2) services.pop()
+  })
+  expect(last?.steps).toMatchObject([{ state: 'skipped', detail: 'Someone removed it meanwhile' }, {}])
+  expect(sent).toContain(oldGone)
+})
+
+it('an update that is paused on the version goes on, with the spec as it is', async () => {
+  const paused = { UpdateStatus: { State: 'paused', Message: 'update paused due to failure' } }
+  const services = [service('stuck', 'db_v2', paused), service('web', 'db_v2')]
+  const { last, changes } = await rotate(toSecond, [first, second], services, completed)
+  expect(last?.steps[0]).toMatchObject({ title: 'Resume the update of stuck to db_v2', state: 'done' })
+  expect(changes[0]).toMatchObject({ path: '/services/id-stuck/update', body: using('stuck', 'db_v2') })
+  expect(changes[1]?.path).toBe('/secrets/id-db')
+})
+
+it('a global service that no node fits is not waited for', async () => {
+  const agent = service('agent', 'db', { Spec: using('agent', 'db', { Global: {} }) })
+  const { last, sent } = await rotate(fresh, [first], [agent])
+  expect(last).toMatchObject({ state: 'converged', detail: '1 service uses db_v2' })
+  expect(sent).toEqual(['POST /secrets/create', 'POST /services/id-agent/update', oldGone])
+})
+
+it('is taken back only where that leads no other service to the old version', async () => {
+  const kept = { ...toSecond, keep: 1 }
+  const alone = await rotate(kept, [first, second], [service('web', 'db')], completed)
+  expect(alone.undo).toMatchObject({ secret: 'db_v2', data: { name: 'db' } })
+  await stand?.close()
+  const others = [service('web', 'db'), service('there', 'db_v2')]
+  expect((await rotate(kept, [first, second], others, completed)).undo).toBeNull()
+})

@@ -1,0 +1,37 @@
+// The docker commands that a rotation amounts to. What the new version holds comes by stdin.
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { labelsOn, type Mover, type RotationPlan } from './rotationPlan.ts'
+
+export function rotationCommands({ kind, from, to, existing, movers, pruned }: RotationPlan): string[] {
+  const labels = labelsOn(from).flatMap(([key, value]) => ['--label', value === '' ? key : `${key}=${value}`])
+  const template = from.templating === null ? [] : ['--template-driver', from.templating]
+  return [
+    ...(existing === null ? [shellLine(['docker', kind, 'create', ...labels, ...template, to, '-'])] : []),
+    // Without a flag it resumes an update that is paused.
+    ...movers.map((mover) =>
+      shellLine(['docker', 'service', 'update', ...flags(kind, to, mover), mover.name]),
+    ),
+    ...(pruned.length === 0 ? [] : [shellLine(['docker', kind, 'rm', ...pruned.map(({ name }) => name)])]),
+  ]
+}
+
+function flags(kind: RotationPlan['kind'], to: string, { uses }: Mover): string[] {
+  const left = [...new Set(uses.filter(({ user }) => user.mode !== null).map(({ from }) => from))]
+  return [
+    ...left.flatMap((from) => [`--${kind}-rm`, from]),
+    ...uses.flatMap(({ user: { target, uid, gid, mode } }) =>
+      mode === null
+        ? ['--credential-spec', `config://${to}`]
+        : [
+            `--${kind}-add`,
+            [
+              `source=${to}`,
+              `target=${target}`,
+              ...(uid === '' || uid === '0' ? [] : [`uid=${uid}`]),
+              ...(gid === '' || gid === '0' ? [] : [`gid=${gid}`]),
+              ...(mode === 0o444 ? [] : [`mode=0${mode.toString(8)}`]),
+            ].join(','),
+          ],
+    ),
+  ]
+}

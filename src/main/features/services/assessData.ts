@@ -1,0 +1,129 @@
+// Reads where the data of some services is, and evaluates changes to them. Services without volumes cause no request.
+import { constraintTest, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { stable, type Json } from '../../../shared/util/json.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { SeenVolumes } from '../stacks/lookAtNodes.ts'
+import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
+import {
+  changesConstraints,
+  changesMounts,
+  findMove,
+  findSwaps,
+  localData,
+  mountsOf,
+  replicaCount,
+  startsTasks,
+  writableVolumes,
+  type SpecChange,
+} from './dataRisk.ts'
+import { specFacts } from './specFacts.ts'
+
+/** Where a service ran when Swarmdeck last changed it. Swarm forgets that when it deletes the tasks. */
+export interface LastLocation {
+  readonly nodes: readonly string[]
+  /** If that change stopped the service: its `dataSettings` then. While they match, `nodes` is current. */
+  readonly stoppedWith?: string | undefined
+}
+
+/** A restore or migration of a stopped service changes these, and with them the location of its data. */
+export const dataSettings = (spec: Json): string =>
+  stable([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
+
+export interface AssessmentDeps {
+  readonly engine: Engine
+  /** As they are after the change. */
+  readonly nodes: ReadonlyMap<string, SwarmNode>
+  readonly lastLocation: (serviceId: string) => LastLocation | null
+  /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if omitted */
+  readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<SeenVolumes>
+}
+
+export interface Assessment {
+  readonly change: SpecChange
+  readonly location: DataLocation
+  /** The local volumes that tie the service to `location`. */
+  readonly volumes: readonly string[]
+  readonly risks: readonly DataRisk[]
+}
+
+export function mayAffectData(change: SpecChange): boolean {
+  if (writableVolumes(mountsOf(change.before)).length === 0) return false
+  const stops = replicaCount(change.after) === 0 && replicaCount(change.before) !== 0
+  return stops || startsTasks(change) || changesMounts(change) || changesConstraints(change)
+}
+
+/** Omits services that have no data yet. */
+export async function assessData(
+  changes: readonly SpecChange[],
+  deps: AssessmentDeps,
+  signal: AbortSignal,
+): Promise<Assessment[]> {
+  if (changes.length === 0) return []
+  const tasks = await readMountedTasks(deps.engine, { service: changes.map(({ id }) => id) }, signal)
+  const byService = Map.groupBy(tasks, ({ serviceId }) => serviceId)
+  const assessed = await Promise.all(changes.map((each) => assess(each, byService.get(each.id) ?? [], deps)))
+  return assessed.filter((each) => each !== null)
+}
+
+async function assess(
+  given: SpecChange,
+  tasks: readonly MountedTask[],
+  deps: AssessmentDeps,
+): Promise<Assessment | null> {
+  const isWaiting = tasks.some(({ isWanted, nodeId }) => isWanted && nodeId === '')
+  const change = { ...given, placesWaitingTask: isWaiting && changesConstraints(given) }
+  const last = deps.lastLocation(change.id)
+  const found =
+    replicaCount(change.before) === 0
+      ? await locateStopped(change, last, deps)
+      : // Tasks that keep failing push the last one that ran out of the task history.
+        (locateData(tasks) ?? (last && { nodes: last.nodes, mounts: [] }))
+  const location =
+    found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
+  if (location === null) return null
+  let volumes = replicaCount(change.before) === null ? [] : localData(change, location)
+  if (findMove({ ...change, isPinned: false }, location, volumes, deps.nodes) !== null) {
+    // The spec of an external volume does not say that it is a share.
+    const seen = [...(await deps.readVolumes(volumes, location.nodes)).values()].flat()
+    volumes = volumes.filter((name) => {
+      const found = seen.filter((volume) => volume.name === name)
+      return found.length === 0 || found.some(({ options }) => isOnNode(options))
+    })
+  }
+  const move = findMove(change, location, volumes, deps.nodes)
+  return { change, location, volumes, risks: [...findSwaps(change, location), ...(move ? [move] : [])] }
+}
+
+/** Removing a node deletes its tasks, so a constraint that names it may be the only trace. */
+function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
+  const missing = specFacts(before).constraints.find(
+    (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(constraintTest(each)),
+  )
+  return missing === undefined ? null : { nodes: [missing], mounts: [] }
+}
+
+function isOnNode(options: Readonly<Record<string, string>>): boolean {
+  const driver = options['driver'] ?? 'local'
+  return driver === 'local' && !['nfs', 'cifs'].includes(volumeKind(driver, options))
+}
+
+async function locateStopped(
+  { before, after }: SpecChange,
+  last: LastLocation | null,
+  { nodes, readVolumes }: AssessmentDeps,
+): Promise<DataLocation | null> {
+  const mounts = mountsOf(before)
+  if (last?.stoppedWith === dataSettings(before)) return { nodes: last.nodes, mounts }
+  const names = writableVolumes(mounts).map(({ Source }) => Source)
+  const seen = await readVolumes(names)
+  const holders = [...nodes.values()].filter(({ id }) =>
+    seen.get(id)?.some(({ name }) => names.includes(name)),
+  )
+  if (holders.length === 0) return seen.size < nodes.size ? { nodes: last?.nodes ?? [], mounts } : null
+  const allowed = holders.filter((node) => meetsConstraints(node, specFacts(after).constraints))
+  const candidates = (allowed.length > 0 ? allowed : holders).map(({ id }) => id)
+  return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
+}

@@ -1,0 +1,16 @@
+import { AppError } from '../../../shared/errors.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+
+export function atRisk(dataRisks: readonly DataRisk[], isRule: boolean): AppError {
+  const more = dataRisks.length > 3 ? ` And ${dataRisks.length - 3} more.` : ''
+  const message = `Nothing was changed. ${dataRisks
+    .slice(0, 3)
+    .map(({ text }) => text)
+    .join(' ')}${more}`
+  return new AppError('data.atRisk', message, {
+    ...(isRule && {
+      hint: `A rule never risks data. ${dataRisks[0]?.detail ?? ''} Or run the action yourself.`,
+    }),
+    details: { dataRisks },
+  })
+}

@@ -1,0 +1,46 @@
+// A new service against an HTTP server: settings that its draft has no field of its own for.
+import { expect, it } from 'vitest'
+import { action, commandLine } from '../../../shared/actions/index.ts'
+import { runAction } from '../operations/registry.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+
+it('gets secrets, logging and a user, as the docker command shown would give them', async () => {
+  const standIn = await standInEngine(({ method, path }) => {
+    if (path === '/secrets') return { body: [{ ID: 's1', Spec: { Name: 'key' } }] }
+    if (path === '/services') return { body: [] }
+    return method === 'POST' ? { status: 201, body: { ID: 'id-web' } } : undefined
+  })
+  const wish = action.parse({
+    kind: 'service.create',
+    draft: {
+      name: 'web',
+      image: 'web:1',
+      mode: { kind: 'global' },
+      settings: [
+        { field: 'user', to: 'www' },
+        { field: 'secrets', to: [{ name: 'key', target: 'key.pem' }] },
+        { field: 'logging', to: { driver: 'local', options: { 'max-size': '1m' } } },
+      ],
+    },
+  })
+  expect(commandLine(wish)).toEqual([
+    'docker service create --name web --mode global --user www --secret source=key,target=key.pem ' +
+      '--log-driver local --log-opt max-size=1m web:1',
+  ])
+  const tools = toolsWith({ logins: async () => null })
+  await runAction(wish, { engine: standIn.engine, tools, signal: new AbortController().signal })
+  await standIn.close()
+  expect(standIn.requests.find(({ path }) => path === '/services/create')?.body).toMatchObject({
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: 'web:1',
+        User: 'www',
+        Secrets: [
+          { File: { Name: 'key.pem', UID: '0', GID: '0', Mode: 0o444 }, SecretID: 's1', SecretName: 'key' },
+        ],
+      },
+      LogDriver: { Name: 'local', Options: { 'max-size': '1m' } },
+    },
+  })
+})

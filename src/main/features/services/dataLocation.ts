@@ -1,0 +1,72 @@
+// Finds the nodes that hold a service's current data: the nodes on which its tasks last ran.
+import { z } from 'zod'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { listOf, parseRecord, text } from '../../core/docker/fields.ts'
+import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+
+const taskRecord = z
+  .object({
+    ServiceID: text,
+    NodeID: text,
+    Slot: z.number().nullish(),
+    CreatedAt: text,
+    DesiredState: text,
+    Spec: z.object({ ContainerSpec: z.object({ Mounts: mountsRecord }).nullish() }).nullish(),
+    Status: z
+      .object({ State: text, Err: text, ContainerStatus: z.object({ ContainerID: text }).nullish() })
+      .nullish(),
+  })
+  .transform((raw) => ({
+    serviceId: raw.ServiceID,
+    /** Empty until the task is scheduled. */
+    nodeId: raw.NodeID,
+    slot: raw.Slot ?? raw.NodeID,
+    createdMs: Date.parse(raw.CreatedAt),
+    isWanted: raw.DesiredState === 'running' || raw.DesiredState === 'ready',
+    state: raw.Status?.State ?? 'new',
+    error: raw.Status?.Err ?? '',
+    hasContainer: (raw.Status?.ContainerStatus?.ContainerID ?? '') !== '',
+    mounts: raw.Spec?.ContainerSpec?.Mounts ?? [],
+  }))
+/** Unlike `Task`, this has the mounts that the task was created with. */
+export type MountedTask = z.output<typeof taskRecord>
+
+export interface DataLocation {
+  /** Node ids. A node may be down, or no longer in the swarm. */
+  readonly nodes: readonly string[]
+  /** The mounts that were last in use; empty if that is not known. */
+  readonly mounts: Mounts
+  /** Several nodes have the volume, and nothing says which one is current. */
+  readonly isAmbiguous?: boolean
+}
+
+export async function readMountedTasks(
+  engine: Engine,
+  filters: Readonly<Record<string, readonly string[]>>,
+  signal: AbortSignal,
+): Promise<MountedTask[]> {
+  const about = 'the tasks'
+  const raw = await askJson(engine, { path: '/tasks', query: { filters }, about }, signal)
+  return listOf(raw, about).map((each) => parseRecord(taskRecord, each, 'a task'))
+}
+
+const STARTED_STATES = new Set(['starting', 'running', 'complete', 'shutdown', 'failed', 'orphaned'])
+const hasRun = ({ state, hasContainer, error }: MountedTask): boolean =>
+  STARTED_STATES.has(state) && hasContainer && !error.startsWith('starting container failed')
+
+/**
+ * Do not use this for a service with 0 replicas: scaling down deletes the newest tasks and can leave older ones.
+ * @param tasks all tasks of one service
+ * @returns null if no task is known to have run
+ */
+export function locateData(tasks: readonly MountedTask[]): DataLocation | null {
+  const wantedSlots = new Set(tasks.filter(({ isWanted }) => isWanted).map(({ slot }) => slot))
+  const oldestFirst = tasks
+    .filter((task) => hasRun(task) && (wantedSlots.size === 0 || wantedSlots.has(task.slot)))
+    .toSorted((a, b) => a.createdMs - b.createdMs)
+  const newest = oldestFirst.at(-1)
+  if (newest === undefined) return null
+  const nodeBySlot = new Map(oldestFirst.map(({ slot, nodeId }) => [slot, nodeId]))
+  return { nodes: [...new Set(nodeBySlot.values())], mounts: newest.mounts }
+}

@@ -1,0 +1,189 @@
+// Decides whether a change would separate a service from its data. Pure; `assessData.ts` reads the facts.
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { at, stable, type Json } from '../../../shared/util/json.ts'
+import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { portsIn } from '../../../shared/services/serviceSettings.ts'
+import { shareAddress } from '../../../shared/storage/shareOptions.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { dataIn, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import type { DataLocation } from './dataLocation.ts'
+import { nodesFor } from './findPlaces.ts'
+import { specFacts } from './specFacts.ts'
+
+type Nodes = ReadonlyMap<string, SwarmNode>
+
+export interface SpecChange {
+  readonly id: string
+  readonly name: string
+  readonly before: Json
+  readonly after: Json
+  /** Whether running tasks are replaced. */
+  readonly restarts: boolean
+  /** Whether new constraints may let a waiting task start. */
+  readonly placesWaitingTask?: boolean
+  /** The caller pins the service while its tasks start, so it moves only if its node cannot take them. */
+  readonly isPinned?: boolean
+}
+
+const rawMounts = (spec: Json): unknown => at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')
+export const mountsOf = (spec: Json): Mounts => mountsRecord.parse(rawMounts(spec))
+export const writableVolumes = (mounts: Mounts): Mounts =>
+  mounts.filter(({ Type, ReadOnly }) => Type === 'volume' && !ReadOnly)
+
+/** Null for global services and jobs. */
+export const replicaCount = (spec: Json): number | null =>
+  at(spec, 'Mode', 'Replicated') ? Number(at(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
+
+export const startsTasks = ({ before, after, restarts, placesWaitingTask = false }: SpecChange): boolean =>
+  (replicaCount(after) ?? 0) > 0 && (restarts || placesWaitingTask || replicaCount(before) === 0)
+
+export const changesConstraints = ({ before, after }: SpecChange): boolean =>
+  stable(specFacts(before).constraints) !== stable(specFacts(after).constraints)
+
+export const changesMounts = ({ before, after }: SpecChange): boolean =>
+  stable(mountsOf(before)) !== stable(mountsOf(after))
+
+const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '')
+const mountAt = (mounts: Mounts, target: string) =>
+  mounts.find(({ Target }) => withoutTrailingSlash(Target) === withoutTrailingSlash(target))
+const addressOf = (mount: Mounts[number]): string | null =>
+  shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
+
+/** Mount paths at which a volume in use is exchanged for something else. */
+export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataLocation): DataRisk[] {
+  const [current, wanted] = [mountsOf(before), mountsOf(after)]
+  return writableVolumes(mounts).flatMap((used) => {
+    const next = mountAt(wanted, used.Target)
+    if (
+      next === undefined ||
+      [used, mountAt(current, used.Target)].some((each) => each?.Source === next.Source)
+    )
+      return []
+    // Two names for one share.
+    if (addressOf(used) !== null && addressOf(used) === addressOf(next)) return []
+    return {
+      service: name,
+      volumes: [used.Source],
+      text: `${name} would mount ${next.Source} instead of ${used.Source} at ${used.Target}.`,
+      detail: `Its current data stays in ${used.Source} and is not copied, so it starts with empty or old data. Keep ${used.Source}, or use Migrate under Storage to copy the data.`,
+    }
+  })
+}
+
+/** Writable volumes on a node's own disk that the service mounts both before and after the change. */
+export function localData({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
+  const kept = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
+  const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))
+  return [...new Set(dataIn(used).localVolumes)].filter((volume) => kept.has(volume))
+}
+
+/**
+ * @param volumes the local volumes at stake
+ * @param nodes as they are after the change
+ */
+export function findMove(
+  change: SpecChange,
+  location: DataLocation,
+  volumes: readonly string[],
+  nodes: Nodes,
+): DataRisk | null {
+  const { name, after } = change
+  if (volumes.length === 0 || location.nodes.length === 0 || (replicaCount(after) ?? 0) === 0) return null
+  const { constraints } = specFacts(after)
+  const all = [...nodes.values()]
+  const fitting = nodesFor(name, after, all).map(({ id }) => id)
+  const risk = (text: string, detail: string): DataRisk => ({
+    service: name,
+    volumes: [...volumes],
+    text,
+    detail,
+  })
+  const data = (ids: readonly string[]): string =>
+    `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} on ${nodeNames(ids, nodes)}`
+
+  const lost = location.nodes.flatMap((id) => {
+    const reason = whyUnusable(nodes.get(id), change, fitting, location.nodes.length)
+    return reason === null ? [] : [{ id, reason }]
+  })
+  // With new constraints, a node that is unavailable now takes the task when it returns.
+  const targets = changesConstraints(change)
+    ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
+    : fitting
+  const [first] = lost
+  if (first !== undefined && targets.some((id) => !lost.some((each) => each.id === id))) {
+    return risk(
+      `${name} would start on another node, without ${data(lost.map(({ id }) => id))}.`,
+      `${first.reason}. A local volume does not move with a task, so it starts with empty or old data. To take the data along, restore a backup on another node or migrate the volume to a share.`,
+    )
+  }
+  if (!startsTasks(change) || first !== undefined) return null
+  if (location.isAmbiguous === true) {
+    return risk(
+      `${name} may start with old data.`,
+      `${nodeNames(location.nodes, nodes)} each have a volume ${listed(volumes)}, and Swarmdeck cannot tell which is current. Add a constraint for the right node first.`,
+    )
+  }
+  if (change.isPinned === true || fitting.every((id) => location.nodes.includes(id))) return null
+  const text = `${name} may move to another node, without ${data(location.nodes)}.`
+  const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
+  if (node === undefined) return risk(text, 'Add constraints that keep it on those nodes.')
+  const constraint = constraintFor(node, nodes)
+  const from = [...specFacts(change.before).constraints]
+  return {
+    ...risk(text, `Add the constraint ${constraint} to keep it there.`),
+    pin: { node: node.hostname, from, to: [...from, constraint] },
+  }
+}
+
+function whyUnusable(
+  node: SwarmNode | undefined,
+  change: SpecChange,
+  fitting: readonly string[],
+  dataNodes: number,
+): string | null {
+  if (node === undefined) return 'That node is not in the swarm'
+  const { hostname } = node
+  const { constraints, update } = specFacts(change.after)
+  if (node.state === 'down') return `${hostname} is down`
+  if (node.availability === 'drain') return `${hostname} runs no tasks when it is drained`
+  if (!meetsConstraints(node, constraints)) return `${hostname} would not meet the service’s constraints`
+  if (!startsTasks(change)) return null
+  if (!fitting.includes(node.id)) return `${hostname} cannot take a new task`
+  const overlaps = change.restarts && update.order === 'start-first' && replicaCount(change.before) !== 0
+  return overlaps && maxTasksPerNode(change.after) * dataNodes <= (replicaCount(change.before) ?? 0)
+    ? `With the update order start-first, the new task does not fit on ${hostname} beside the old one`
+    : null
+}
+
+export function maxTasksPerNode(spec: Json): number {
+  const hasHostPort = portsIn(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
+  return hasHostPort ? 1 : specFacts(spec).needs.maxPerNode || Infinity
+}
+
+function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
+  const isUnique = [...nodes.values()].every((node) => node.id === id || node.hostname !== hostname)
+  return isUnique ? `node.hostname==${hostname}` : `node.id==${id}`
+}
+
+export const nodeNames = (ids: readonly string[], nodes: Nodes): string =>
+  listed([...new Set(ids.map((id) => nodes.get(id)?.hostname ?? 'a removed node'))])
+
+/** The error for a service that has ended up away from its data. */
+export function leftDataBehind(
+  service: string,
+  dataNodes: readonly string[],
+  runsOn: readonly string[],
+  nodes: Nodes,
+): AppError {
+  const home = dataNodes.length === 1 ? nodes.get(dataNodes[0] ?? '') : undefined
+  return new AppError(
+    'data.leftBehind',
+    `${service} now runs on ${nodeNames(runsOn, nodes)} with an empty or old volume. Its data is still on ${nodeNames(dataNodes, nodes)}.`,
+    {
+      ...(home && { hint: `To return it to its data, add the constraint ${constraintFor(home, nodes)}.` }),
+      details: { service, dataNodes, runsOn },
+    },
+  )
+}

@@ -1,0 +1,174 @@
+// Keeps an update from giving a database an image that cannot be trusted with its files. Pure.
+import { z } from 'zod'
+import { majorInWords, majorOf, noVersion } from '../../../shared/databases/databaseEngines.ts'
+import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { stable } from '../../../shared/util/json.ts'
+import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { withoutDigest } from '../../../shared/text/words.ts'
+import { parseImage } from '../../core/docker/imageReference.ts'
+import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+
+const labels = z.record(z.string(), z.string()).catch({})
+const engineOf = (spec: RawSpec) => databaseIn(labels.parse(spec['Labels']))?.engine
+
+/** @returns `after`. Errors: `input.invalid` at `image`, with `details.raise` for the action that does it. */
+export function keepingMajor(before: RawSpec, after: RawSpec): RawSpec {
+  const engine = engineOf(before)
+  if (engine === undefined) return after
+  const [from, to] = [imageOf(before), imageOf(after)]
+  if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
+  const has = `${before.Name} has the data of ${majorInWords(engine, from)}`
+  if (majorOf(engine, to) === null)
+    throw new AppError('input.invalid', `${has}, and this tag can be any version.`, {
+      field: 'image',
+      hint: noVersion(engine),
+    })
+  throw new AppError(
+    'input.invalid',
+    `${has}. An image change alone cannot take it to ${majorOf(engine, to)}.`,
+    {
+      field: 'image',
+      hint: 'Use Raise version… on the page of its app, or on the Database tab of the service: it dumps the data and loads it into a new volume.',
+      details: { raise: { service: before.Name, image: to } },
+    },
+  )
+}
+
+/** Errors: `input.invalid` at `service`: a rollback would bring older data back without a word. */
+export function refuseRollback(now: RawSpec, previous: RawSpec): void {
+  const mountsOf = (spec: RawSpec): string => stable(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+  const isOtherData = imageOf(now) !== imageOf(previous) && mountsOf(now) !== mountsOf(previous)
+  if (engineOf(now) !== undefined && isOtherData)
+    throw new AppError('input.invalid', `A rollback would give ${now.Name} the data of another version.`, {
+      field: 'service',
+      hint: 'Use Switch… beside that version, on the Database tab of this service.',
+    })
+}
+
+interface Versioning {
+  /** How many leading numbers of a version make up the major version. */
+  readonly majorParts: 1 | 2
+  /** Versions before this one need two numbers instead. */
+  readonly twoPartsBefore?: number
+  /** A tag that names a major version. */
+  readonly example: string
+  readonly isPostgres?: true
+  /** The leading number of the tag is an extension's version, as in `0.8.1-pg17`. */
+  readonly isExtension?: true
+}
+
+const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
+const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
+/** MySQL 8.0 and 8.4, MariaDB 11.4 and 11.8, and MongoDB 8.0 and 8.2 each need an upgrade of the data. */
+const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
+const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
+const BY_KIND = {
+  postgres: POSTGRES,
+  mysql: MYSQL,
+  mariadb: MARIADB,
+  mongodb: { majorParts: 2, example: '8.0' },
+  redis: { majorParts: 1, example: '8' },
+} as const satisfies Record<string, Versioning>
+
+/** Images that backups do not know, or that differ from their kind. Matched against the image's path. */
+const BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
+  [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
+  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
+  [/\/citus$/, { ...POSTGRES_EXTENSION, example: 'VERSION-pg17' }],
+  [/\/postgis$/, { ...POSTGRES, example: '17-3.5' }],
+  [/\/(?:pgautoupgrade|pgrouting|percona-distribution-postgresql)$/, POSTGRES],
+  [/\/mariadb(?:-galera)?$/, MARIADB],
+  [/\/percona-xtradb-cluster$/, MYSQL],
+  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
+  // Each minor version of Neo4j 4 needs a store upgrade.
+  [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
+  [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
+  [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],
+  [/\/mssql\/server$/, { majorParts: 1, example: '2022-latest' }],
+]
+
+function findVersioning(spec: RawSpec, image: string): Versioning | null {
+  const path = `/${parseImage(image).path}`
+  const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
+  return BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ?? (kind === null ? null : BY_KIND[kind])
+}
+
+/** Null if the tag can point to more than one major version, as `latest`, `lts` and `mariadb:11` do. */
+function readMajor(versioning: Versioning, image: string): string | null {
+  const tag = parseImage(image).tag ?? ''
+  const leading = /^(?:(?:latest-)?v)?(\d+(?:\.\d+)*)(?:[-_]|$)/.exec(tag)?.[1]
+  const suffix = versioning.isPostgres ? /(?:^|[-_])pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
+  const numbers = (suffix ?? (versioning.isExtension ? undefined : leading))?.split('.') ?? []
+  const first = Number(numbers[0])
+  // A lower number is the version of something that is built on PostgreSQL.
+  if (versioning.isPostgres && first < 9) return null
+  const parts = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
+  return numbers.length < parts ? null : numbers.slice(0, parts).join('.')
+}
+
+const exampleImage = (image: string, { example }: Versioning): string =>
+  `${image.replace(/:[^:/]+$/, '')}:${example}`
+
+/**
+ * For unattended work: returns an error if the new image changes, or may change, the major version of a database.
+ * Its code is `input.invalid`, with `details.majorVersion`.
+ * @param image as it would be sent, with its digest
+ */
+export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
+  const current = imageOf(before)
+  const { digest } = parseImage(image)
+  if (image === current || (digest !== null && digest === parseImage(current).digest)) return null
+  const versioning = findVersioning(before, current) ?? findVersioning(before, image)
+  if (versioning === null) return null
+  const from = readMajor(versioning, current)
+  const to = readMajor(findVersioning(before, image) ?? versioning, image)
+  if (from !== null && from === to) return null
+  const details = { majorVersion: { from, to } }
+  if (from !== null && to !== null)
+    return new AppError(
+      'input.invalid',
+      `${before.Name} was not updated: ${withoutDigest(image)} would change the database from major version ${from} to ${to}.`,
+      {
+        hint: 'Back up the data and upgrade the database yourself, or use a tag of the major version it runs.',
+        details,
+      },
+    )
+  const floating = withoutDigest(from === null ? current : image)
+  return new AppError(
+    'input.invalid',
+    `${before.Name} was not updated: ${floating} does not name a major version, so the new image may be unable to read the data. Use a tag in the form ${exampleImage(floating, versioning)}.`,
+    {
+      hint: 'Check which version the database runs, then change the service to the tag of that version yourself.',
+      details,
+    },
+  )
+}
+
+/**
+ * For unattended work that starts new tasks. Without a digest, a node pulls the tag again for each task, so a floating tag can
+ * bring another major version. A job is exempt, because it uses the image for a client such as pg_dump.
+ */
+export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError | null {
+  const image = imageOf(spec)
+  if (parseImage(image).digest !== null || runsToCompletion(service)) return null
+  const versioning = findVersioning(spec, image)
+  if (versioning === null || readMajor(versioning, image) !== null) return null
+  return new AppError(
+    'input.invalid',
+    `${spec.Name} was not changed: ${image} names no major version and has no digest, so a new task could start another major version of the database.`,
+    {
+      hint: `Check which version the database runs, then change the service to a tag in the form ${exampleImage(image, versioning)}.`,
+      details: { majorVersion: { from: null, to: null } },
+    },
+  )
+}
+
+/** Limits how far an update to the newest version goes, so that a database stays within its major version. */
+export function stepFor(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
+  const image = imageOf(spec)
+  const versioning = findVersioning(spec, image)
+  if (versioning === null) return step
+  return versioning.majorParts === 2 || readMajor(versioning, image)?.includes('.') ? 'patch' : step
+}

@@ -1,0 +1,149 @@
+// An edit against an HTTP server that keeps one service: what is sent, what is refused, and the way back.
+import { afterEach, describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { action, commandLine, withoutValues } from '../../../shared/actions/index.ts'
+import { runAction } from '../operations/registry.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { corpusFiles, golden } from '../../../testing/compose/corpus/goldens.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { listOf, recordOf, stable, type Json } from '../../../shared/util/json.ts'
+import { serviceChange, type SettingField } from '../../../shared/model/serviceChange.ts'
+import { settingIn, withSetting } from '../../../shared/services/serviceSettings.ts'
+import { canonical } from './canonical.ts'
+
+let standIn: EngineStandIn | undefined
+afterEach(() => standIn?.close())
+const { signal } = new AbortController()
+
+/** An engine with this one service. */
+async function keeping(spec: Json): Promise<{ spec: Json }> {
+  const kept = { spec }
+  let version = 1
+  standIn = await standInEngine(({ path, body }) => {
+    if (path.startsWith('/distribution/')) return { status: 403, body: { message: 'denied' } }
+    if (path === '/networks') return { body: [{ Id: 'n1', Name: 'back', Scope: 'swarm', Driver: 'overlay' }] }
+    if (!path.startsWith('/services/')) return undefined
+    if (path.endsWith('/update')) {
+      version += 1
+      kept.spec = recordOf(body)
+      return { body: {} }
+    }
+    return { body: { ID: 's1', Version: { Index: version }, Spec: kept.spec, PreviousSpec: null } }
+  })
+  return kept
+}
+const run = (input: unknown) =>
+  runAction(action.parse(input), {
+    engine: standIn!.engine,
+    tools: toolsWith({ logins: async () => null }),
+    signal,
+  })
+const edit = (...changes: readonly unknown[]) => run({ kind: 'service.edit', service: 'web', changes })
+
+const web = {
+  Name: 'web',
+  TaskTemplate: {
+    ContainerSpec: {
+      Image: 'web:1',
+      Env: ['PASSWORD=old'],
+      Mounts: [
+        {
+          Type: 'volume',
+          Source: 'share',
+          Target: '/share',
+          VolumeOptions: { DriverConfig: { Options: { o: 'x' } } },
+        },
+      ],
+    },
+  },
+  Mode: { Replicated: { Replicas: 2 } },
+}
+
+it('sends what was touched and can be undone', async () => {
+  const kept = await keeping(web)
+  const { undo, action: done } = await edit(
+    { field: 'image', to: 'web:2' },
+    { field: 'env', name: 'PASSWORD', to: 'new' },
+    { field: 'networks', from: null, to: ['back'] },
+    { field: 'mounts', to: [{ type: 'volume', source: 'share', target: '/files', was: '/share' }] },
+  )
+  expect(kept.spec).toEqual({
+    ...web,
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: 'web:2',
+        Env: ['PASSWORD=new'],
+        Mounts: [{ ...web.TaskTemplate.ContainerSpec.Mounts[0], Target: '/files' }],
+      },
+      Networks: [{ Target: 'n1' }],
+    },
+  })
+  expect(commandLine(done)).toEqual([
+    'docker service update --image web:2 --env-add PASSWORD=new --network-add back ' +
+      '--mount-rm /share --mount-add type=volume,source=share,target=/files web',
+    '# Add the other options of /files to --mount-add, if it has any.',
+  ])
+  expect(JSON.stringify(withoutValues(done))).not.toMatch(/old|new/)
+  await run(undo)
+  expect(kept.spec).toEqual(web)
+})
+
+it('is taken back by a rollback where the options of a mount are gone', async () => {
+  await keeping(web)
+  expect((await edit({ field: 'mounts', to: [] })).undo).toEqual({ kind: 'service.rollback', service: 'web' })
+})
+
+describe('nothing is sent', () => {
+  it.each([
+    [{ field: 'replicas', from: 3, to: 4 }, 'engine.conflict', /was 3 when you looked and is 2 now/],
+    [{ field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' }, 'engine.conflict', /^(?!.*(old|seen))/],
+    [{ field: 'networks', to: ['nowhere'] }, 'input.invalid', /no network nowhere/],
+  ])('for %o', async (change, code, message) => {
+    const kept = await keeping(web)
+    await expect(edit(change)).rejects.toMatchObject({ code, message: expect.stringMatching(message) })
+    expect(kept.spec).toBe(web)
+  })
+})
+
+const requests = z.record(
+  z.string(),
+  z.object({ requests: z.array(z.object({ path: z.string(), body: z.unknown().optional() })) }),
+)
+it('a service of a public stack file is the same again after each change and its way back', () => {
+  const specs = corpusFiles('public').flatMap((name) =>
+    Object.values(requests.parse(golden('public', name)))
+      .flatMap((recording) => recording.requests)
+      .filter(({ path }) => path === '/services/create')
+      .map(({ body }) => recordOf(body)),
+  )
+  expect(specs.length).toBeGreaterThan(100)
+  const file = { name: 'x', target: 'x' }
+  const changes: Array<{ field: SettingField; name?: string; to?: unknown; more?: unknown }> = [
+    { field: 'image', to: 'x' },
+    { field: 'env', name: 'x', to: 'x' },
+    { field: 'labels', name: 'x', to: 'x' },
+    { field: 'args', to: ['x'] },
+    { field: 'limits.memoryBytes', to: 1 },
+    { field: 'restart.maxAttempts', to: 1 },
+    { field: 'healthcheck.test', to: ['NONE'] },
+    { field: 'logging', to: { driver: 'x' } },
+    { field: 'constraints', more: 'x' },
+    { field: 'ports', more: { published: 1, target: 1 } },
+    { field: 'mounts', more: { type: 'volume', target: 'x' } },
+    { field: 'networks', more: 'x' },
+    { field: 'secrets', more: file },
+    { field: 'configs', more: file },
+  ]
+  const names = { networks: [], secrets: [], configs: [] }
+  for (const spec of specs) {
+    const text = stable(canonical(spec, new Map()))
+    for (const { more, ...wanted } of changes) {
+      const was = settingIn(spec, wanted, names)
+      const to = more === undefined ? wanted.to : [...listOf(was), more]
+      const changed = withSetting(spec, serviceChange.parse({ ...wanted, to }), names)
+      expect(stable(canonical(changed, new Map()))).not.toBe(text)
+      const back = withSetting(changed, serviceChange.parse({ ...wanted, to: was }), names)
+      expect(stable(canonical(back, new Map()))).toBe(text)
+    }
+  }
+})

@@ -1,0 +1,312 @@
+// Runs a command in one running task of a service, or in all of them. The command line and the output can hold secrets:
+// only `result` of a step carries output, and no title, detail, log line or error quotes either.
+import { stripVTControlCharacters } from 'node:util'
+import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared/actions/exec.ts'
+import { AppError, assertNever } from '../../../shared/errors.ts'
+import type { CommandResult, OperationStep } from '../../../shared/model/operation.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { Accepted, ActionTools, StepSighting } from '../../core/actions/accepted.ts'
+import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import { runCommand, type CommandEnd } from '../terminals/runCommand.ts'
+import { serviceScene, type ServiceScene } from './scene.ts'
+
+const MAX_TASK_OUTPUT_BYTES = 64 * 1024
+/** Shared by all tasks of one operation. */
+const MAX_TOTAL_OUTPUT_BYTES = 256 * 1024
+const PROGRESS_INTERVAL_MS = 500
+const CONNECT_TIMEOUT_MS = 20_000
+const MAX_NODES_TRIED = 3
+const MAX_COMMANDS_SHOWN = 5
+
+type NodeAccess = Pick<ActionTools, 'nodeHost'>
+
+interface Target {
+  readonly task: string
+  readonly node: string
+  readonly nodeId: string
+  readonly container: string
+}
+
+const placeOf = ({ task, node }: Target): string => `${task} on ${node}`
+
+const runningTargets = ({ tasks, nodes }: ServiceScene): Target[] =>
+  tasks.flatMap(({ name, phase, nodeId, containerId }) =>
+    phase === 'running' && nodeId !== null && containerId !== null
+      ? [{ task: name, node: nodes.get(nodeId)?.hostname ?? nodeId, nodeId, container: containerId }]
+      : [],
+  )
+
+const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[] => [
+  ...targets
+    .slice(0, MAX_COMMANDS_SHOWN)
+    .flatMap(({ node, container }) => [`# on ${node}`, dockerExecLine(action, container.slice(0, 12))]),
+  ...(targets.length > MAX_COMMANDS_SHOWN
+    ? [`# and in ${counted(targets.length - MAX_COMMANDS_SHOWN, 'more task')}`]
+    : []),
+]
+
+/** Works without a running task, too, so that a rule can be created for a stopped service. */
+function previewExec(context: ServiceScene, action: ExecAction): PreviewBody {
+  const { name } = context.service
+  const running = runningTargets(context)
+  const targets = action.tasks === 'all' ? running : running.slice(0, 1)
+  const places = listed(targets.map(placeOf))
+  return {
+    subject: name,
+    title: `Run a command in ${name}`,
+    intro: '',
+    consequences: [
+      targets.length === 0
+        ? consequence('warn', `${name} has no running task.`, 'The command fails unless a task is running.')
+        : targets.length > 1
+          ? consequence('busy', `Runs in ${targets.length} tasks, one after the other.`, `${places}.`)
+          : consequence(
+              'busy',
+              `Runs in ${places}.`,
+              running.some(({ nodeId }) => nodeId !== targets[0]?.nodeId)
+                ? 'If that node is unreachable, a task on another node is used.'
+                : '',
+            ),
+    ],
+    confirm: `Run a command in ${name}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+    ...(targets.length > 0 && { commands: dockerCommands(action, targets) }),
+  }
+}
+
+/** Errors: the first node's, if none of the nodes tried is reachable. */
+async function firstReachable(
+  targets: readonly Target[],
+  tools: NodeAccess,
+  signal: AbortSignal,
+): Promise<Target> {
+  const errors: AppError[] = []
+  const onePerNode = [...Map.groupBy(targets, ({ nodeId }) => nodeId).values()].flatMap((on) =>
+    on.slice(0, 1),
+  )
+  for (const target of onePerNode.slice(0, MAX_NODES_TRIED)) {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+    try {
+      await (await tools.nodeHost(target.nodeId, limit)).engine(limit)
+      return target
+    } catch (error) {
+      signal.throwIfAborted()
+      errors.push(notStarted(target, error))
+    }
+  }
+  throw errors[0] ?? new AppError('internal', 'There is no task to choose from.')
+}
+
+function notStarted(target: Target, thrown: unknown): AppError {
+  const { code, message, hint } = toAppError(thrown, target.node)
+  return new AppError(code, `The command was not started in ${placeOf(target)}. ${message}`, { hint })
+}
+
+/** Keeps the end of a command's output. */
+class OutputTail {
+  readonly #maxBytes: number
+  #bytes: Buffer = Buffer.alloc(0)
+  #truncated = false
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
+  }
+
+  add(bytes: Buffer): void {
+    const all = Buffer.concat([this.#bytes, bytes])
+    this.#truncated ||= all.length > this.#maxBytes
+    this.#bytes = all.subarray(Math.max(0, all.length - this.#maxBytes))
+  }
+
+  read(): Pick<CommandResult, 'output' | 'truncated'> {
+    const text = stripVTControlCharacters(this.#bytes.toString('utf8'))
+      .replace(/\r+\n?/g, '\n')
+      .replace(/[^\P{Cc}\n\t]/gu, '')
+    // The cut may have split a character.
+    return { output: this.#truncated ? text.replace(/^\uFFFD+/, '') : text, truncated: this.#truncated }
+  }
+}
+
+/** @returns null for exit code 0 */
+function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: string): AppError | null {
+  const place = placeOf(target)
+  switch (end.kind) {
+    case 'exited': {
+      const { exitCode } = end
+      if (exitCode === 0) return null
+      if (
+        typeof action.command === 'string' &&
+        /^OCI runtime exec failed.*"sh": executable file/.test(output)
+      )
+        return new AppError('terminal.noShell', `The image of ${target.task} has no shell.`, {
+          hint: 'Run the command without a shell, as a program with arguments.',
+        })
+      return new AppError('command.failed', `The command exited with code ${exitCode} in ${place}.`, {
+        details: { exitCode },
+      })
+    }
+    case 'disconnected': {
+      const outcome =
+        end.exitCode === null
+          ? 'Its result is unknown.'
+          : `It exited with code ${end.exitCode}, but its output is incomplete.`
+      return new AppError(
+        'command.failed',
+        `The connection to the command in ${place} was lost. ${outcome}`,
+        {
+          hint: 'Check what the command did before you run it again.',
+          details: { exitCode: end.exitCode, disconnected: true },
+        },
+      )
+    }
+    case 'timedOut':
+    case 'canceled': {
+      const what = end.kind === 'timedOut' ? `timed out after ${action.timeoutSeconds} s` : 'was canceled'
+      const details = { timedOut: end.kind === 'timedOut', stopped: end.isStopped }
+      if (!end.isStopped)
+        return new AppError(
+          'command.failed',
+          `The command ${what} in ${place}, but could not be stopped and may still be running.`,
+          { hint: `End the process in a terminal, or replace the task ${target.task}.`, details },
+        )
+      return end.kind === 'timedOut'
+        ? new AppError('command.failed', `The command ${what} in ${place} and was stopped.`, {
+            hint: 'Increase the timeout if the command needs more time.',
+            details,
+          })
+        : new AppError('cancelled', `The command was stopped in ${place}.`)
+    }
+    default:
+      return assertNever(end)
+  }
+}
+
+const withoutPeriod = (sentence: string): string => sentence.replace(/\.$/, '')
+
+/** @param mayBeRunning holds the targets in which the command is not known to have ended */
+async function* runInTargets(
+  action: ExecAction,
+  targets: readonly Target[],
+  { tools, mayBeRunning }: { readonly tools: NodeAccess; readonly mayBeRunning: Set<Target> },
+  signal: AbortSignal,
+): AsyncGenerator<StepSighting> {
+  const maxBytes = Math.min(MAX_TASK_OUTPUT_BYTES, Math.ceil(MAX_TOTAL_OUTPUT_BYTES / targets.length))
+  let steps = targets.map((each): OperationStep => ({ title: placeOf(each), state: 'waiting', detail: '' }))
+  const failures: AppError[] = []
+  const report = (detail: string, log: readonly string[] = []): StepSighting => {
+    const done = steps.filter(({ state }) => state === 'done').length
+    const progress = targets.length > 1 ? { done, total: targets.length } : null
+    return { state: 'running', progress, detail, log, steps }
+  }
+  for (const [index, target] of targets.entries()) {
+    const title = placeOf(target)
+    if (signal.aborted) {
+      steps = steps.with(index, { title, state: 'skipped', detail: 'Not started' })
+      continue
+    }
+    const tail = new OutputTail(maxBytes)
+    const update = (state: OperationStep['state'], detail: string, exitCode: number | null = null): void => {
+      const { task, node } = target
+      const result = { serviceName: action.service, task, node, exitCode, ...tail.read() }
+      steps = steps.with(index, { title, state, detail, result })
+    }
+    let status = 'Running'
+    const finished = new AbortController()
+    mayBeRunning.add(target)
+    const running = runCommand(
+      {
+        ...action,
+        reach: (limit) => tools.nodeHost(target.nodeId, limit),
+        container: target.container,
+        timeoutMs: action.timeoutSeconds * 1000,
+        onOutput: (bytes) => tail.add(bytes),
+        onDisconnect: () => (status = 'Reconnecting to the command'),
+      },
+      signal,
+    )
+      .catch((error: unknown) =>
+        signal.aborted
+          ? new AppError('cancelled', 'The command was not started.')
+          : notStarted(target, error),
+      )
+      .finally(() => finished.abort())
+    while (!finished.signal.aborted) {
+      if (signal.aborted) status = 'Stopping the command'
+      update('running', status)
+      yield report(`${status} in ${title}`)
+      await pause(PROGRESS_INTERVAL_MS, finished.signal)
+    }
+    const end = await running
+    if (!('isStopped' in end) || end.isStopped) mayBeRunning.delete(target)
+    const failure = end instanceof AppError ? end : failureOf(end, target, action, tail.read().output)
+    const exitCode = 'exitCode' in end ? end.exitCode : null
+    const line = failure === null ? `Exit code 0 in ${title}` : withoutPeriod(failure.message)
+    const hasExited = !(end instanceof AppError) && end.kind === 'exited'
+    const state = failure === null ? 'done' : failure.code === 'cancelled' ? 'skipped' : 'failed'
+    update(state, hasExited ? `Exit code ${exitCode}` : line, exitCode)
+    if (failure !== null) failures.push(failure)
+    // The operation logs its final line itself.
+    yield report(line, targets.length > 1 ? [line] : [])
+  }
+  const failed = failures.filter(({ code }) => code !== 'cancelled')
+  const failure = failed.find(({ details }) => details?.['stopped'] === false) ?? failed[0] ?? failures[0]
+  if (failure === undefined && steps.every(({ state }) => state === 'done')) {
+    const detail = `Exit code 0 in ${targets.length === 1 ? listed(targets.map(placeOf)) : `all ${targets.length} tasks`}`
+    yield { ...report(detail, [detail]), state: 'converged' }
+    return
+  }
+  // The tray would show "0 of 2 failed".
+  yield { ...report('Ending'), progress: null }
+  if (failure === undefined) throw new AppError('cancelled', 'Canceled before the command ran in every task.')
+  if (targets.length === 1 || failed.length === 0) throw failure
+  const message = `${failure.message} It failed in ${failed.length} of ${targets.length} tasks.`
+  throw AppError.fromData({ ...failure.toData(), message })
+}
+
+async function startExec(
+  context: ServiceScene,
+  action: ExecAction,
+  tools: NodeAccess,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const { id, name } = context.service
+  if (action.command === HIDDEN_COMMAND)
+    throw new AppError('input.invalid', 'This command line was hidden. Enter it again.', { field: 'command' })
+  const running = runningTargets(context)
+  if (running.length === 0)
+    throw new AppError('engine.conflict', `${name} has no running task, so the command was not started.`, {
+      hint: 'Start the service, or wait until one of its tasks is running.',
+    })
+  const targets = action.tasks === 'all' ? running : [await firstReachable(running, tools, signal)]
+  const mayBeRunning = new Set<Target>()
+  const named = { ...action, service: name }
+  return {
+    target: { kind: 'service', id, name },
+    follow: {
+      kind: 'steps',
+      run: (_, until) => runInTargets(named, targets, { tools, mayBeRunning }, until),
+    },
+    warnings: [],
+    undo: null,
+    action: named,
+    commands: dockerCommands({ ...action, command: HIDDEN_COMMAND }, targets),
+    leftovers: () =>
+      [...mayBeRunning].map(
+        (target) =>
+          `A command may still be running in ${placeOf(target)}. To find it, run there: docker top ${target.container.slice(0, 12)}`,
+      ),
+  }
+}
+
+export const exec = defineAction<'service.exec'>({
+  preview: async (action, { engine, tools, signal }) =>
+    previewExec(await serviceScene(engine, await tools.picture(signal), action.service, signal), action),
+  run: async (action, { engine, tools, signal }) => {
+    const context = await serviceScene(engine, await tools.picture(signal), action.service, signal)
+    return startExec(context, action, tools, signal)
+  },
+})

@@ -1,0 +1,93 @@
+// Services for which no node is fit: by constraints, platform, plugins, or what they reserve.
+import type { PlanFinding, PlanItem } from '../../../shared/model/stack.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { obstaclesBeside, refusalOf, type Placeable, type Refused } from '../../../shared/swarm/placement.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { specFacts } from './specFacts.ts'
+import { publishedPorts } from './findPorts.ts'
+
+function asService(name: string, spec: Json, id = name): Placeable {
+  const { constraints, needs } = specFacts(spec)
+  const ports = publishedPorts(name, spec).map(({ port, host }) => {
+    const [published = '', protocol = ''] = port.split('/')
+    return { published: Number(published), protocol, mode: host ? 'host' : 'ingress' } as const
+  })
+  return { id, name, ports, constraints: [...constraints], needs }
+}
+
+/** The nodes that could take a task of it, were they empty. */
+export function nodesFor(name: string, spec: Json, nodes: readonly SwarmNode[]): SwarmNode[] {
+  const service = asService(name, spec)
+  return nodes.filter((node) => refusalOf(node, service) === null)
+}
+
+export function findPlaces(
+  services: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  nodes: readonly SwarmNode[],
+): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const service = asService(name, spec)
+    const refused = nodes.flatMap((node) => refusalOf(node, service) ?? [])
+    if (nodes.length === 0 || refused.length < nodes.length) return []
+    return [
+      {
+        severity: 'warning' as const,
+        code: 'plan.noNodeFits',
+        message: `No node can run ${name}: ${reasons(refused)}.`,
+        hint: hintOf(refused),
+        item: name,
+        place: null,
+      },
+    ]
+  })
+}
+
+/** Updates that would start a new task first, where the old one holds what that needs: they would wait for ever. */
+export function findStartFirst(
+  wanted: ReadonlyArray<{
+    readonly name: string
+    readonly spec: Json
+    readonly live: { readonly id: string } | null
+  }>,
+  items: readonly PlanItem[],
+  state: ClusterState,
+): PlanFinding[] {
+  const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
+  return wanted.flatMap(({ name, spec, live }) => {
+    if (live === null || !restarting.has(name)) return []
+    if (specFacts(spec).update.order !== 'start-first') return []
+    const service = asService(name, spec, live.id)
+    const refused = obstaclesBeside(service, [...state.tasks.values()], state.services, [
+      ...state.nodes.values(),
+    ])
+    if (refused === null) return []
+    return [
+      {
+        severity: 'warning' as const,
+        code: 'plan.startFirst',
+        message: `The update of ${name} cannot finish: with start-first the new task needs room beside the old one, but ${reasons(refused)}.`,
+        hint: 'Set update_config.order to stop-first.',
+        item: name,
+        place: null,
+      },
+    ]
+  })
+}
+
+/** Each kind of reason once, by its first node. */
+function reasons(refused: readonly Refused[]): string {
+  const kinds = Map.groupBy(refused, ({ obstacle }) => obstacle)
+  return listed(
+    [...kinds.values()].map(
+      ([first, ...more]) =>
+        `${first?.why ?? ''}${more.length === 0 ? '' : ` (the same on ${more.length} more ${more.length === 1 ? 'node' : 'nodes'})`}`,
+    ),
+  )
+}
+
+const hintOf = (refused: readonly Refused[]): string =>
+  refused.some(({ obstacle }) => obstacle === 'constraints')
+    ? 'Label a node so that it fits, or change the constraint. Its tasks wait until then.'
+    : 'Its tasks wait until a node fits.'

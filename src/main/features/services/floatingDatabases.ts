@@ -1,0 +1,28 @@
+// Guards rules that replace a service's tasks as a side effect, such as drains and backups.
+import { AppError } from '../../../shared/errors.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { checkFloatingDatabase } from './databaseVersion.ts'
+
+/** Errors: `input.invalid`, with `alternative` added to its hint. */
+export async function refuseFloatingDatabases(
+  engine: Engine,
+  serviceIds: readonly string[],
+  alternative: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const id of new Set(serviceIds)) {
+    const raw = await readService(engine, id, signal).catch((error: unknown) => {
+      // Tasks outlive a removed service for a moment.
+      if (error instanceof AppError && error.code === 'engine.notFound') return null
+      throw error
+    })
+    const error = raw && checkFloatingDatabase(raw.Spec, normalizeService(raw))
+    if (error !== null)
+      throw new AppError(error.code, error.message, {
+        hint: `${error.hint} ${alternative}`,
+        details: { ...error.details },
+      })
+  }
+}

@@ -1,0 +1,39 @@
+// Services and their tasks: one is read afresh each time, the list and what is watched come from the live picture.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
+import { withoutSharePasswords } from '../../core/state/withoutSharePasswords.ts'
+import { listServiceTasks } from '../../core/state/read/tasks.ts'
+import type { ReadClusters } from '../../core/state/readClusters.ts'
+
+export function servicesHandlers(clusters: ReadClusters): Handlers['services'] {
+  return {
+    list: async ({ connectionId }, { signal }) => {
+      await clusters.engine(connectionId, signal)
+      return servicesByName(await clusters.get(connectionId).feed.current(signal))
+    },
+    get: async ({ connectionId, service }, { signal }) =>
+      getService(
+        await clusters.engine(connectionId, signal),
+        service,
+        signal,
+        clusters.get(connectionId).feed,
+      ),
+    inspect: async ({ connectionId, service }, { signal }) =>
+      withoutSharePasswords(
+        await inspectService(await clusters.engine(connectionId, signal), service, signal),
+      ),
+    tasks: async ({ connectionId, service }, { signal }) =>
+      listServiceTasks(
+        await clusters.engine(connectionId, signal),
+        service,
+        signal,
+        clusters.get(connectionId).feed,
+      ),
+    watchTasks: async function* ({ connectionId, service }, { signal }) {
+      const { id } = await getService(await clusters.engine(connectionId, signal), service, signal)
+      const { feed } = clusters.get(connectionId)
+      await feed.synced(signal)
+      yield* feed.watchTasks(id, signal)
+    },
+  }
+}

@@ -1,0 +1,30 @@
+import { expect, it, onTestFinished } from 'vitest'
+import { action } from '../../../shared/actions/index.ts'
+import { shortenTimeout } from '../../../testing/actions/deadlinesFixture.ts'
+import { runAction } from '../operations/registry.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+
+it.each([{}, { ruleId: 'rule' }])(
+  'sends no update if the registry never responds (caller: %j)',
+  async (caller) => {
+    shortenTimeout(45_000)
+    const Spec = {
+      Name: 'web',
+      Mode: { Replicated: {} },
+      TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } },
+    }
+    const fake = await standInEngine(({ path }) =>
+      path.startsWith('/distribution/')
+        ? new Promise(() => {})
+        : { body: { ID: 'web', Version: { Index: 1 }, Spec } },
+    )
+    onTestFinished(() => fake.close())
+    const tools = toolsWith({ logins: async () => null, caller: { via: 'rest', user: 'ana', ...caller } })
+    const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1' })
+    await expect(
+      runAction(update, { engine: fake.engine, tools, signal: new AbortController().signal }),
+    ).rejects.toThrow('did not respond within 45 s')
+    expect(fake.requests.filter(({ method }) => method !== 'GET')).toEqual([])
+  },
+)

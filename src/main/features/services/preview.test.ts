@@ -1,0 +1,387 @@
+// What the user is told before each action, computed from small pictures of a swarm.
+import { expect, test } from 'vitest'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
+import { rawSpec } from '../../core/state/read/rawService.ts'
+import { byId, nodeOf as node, serviceOf, taskOf as task } from '../../../testing/services/sceneFixture.ts'
+import { availabilityPreview, type NodeScene } from '../nodes/availabilityPreview.ts'
+import { fittingNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { createPreview } from './create.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { editPreview } from './edit.ts'
+import { labelsPreview } from '../nodes/labelsPreview.ts'
+import { removePreview } from './remove.ts'
+import { scalePreview } from './scale.ts'
+import { withFileChange } from '../stacks/stackFile.ts'
+import type { ServiceScene } from './scene.ts'
+import { imagePreview } from './image.ts'
+import { restartPreview } from './restart.ts'
+import { rollbackPreview } from './rollBack.ts'
+
+const service = (name: string, more: Partial<Service> = {}): Service =>
+  serviceOf(name, { mode: { kind: 'replicated', replicas: 3 }, running: 3, desired: 3, ...more })
+
+const spec = (more: Record<string, unknown> = {}, template: Record<string, unknown> = {}) =>
+  rawSpec.parse({
+    Name: 'web',
+    TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template },
+    Mode: { Replicated: { Replicas: 3 } },
+    ...more,
+  })
+function scene(
+  more: Partial<ServiceScene> & { spec?: ReturnType<typeof spec>; previous?: ReturnType<typeof spec> } = {},
+): ServiceScene {
+  const own = more.service ?? service('web')
+  const tasks = more.tasks ?? [task('web.1', 'node1'), task('web.2', 'node2'), task('web.3', 'node1')]
+  return {
+    service: own,
+    raw: {
+      ID: own.id,
+      Version: { Index: 1 },
+      Spec: more.spec ?? spec(),
+      PreviousSpec: more.previous ?? null,
+    },
+    tasks,
+    nodes: more.nodes ?? byId([node('node1'), node('node2')]),
+    services: more.services ?? byId([own]),
+    clusterTasks: more.clusterTasks ?? tasks.map((each) => ({ ...each, serviceId: own.id })),
+  }
+}
+const parsed = <K extends ActionInput['kind']>(input: Extract<ActionInput, { kind: K }>) =>
+  action.parse(input)
+function scale(replicas: number, of = scene(), from?: number) {
+  const wish = parsed({
+    kind: 'service.scale',
+    service: 'web',
+    replicas,
+    ...(from === undefined ? {} : { from }),
+  })
+  if (wish.kind !== 'service.scale') throw new Error('not a scale')
+  return scalePreview(wish, of)
+}
+const texts = ({ consequences }: { consequences: ReadonlyArray<{ text: string }> }) =>
+  consequences.map(({ text }) => text)
+
+test('scaling down says how many stop, where they are now, and that it can be taken back', () => {
+  const seen = scale(1)
+  expect(seen).toMatchObject({
+    title: 'Scale web from 3 to 1?',
+    destructive: true,
+    typedName: null,
+    note: 'Can be undone by scaling back to 3.',
+  })
+  expect(texts(seen)).toEqual(['2 tasks of 3 stop.', '1 task goes on.'])
+  expect(seen.consequences[0]?.detail).toContain('web.1 on node1, web.2 on node2 and web.3 on node1')
+})
+
+test('scaling to zero says that it serves nothing, and on which ports', () => {
+  const ports = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }] as const
+  const seen = scale(0, scene({ service: service('web', { ports: [...ports] }) }))
+  expect(seen.consequences[0]).toMatchObject({
+    tone: 'bad',
+    text: 'It serves nothing any more.',
+    detail: 'Nobody answers on 8080/tcp.',
+  })
+  expect(texts(seen)[1]).toBe('All 3 tasks stop.')
+})
+
+test('scaling up names the nodes that fit and what is reserved', () => {
+  const limited = spec(
+    {},
+    {
+      Resources: { Reservations: { NanoCPUs: 5e8, MemoryBytes: 64 * 1024 ** 2 } },
+      Placement: { Constraints: ['node.hostname==node2'] },
+    },
+  )
+  const seen = scale(5, scene({ spec: limited }))
+  expect(seen.destructive).toBe(false)
+  expect(texts(seen)).toEqual([
+    '2 more tasks start.',
+    'They fit: 1 of 2 nodes has room (node.hostname==node2).',
+  ])
+  expect(seen.consequences[0]?.detail).toBe('Together they reserve 1 core and 128 MiB more.')
+})
+
+test('scaling up says how many tasks the free capacity holds', () => {
+  const half = spec({}, { Resources: { Reservations: { MemoryBytes: 512 * 1024 ** 2 } } })
+  const small = byId([node('node1', { memoryBytes: 1024 ** 3 }), node('node2', { memoryBytes: 1024 ** 3 })])
+  const seen = scale(9, scene({ spec: half, nodes: small }))
+  expect(seen.consequences[1]).toMatchObject({ tone: 'warn', text: '2 tasks will find no node.' })
+  expect(seen.consequences[1]?.detail).toMatch(/^There is room for 4\. node1 has 0 B of memory free/)
+})
+
+test('scaling up beyond what fits says so: no node, a host-mode port, a limit a node', () => {
+  const nowhere = scene({
+    nodes: byId([node('node1', { availability: 'drain' }), node('node2', { state: 'down' })]),
+  })
+  expect(texts(scale(4, nowhere))[1]).toBe('No node can take them now.')
+  const ports: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
+  expect(texts(scale(4, scene({ service: service('web', { ports }) })))[1]).toBe('1 task will find no node.')
+  expect(texts(scale(5, scene({ spec: spec({}, { Placement: { MaxReplicas: 2 } }) })))[1]).toBe(
+    '1 task will find no node.',
+  )
+})
+
+test('scaling to the same number changes nothing, an old number and a global service are refused', () => {
+  expect(scale(3)).toMatchObject({ title: 'web runs 3 already', note: null })
+  expect(() => scale(5, scene(), 2)).toThrow(
+    expect.objectContaining({ code: 'engine.conflict', details: { was: 2, now: 3 } }),
+  )
+  expect(() => scale(5, scene({ spec: spec({ Mode: { Global: {} } }) }))).toThrow(
+    expect.objectContaining({ code: 'input.invalid', field: 'replicas' }),
+  )
+})
+
+test('an update says how many restart, at what pace, roughly how long, and what a failure does', () => {
+  const wish = parsed({ kind: 'service.image', service: 'web', image: 'web:2' })
+  if (wish.kind !== 'service.image') throw new Error('not an image')
+  const slow = spec({
+    UpdateConfig: { Parallelism: 1, Delay: 60e9, FailureAction: 'rollback', Order: 'start-first' },
+  })
+  const seen = imagePreview(wish, scene({ spec: slow }))
+  expect(seen).toMatchObject({ title: 'Update web to web:2?', note: 'Can be undone with Roll back.' })
+  expect(texts(seen)).toEqual([
+    'Now it runs web:1.',
+    '3 tasks restart, one at a time; about 2 min.',
+    'If new tasks fail, the engine rolls back by itself.',
+  ])
+  expect(seen.consequences[1]?.detail).toMatch(/starts before the old one stops/)
+})
+
+test('an update to the same tag does not promise a restart', () => {
+  const action = parsed({ kind: 'service.image', service: 'web', image: 'web:1', newest: 'build' })
+  if (action.kind !== 'service.image') throw new Error('not an image')
+  const pinned = spec({ TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } } })
+  const tones = (preview: ReturnType<typeof imagePreview>) => preview.consequences.map(({ tone }) => tone)
+  expect(tones(imagePreview(action, scene({ spec: pinned })))).not.toContain('busy')
+  // Recording the digest of a service that has none restarts it.
+  expect(tones(imagePreview(action, scene()))).toContain('busy')
+})
+
+test('an image of another registry is pulled without the login for the one before, which is said', () => {
+  const wish = parsed({ kind: 'service.image', service: 'web', image: 'ghcr.io/shop/web:2' })
+  if (wish.kind !== 'service.image') throw new Error('not an image')
+  expect(texts(imagePreview(wish, scene()))).toContain('The nodes pull from ghcr.io without a login.')
+  expect(texts(imagePreview({ ...wish, withRegistryAuth: true }, scene())).join()).not.toMatch(
+    /without a login/,
+  )
+})
+
+test('where all stop at once, it says that nothing serves in between', () => {
+  const all = spec({ UpdateConfig: { Parallelism: 0, FailureAction: 'continue' } })
+  expect(texts(restartPreview(scene({ spec: all })))).toEqual([
+    '3 tasks restart, all at once; about 10 s.',
+    'It serves nothing in between.',
+    'If new tasks fail, the update goes on all the same.',
+  ])
+  expect(texts(restartPreview(scene({ tasks: [] })))).toEqual(['No task runs, so none restarts.'])
+})
+
+test('a rollback shows each value now and after, but none that may be secret', () => {
+  const previous = spec(
+    { Mode: { Replicated: { Replicas: 2 } } },
+    { ContainerSpec: { Image: 'web:0', Env: ['TOKEN=hunter1', 'GONE=1'] } },
+  )
+  const present = spec(
+    { Labels: { a: 'b' } },
+    { ContainerSpec: { Image: 'web:1', Env: ['TOKEN=hunter2', 'ADDED=1'] } },
+  )
+  const seen = rollbackPreview(scene({ spec: present, previous }))
+  expect(seen.settings?.changed.map(({ name, now, after }) => [name, now, after])).toEqual([
+    ['image', 'web:1', 'web:0'],
+    ['replicas', '3', '2'],
+    ['environment.GONE', null, '1'],
+    ['environment.TOKEN', '••••••', 'another value'],
+    ['deploy.labels.a', 'b', null],
+    ['environment.ADDED', '1', null],
+  ])
+  expect(JSON.stringify(seen)).not.toMatch(/hunter/)
+  expect(() => rollbackPreview(scene())).toThrow(
+    expect.objectContaining({ code: 'input.invalid', field: 'service' }),
+  )
+})
+
+test('a rollback to a version that was stopped warns that nothing runs then', () => {
+  const stopped = spec({ Mode: { Replicated: { Replicas: 0 } } })
+  const seen = rollbackPreview(scene({ previous: stopped }))
+  expect(seen).toMatchObject({
+    destructive: true,
+    consequences: [{ tone: 'bad', text: 'It serves nothing any more.' }],
+  })
+})
+
+test('a removal asks for the name and says what goes and what stays', () => {
+  const mounts = [{ Type: 'volume', Source: 'db-data', Target: '/data' }]
+  const own = service('web', {
+    stack: 'shop',
+    ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }],
+  })
+  const seen = removePreview(
+    scene({ service: own, spec: spec({}, { ContainerSpec: { Image: 'web:1', Mounts: mounts } }) }),
+  )
+  expect(seen).toMatchObject({ typedName: 'web', destructive: true, note: 'Cannot be undone.' })
+  expect(texts(seen)).toEqual([
+    '3 tasks stop.',
+    'Port 80/tcp closes.',
+    'Its earlier version goes too.',
+    'It belongs to stack shop.',
+    'Its volume db-data stays, with the data.',
+  ])
+})
+
+test('creating warns of a taken name and port, a missing network and no room', () => {
+  const known = {
+    nodes: byId([node('node1'), node('node2')]),
+    services: byId([
+      service('web', { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'ingress' }] }),
+    ]),
+    networks: new Map(),
+  }
+  const draft = serviceDraft.parse({
+    name: 'web',
+    image: 'nginx',
+    mode: { kind: 'replicated', replicas: 5 },
+    ports: [{ published: 80, target: 80 }],
+    networks: ['back'],
+    maxPerNode: 2,
+  })
+  expect(texts(createPreview(draft, known))).toEqual([
+    'There is a service named web already.',
+    '5 tasks start.',
+    'Only 4 of 5 find a node.',
+    'Port 80/tcp is published by web already.',
+    'There is no network back in the swarm.',
+    'Image nginx:latest.',
+  ])
+  const lacking = { ...known, strains: [{ kind: 'noMesh', id: 'id-node2', amount: 0, left: 0 }] as const }
+  expect(texts(createPreview(draft, lacking))).toContain('Port 80 will not answer on node2.')
+})
+
+function nodeScene(more: Partial<NodeScene> = {}): NodeScene {
+  const nodes =
+    more.nodes ??
+    byId([
+      node('node1', { role: 'manager', manager: { leader: true, reachability: 'reachable', address: '' } }),
+      node('node2'),
+      node('node3'),
+    ])
+  return {
+    node: nodes.get('id-node3') ?? node('node3'),
+    tasks: [],
+    nodes,
+    services: byId([service('web'), service('db'), service('agent', { mode: { kind: 'global' } })]),
+    ...more,
+  }
+}
+const set = (availability: 'active' | 'pause', of = nodeScene()) => availabilityPreview({ availability }, of)
+
+test('pausing keeps what runs, activating moves nothing back', () => {
+  expect(texts(set('pause', nodeScene({ tasks: [task('web.1', 'node3')] })))).toEqual([
+    'node3 takes no new tasks.',
+    'Its 1 task goes on.',
+  ])
+  expect(texts(set('active'))).toEqual(['Nothing changes.'])
+  const paused = byId([node('node1'), node('node3', { availability: 'pause' })])
+  expect(texts(set('active', nodeScene({ nodes: paused })))).toEqual([
+    'node3 takes new tasks.',
+    'What moved away does not come back by itself.',
+  ])
+})
+
+test('labels say which services come, leave or stay away', () => {
+  const rule = ['node.labels.disk==ssd']
+  const services = byId([
+    service('db', { constraints: rule }),
+    service('bulk', { constraints: ['node.labels.disk!=ssd'] }),
+    service('agent', { constraints: ['node.labels.disk==hdd'], mode: { kind: 'global' } }),
+    service('free'),
+  ])
+  const own = node('node3', { labels: { disk: 'ssd', rack: '1' } })
+  const seen = labelsPreview(
+    { disk: 'hdd', zone: 'a' },
+    { node: own, tasks: [task('db.1', 'node3')], services },
+  )
+  expect(seen.destructive).toBe(true)
+  expect(texts(seen)).toEqual([
+    'Adds zone=a.',
+    'Changes disk to hdd.',
+    'Removes rack.',
+    'db leaves: 1 task stops there.',
+    'bulk may run there.',
+    'agent starts a task there.',
+  ])
+  expect(texts(labelsPreview({ ...own.labels, x: '1' }, { node: own, tasks: [], services }))).toEqual([
+    'Adds x=1.',
+    'No service depends on these labels.',
+  ])
+  expect(texts(labelsPreview(own.labels, { node: own, tasks: [], services }))).toEqual(['Nothing changes.'])
+})
+
+test('constraints are judged as swarmkit judges them', () => {
+  const own = node('node1', { role: 'manager', labels: { Zone: 'West' }, engineLabels: { gpu: 'yes' } })
+  const all = [
+    'node.role == manager',
+    'node.labels.Zone==west',
+    'engine.labels.gpu==yes',
+    'node.platform.arch==amd64',
+    'node.platform.os==linux',
+    'node.hostname!=node2',
+  ]
+  expect(meetsConstraints(own, all)).toBe(true)
+  expect(meetsConstraints(own, ['node.labels.zone==west'])).toBe(false)
+  expect(meetsConstraints(own, ['node.labels.none!=x'])).toBe(true)
+  expect(meetsConstraints(own, ['node.ip==10.0.0.0/8'])).toBe(true)
+  expect(
+    fittingNodes([own, node('node2', { state: 'down' }), node('node3', { availability: 'pause' })], []),
+  ).toEqual([own])
+})
+
+test('an update that starts new tasks first says so where the old ones hold what they need', () => {
+  const own = service('web', { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] })
+  const tasks = [task('web.1', 'node1'), task('web.2', 'node2')].map((each) => ({
+    ...each,
+    serviceId: own.id,
+  }))
+  const order = spec({ UpdateConfig: { Parallelism: 1, Order: 'start-first' } })
+  const seen = (running: typeof tasks) =>
+    texts(restartPreview(scene({ service: own, spec: order, tasks: running, clusterTasks: running })))
+  const fault = 'It cannot finish: no node has room for a new task beside the old one.'
+  expect(seen(tasks)).toContain(fault)
+  expect(seen(tasks.slice(0, 1))).not.toContain(fault)
+})
+
+test('an edit tells what restarts: nothing for labels and replicas, and only what no longer fits for placement', () => {
+  const edit = (changes: readonly unknown[], of = scene()) => {
+    const wish = action.parse({ kind: 'service.edit', service: 'web', changes })
+    if (wish.kind !== 'service.edit') throw new Error('not an edit')
+    return editPreview(wish, of, { networks: [], secrets: [], configs: [] })
+  }
+  const label = { field: 'labels', name: 'team', to: 'blue' }
+  const quiet = edit([label, { field: 'replicas', to: 4 }])
+  expect(quiet.settings).toMatchObject({
+    headline: 'No task restarts',
+    detail: expect.stringContaining('2 fields change.'),
+  })
+  expect(texts(quiet)).toContain('1 more task starts.')
+  const restarting = edit([label, { field: 'env', name: 'DB_PASSWORD', to: 'hush' }])
+  expect(restarting.settings?.headline).toBe('2 fields change; 3 tasks restart one at a time')
+  expect(JSON.stringify(restarting)).not.toContain('hush')
+  const placed = edit([{ field: 'constraints', to: ['node.hostname==node1'] }])
+  expect(placed.settings?.headline).toBe('1 field changes; 1 task moves')
+})
+
+test('a change of a service says whether the next deploy of its stack takes it back', () => {
+  const preview = scalePreview({ kind: 'service.scale', service: 'web', replicas: 4 }, scene())
+  const file = { path: 'shop.yml', now: 'replicas: 3', after: 'replicas: 4' }
+  const kept = withFileChange(preview, { stackFile: true }, 'shop', file)
+  expect(texts(kept).at(-1)).toBe('The next deploy of the stack keeps this.')
+  expect(kept.stackFile).toEqual(file)
+  const lost = withFileChange(preview, {}, 'shop', file)
+  expect(texts(lost).at(-1)).toBe('The file of stack shop still has the old values.')
+  expect(lost.stackFile).toEqual(file)
+  const why = new AppError('stack.fileUnchanged', 'shop was not deployed from here.')
+  const unknown = withFileChange(preview, { stackFile: true }, 'shop', why)
+  expect(unknown.consequences.at(-1)?.detail).toMatch(/writes them back\. shop was not deployed from here\./)
+  expect(unknown).not.toHaveProperty('stackFile')
+})

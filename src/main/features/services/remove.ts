@@ -1,0 +1,106 @@
+// Remove a service.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { readService } from '../../core/state/read/rawService.ts'
+import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { liveTasks, placed, portsInWords, type ServiceScene } from './scene.ts'
+import { specFacts } from './specFacts.ts'
+import { defineAction } from '../../core/actions/define.ts'
+import { previewOn } from './scene.ts'
+
+export type RemoveAction = ActionOf<'service.remove'>
+
+/** DELETE /services/{id}. Its tasks stop after that. Errors: `engine.notFound`. */
+export async function removeService(
+  engine: Engine,
+  action: RemoveAction,
+  signal: AbortSignal,
+): Promise<Accepted> {
+  const service = await readService(engine, action.service, signal)
+  const { Name: name } = service.Spec
+  await engineRequest(
+    engine,
+    { method: 'DELETE', path: `/services/${encodeURIComponent(service.ID)}`, about: `service ${name}` },
+    signal,
+  )
+  return {
+    target: { kind: 'service', id: service.ID, name },
+    follow: { kind: 'tasksGone', serviceId: service.ID },
+    warnings: [],
+    undo: null,
+    action: { ...action, service: name },
+  }
+}
+
+export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'commands' | 'asOf'> {
+  const { service, tasks, nodes, raw } = scene
+  const live = liveTasks(tasks)
+  const database = databaseIn(service.labels)
+  const ports = portsInWords(service.ports)
+  const volumes = [...new Set(specFacts(raw.Spec).volumes)]
+  const places = listed(
+    live.map((task) => placed(task, nodes)),
+    6,
+  )
+  return {
+    title: `Remove ${service.name}?`,
+    intro: 'The service and its settings go for good.',
+    consequences: [
+      live.length === 0
+        ? consequence('idle', 'No task runs.')
+        : consequence(
+            'bad',
+            `${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+            places,
+          ),
+      ...(ports.length === 0
+        ? []
+        : [
+            consequence(
+              'bad',
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              'Nobody answers there any more.',
+            ),
+          ]),
+      consequence('bad', 'Its earlier version goes too.', 'There is no roll back after that.'),
+      ...(database === null
+        ? []
+        : [
+            consequence(
+              'warn',
+              `It is the database of ${database.app}.`,
+              'Remove… on its Database tab also detaches the app, and lets you add it again with its data.',
+            ),
+          ]),
+      ...(service.stack === null
+        ? []
+        : [
+            consequence(
+              'warn',
+              `It belongs to stack ${service.stack}.`,
+              'The next deploy of that stack creates it again if its file still names it.',
+            ),
+          ]),
+      volumes.length === 0
+        ? consequence('ok', 'Networks, secrets and configs stay.')
+        : consequence(
+            'ok',
+            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} ${volumes.length === 1 ? 'stays' : 'stay'}, with the data.`,
+            'Networks, secrets and configs stay too.',
+          ),
+    ],
+    confirm: `Remove ${service.name}`,
+    destructive: true,
+    typedName: service.name,
+    note: 'Cannot be undone.',
+  }
+}
+
+export const remove = defineAction<'service.remove'>({
+  preview: (wish, asked) => previewOn(wish, asked, removePreview),
+  run: (wish, { engine, signal }) => removeService(engine, wish, signal),
+})

@@ -1,0 +1,186 @@
+// Restart: every task is replaced though nothing else changes. A job, or a service that is used as a job, runs once.
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import {
+  hasJobLabel,
+  isRunOnce,
+  RUN_ONCE_LABEL,
+  runsToCompletion,
+  type Service,
+} from '../../../shared/model/service.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import { consequence, counted } from '../../core/actions/consequence.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { changeService } from './changeService.ts'
+import { checkFloatingDatabase } from './databaseVersion.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { previewOn, type ServiceScene } from './scene.ts'
+import { replacement } from './replacement.ts'
+import { specFacts } from './specFacts.ts'
+
+export type RestartAction = ActionOf<'service.restart'>
+
+/**
+ * Errors if it is unattended: `operation.failed` if no task would start or the service may be a stopped server,
+ * `input.invalid` for a database with a floating tag.
+ */
+export async function restartService(
+  engine: Engine,
+  action: RestartAction,
+  signal: AbortSignal,
+  isUnattended = false,
+): Promise<Accepted> {
+  const apply = (raw: RawService): RawSpec => {
+    if (isUnattended) {
+      const service = normalizeService(raw)
+      refuseWithoutTasks(service)
+      const error = checkFloatingDatabase(raw.Spec, service)
+      if (error !== null) throw error
+    }
+    return specForRestart(raw)
+  }
+  const { before, warnings } = await changeService(engine, action.service, { apply }, signal)
+  const service = normalizeService(before)
+  const { name } = service
+  return {
+    target: { kind: 'service', id: before.ID, name },
+    follow: runsToCompletion(service)
+      ? { kind: 'jobEnds', serviceId: before.ID }
+      : { kind: 'serviceConverges', serviceId: before.ID, rollback: false },
+    warnings,
+    undo: null,
+    action: { ...action, service: name },
+    ...(isRunOnce(service) && { commands: [runOnceCommand(service)] }),
+  }
+}
+
+/** Increments TaskTemplate.ForceUpdate, as `docker service update --force` does. */
+export function specForRestart(raw: RawService): RawSpec {
+  const { TaskTemplate: template, Mode: mode, UpdateConfig: update } = raw.Spec
+  const spec = { ...raw.Spec, TaskTemplate: { ...template, ForceUpdate: (template.ForceUpdate ?? 0) + 1 } }
+  const service = normalizeService(raw)
+  if (!isRunOnce(service)) return spec
+  // The service is not scaled back to 0 afterward, because that would delete its tasks and their logs.
+  const replicas = countRunTasks(service)
+  return {
+    ...spec,
+    Labels: { ...service.labels, [RUN_ONCE_LABEL]: 'true' },
+    Mode: replicas === null ? mode : { ...mode, Replicated: { Replicas: replicas } },
+    // Docker takes a task that exits early for a failed update. It would skip the other tasks, or roll back and run again.
+    UpdateConfig: { ...update, Parallelism: 0, FailureAction: 'continue' },
+  }
+}
+
+/** Null for a global service. */
+function countRunTasks({ mode, labels }: Service): number | null {
+  if (mode.kind !== 'replicated') return null
+  const label = labels['swarm.cronjob.replicas'] ?? ''
+  return Math.max(1, /^\d+$/.test(label) ? Number(label) : mode.replicas)
+}
+
+function runOnceCommand(service: Service): string {
+  const count = countRunTasks(service)
+  return shellLine([
+    'docker',
+    'service',
+    'update',
+    '--force',
+    ...(count === null ? [] : [`--replicas=${count}`]),
+    `--label-add=${RUN_ONCE_LABEL}=true`,
+    '--update-parallelism=0',
+    '--update-failure-action=continue',
+    service.name,
+  ])
+}
+
+function refuseWithoutTasks(service: Service): void {
+  const { name, mode } = service
+  const count =
+    mode.kind === 'replicated' ? mode.replicas : mode.kind === 'replicated-job' ? mode.total : null
+  if (count !== 0) return
+  if (isRunOnce(service)) {
+    if (hasJobLabel(service)) return
+    // Without a label, this may be a server that someone stopped on purpose.
+    throw new AppError(
+      'operation.failed',
+      `${name} has 0 replicas and is not labeled as a job, so the rule did not start it.`,
+      {
+        hint: `If it is a job, add the service label ${RUN_ONCE_LABEL}=true. Otherwise scale it up or turn the rule off.`,
+      },
+    )
+  }
+  throw new AppError('operation.failed', `${name} has 0 replicas, so a restart would run nothing.`, {
+    hint:
+      mode.kind === 'replicated'
+        ? `Scale it up or turn the rule off. To run it as a job, set its restart condition to none and add the service label ${RUN_ONCE_LABEL}=true.`
+        : 'Set its replicas to at least 1, or turn the rule off.',
+  })
+}
+
+function runOncePreview({ service }: ServiceScene): PreviewBody {
+  const { name, running, labels } = service
+  const count = countRunTasks(service)
+  const tasks =
+    count === null
+      ? 'One task on each node runs'
+      : `${counted(count, 'task')} ${count === 1 ? 'runs' : 'run'}`
+  return {
+    title: `Run ${name}?`,
+    intro: 'Docker never restarts the tasks of this service, so it runs as a job.',
+    consequences: [
+      consequence(
+        'busy',
+        `${tasks} to completion.`,
+        `Swarmdeck waits up to ${formatTimeout(JOB_TIMEOUT_MS)} for the exit code and the last lines of output.`,
+      ),
+      ...(hasJobLabel(service)
+        ? []
+        : [
+            consequence(
+              'warn',
+              `If ${name} is a server, scale it up instead.`,
+              `A rule runs it only while it has the label ${RUN_ONCE_LABEL}=true.`,
+            ),
+          ]),
+      ...(running > 0 ? [consequence('warn', 'The current run is stopped first.')] : []),
+      ...(labels[RUN_ONCE_LABEL] === 'true'
+        ? []
+        : [
+            consequence(
+              'idle',
+              'Its settings change until its next deploy.',
+              `${count === null ? 'It' : `It keeps ${counted(count, 'replica')},`} gets the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and updates all tasks at once without pausing.`,
+            ),
+          ]),
+    ],
+    commands: [runOnceCommand(service)],
+    confirm: `Run ${name}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+  }
+}
+
+export function restartPreview(scene: ServiceScene): PreviewBody {
+  if (isRunOnce(scene.service)) return runOncePreview(scene)
+  const { name } = scene.service
+  return {
+    title: `Restart ${name}?`,
+    intro: 'Every task is replaced by a new one of the same image and settings.',
+    consequences: replacement(scene, specFacts(scene.raw.Spec).update),
+    confirm: `Restart ${name}`,
+    destructive: false,
+    typedName: null,
+    note: null,
+  }
+}
+
+export const restart = defineAction<'service.restart'>({
+  preview: (wish, asked) => previewOn(wish, asked, restartPreview),
+  run: (wish, { engine, tools, signal }) =>
+    restartService(engine, wish, signal, tools.caller.ruleId !== undefined),
+})

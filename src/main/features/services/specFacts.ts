@@ -1,0 +1,96 @@
+// What a preview needs of a raw service spec, read tolerantly: what the engine leaves out has the engine's own defaults.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { ServiceData, TaskNeeds } from '../../../shared/model/service.ts'
+import { dataIn, mountsRecord } from '../../core/state/records/mountsRecord.ts'
+import { needsRecord } from '../../core/state/records/needsRecord.ts'
+
+const text = z
+  .string()
+  .nullish()
+  .transform((value) => value ?? '')
+const count = z
+  .number()
+  .nullish()
+  .transform((value) => value ?? 0)
+const policy = z
+  .object({
+    // Absent means zero on the wire, and zero means all at once.
+    Parallelism: count,
+    Delay: count,
+    FailureAction: text,
+    Monitor: count,
+    Order: text,
+  })
+  .nullish()
+
+const spec = z.object({
+  TaskTemplate: z
+    .object({
+      ContainerSpec: z
+        .object({
+          Image: text,
+          Env: z.array(z.string()).nullish(),
+          Mounts: mountsRecord,
+        })
+        .nullish(),
+      Placement: z.object({ Constraints: z.array(z.string()).nullish() }).nullish(),
+    })
+    .nullish(),
+  UpdateConfig: policy,
+  RollbackConfig: policy,
+})
+const needySpec = z.object({ TaskTemplate: needsRecord })
+
+export interface ChangePolicy {
+  /** 0 = all at once. */
+  readonly parallelism: number
+  readonly delayNs: number
+  readonly monitorNs: number
+  readonly onFailure: 'pause' | 'continue' | 'rollback'
+  readonly order: 'stop-first' | 'start-first'
+}
+
+export interface SpecFacts extends ServiceData {
+  readonly image: string
+  readonly env: readonly string[]
+  readonly constraints: readonly string[]
+  readonly needs: TaskNeeds
+  readonly volumes: readonly string[]
+  readonly update: ChangePolicy
+  readonly rollback: ChangePolicy
+}
+
+/** The spec of a service as the engine gave it. */
+export function specIn(service: unknown): unknown {
+  if (typeof service === 'object' && service !== null && 'Spec' in service) return service.Spec
+  throw new AppError('engine.failed', 'The engine’s answer about a service is not understood.')
+}
+
+/** @param raw Spec or PreviousSpec as the engine gave it */
+export function specFacts(raw: unknown): SpecFacts {
+  const parsed = spec.parse(raw)
+  const container = parsed.TaskTemplate?.ContainerSpec
+  const mounts = container?.Mounts ?? []
+  return {
+    image: container?.Image ?? '',
+    env: container?.Env ?? [],
+    constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
+    needs: needySpec.parse(raw).TaskTemplate,
+    ...dataIn(mounts),
+    volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),
+    update: policyOf(parsed.UpdateConfig),
+    rollback: policyOf(parsed.RollbackConfig),
+  }
+}
+
+function policyOf(given: z.output<typeof policy>): ChangePolicy {
+  const action = given?.FailureAction
+  return {
+    parallelism: given ? given.Parallelism : 1,
+    delayNs: given?.Delay ?? 0,
+    monitorNs: given?.Monitor || 5e9,
+    onFailure: action === 'continue' || action === 'rollback' ? action : 'pause',
+    order: given?.Order === 'start-first' ? 'start-first' : 'stop-first',
+  }
+}

@@ -1,0 +1,33 @@
+// The networks, secrets and configs that settings name, with their ids.
+import { AppError } from '../../../shared/errors.ts'
+import type { ServiceChange } from '../../../shared/model/serviceChange.ts'
+import type { SpecNames } from '../../../shared/services/serviceSettings.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { listNetworks } from '../../core/state/read/networks.ts'
+import { listObjects } from '../../core/state/read/swarmObjects.ts'
+
+/** GET /networks, /secrets and /configs, as far as the changes need them. Errors: `input.invalid` for what is not there. */
+export async function namesFor(
+  engine: Engine,
+  changes: readonly ServiceChange[],
+  signal: AbortSignal,
+): Promise<SpecNames> {
+  const touches = (field: ServiceChange['field']): boolean => changes.some((each) => each.field === field)
+  const [networks, secrets, configs] = await Promise.all([
+    touches('networks') ? listNetworks(engine, signal) : [],
+    touches('secrets') ? listObjects(engine, 'secret', signal) : [],
+    touches('configs') ? listObjects(engine, 'config', signal) : [],
+  ])
+  const names = { networks: networks.filter(({ scope }) => scope === 'swarm'), secrets, configs }
+  for (const change of changes) {
+    if (change.field !== 'networks' && change.field !== 'secrets' && change.field !== 'configs') continue
+    for (const wanted of change.to ?? []) {
+      const name = typeof wanted === 'string' ? wanted : wanted.name
+      if (names[change.field].some((each) => each.name === name || each.id === name)) continue
+      throw new AppError('input.invalid', `There is no ${change.field.slice(0, -1)} ${name} in the swarm.`, {
+        field: change.field,
+      })
+    }
+  }
+  return names
+}

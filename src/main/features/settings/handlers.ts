@@ -1,0 +1,54 @@
+// The program itself.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { AppDeps } from '../../core/deps.ts'
+import type { Lease } from '../../core/store/lease.ts'
+import type { Store } from '../../core/store/store.ts'
+
+export function appHandlers(
+  deps: AppDeps,
+  { secrets, connections }: Pick<Store, 'secrets' | 'connections'>,
+  background: Pick<Lease, 'held' | 'holder'> | null,
+  alwaysOn: () => { readonly name: string; readonly here: boolean; readonly reachable?: boolean } | null,
+): Handlers['app'] {
+  /** Whose password it is, as the user knows it. */
+  function nameOf(owner: string): string {
+    const [kind = '', id = ''] = owner.split(':')
+    const connection = connections.list().find((each) => each.id === (kind === 'node' ? id : owner))
+    if (connection !== undefined) return connection.name
+    if (kind === 'registry') return owner.slice('registry:'.length)
+    if (kind === 'alertChannel') return 'a webhook for alerts'
+    if (kind === 'heartbeat') return 'the heartbeat'
+    return kind === 'share' ? 'a file share' : 'a cluster setup'
+  }
+  const since = new Date().toISOString()
+  return {
+    info: async (_, { caller: { access } }) => {
+      const deleted = [...new Set(secrets.unsaved.map(nameOf))]
+      return {
+        version: deps.version,
+        since,
+        host: deps.host,
+        platform: deps.platform,
+        user: deps.user,
+        role:
+          access === undefined
+            ? 'admin'
+            : access.clusters === null && access.stacks === null
+              ? access.role
+              : 'viewer',
+        hasAllStacks: !access?.stacks,
+        dataDir: deps.dataDir,
+        secrets: {
+          persistent: secrets.persistent,
+          reason: secrets.reason,
+          ...(deleted.length > 0 && { deleted }),
+        },
+      }
+    },
+    background: async () => ({
+      by: background?.holder() ?? null,
+      here: background?.held ?? false,
+      alwaysOn: alwaysOn(),
+    }),
+  }
+}

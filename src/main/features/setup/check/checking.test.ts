@@ -1,0 +1,153 @@
+// What is found on the machines of a draft and between them, and when it is looked for anew.
+import { beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { fakeProbes, soundFacts } from '../../../../testing/setup/probesFixture.ts'
+import {
+  checkedDraft,
+  draftOf,
+  playground,
+  shared,
+  type Playground,
+} from '../../../../testing/setup/programFixture.ts'
+
+let ground: Playground
+let machines: FakeMachines
+const start: Playground['start'] = (options) => ground.start(options)
+beforeEach(async () => {
+  ground = await playground(3)
+  ;({ machines } = ground)
+})
+
+/** Nothing is wrong with this machine. */
+const sound = async (name: string) => ({
+  facts: soundFacts(name, machines.machine(name).address),
+  findings: [],
+})
+
+describe('a check', () => {
+  it('looks at all machines, then at who reaches whom with the roles and addresses that are recommended', async () => {
+    const probes = fakeProbes(sound)
+    const program = await start({ probes })
+    const { setups } = program
+    const id = await draftOf(program, ['m1', 'm2', 'm3'])
+    const seen: string[] = []
+    const stop = new AbortController()
+    setups.session(id).check(undefined)
+    for await (const { checks, reach } of setups.watch(id, stop.signal)) {
+      seen.push(...checks.map(({ state }) => state))
+      if (reach.length === 24 && reach.every(({ state }) => state === 'open')) stop.abort()
+    }
+    expect(probes.asked.slice(0, 3).sort()).toEqual(['m1', 'm2', 'm3'])
+    expect(probes.asked.slice(3)).toEqual(['reach'])
+    expect(probes.reached().map(({ id: each, address, manager }) => [each, address, manager])).toEqual([
+      ['m1', '10.0.0.1', true],
+      ['m2', '10.0.0.2', true],
+      ['m3', '10.0.0.3', true],
+    ])
+    expect(setups.get(id).recommendation.managers).toEqual(['m1', 'm2', 'm3'])
+    expect(setups.get(id).checks[0]?.findings).toMatchObject([{ about: 'reachability', severity: 'fine' }])
+  })
+
+  it('of one machine leaves what is known of the others; another role is tried anew by itself', async () => {
+    const probes = fakeProbes(sound)
+    const program = await start({ probes })
+    const id = await checkedDraft(program, ['m1', 'm2', 'm3'], 1)
+    probes.asked.length = 0
+    program.setups.session(id).check(['m2'])
+    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
+    expect(probes.asked).toEqual(['m2', 'reach'])
+    const { plans } = program.setups.get(id).choices
+    await program.setups.change(id, { plans: { ...plans, m2: { ...plans['m2']!, role: 'manager' } } })
+    expect(program.setups.get(id).notReady).toMatchObject({ code: 'setup.notReady', field: 'checks' })
+    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
+    expect(probes.reached().map(({ manager }) => manager)).toEqual([true, true, false])
+    expect(() => program.setups.session(id).check(['m9'])).toThrow(
+      expect.objectContaining({ code: 'input.invalid', field: 'machineIds.0' }),
+    )
+  })
+
+  it('logs in anew where the login may not use Docker, as a group holds for new logins only', async () => {
+    const logins: Record<string, Set<Host>> = { m1: new Set(), m2: new Set() }
+    const probes = fakeProbes(async (name, host) => {
+      logins[name]?.add(host)
+      const facts = soundFacts(name, machines.machine(name).address)
+      const docker = { ...facts.docker, permitted: name === 'm1' }
+      return { facts: { ...facts, docker }, findings: [] }
+    })
+    const program = await start({ probes })
+    const { setups } = program
+    const id = await draftOf(program, ['m1', 'm2'])
+    for (const round of [1, 2]) {
+      setups.session(id).check(undefined)
+      await eventually(
+        () => expect(probes.asked.filter((each) => each === 'reach')).toHaveLength(round),
+        2000,
+      )
+    }
+    expect([logins['m1']?.size, logins['m2']?.size]).toEqual([1, 2])
+  })
+
+  it('that is stopped ends with what was finished', async () => {
+    const probes = fakeProbes(async (name) => {
+      if (name === 'm2') await new Promise((resolve) => setTimeout(resolve, 200))
+      return sound(name)
+    })
+    const program = await start({ probes })
+    const { setups } = program
+    const id = await draftOf(program, ['m1', 'm2'])
+    setups.session(id).check(undefined)
+    await eventually(() => expect(setups.get(id).checks[0]?.state).toBe('done'))
+    setups.session(id).stopChecking()
+    expect(setups.get(id).checks.map(({ machineId }) => machineId)).toEqual(['m1'])
+    expect(setups.get(id).notReady?.message).toContain('m2 is not checked yet')
+  })
+
+  it('forgets a machine that is reached another way now', async () => {
+    const program = await start()
+    const id = await checkedDraft(program, ['m1', 'm2'], 1)
+    const after = await program.setups.change(id, {
+      machines: [shared('m1'), { ...shared('m3'), id: 'm2' }],
+    })
+    expect(after.checks.map(({ machineId }) => machineId)).toEqual(['m1'])
+    expect(after.reach).toEqual([])
+  })
+
+  it('that fails by itself is a finding, and stops the set-up', async () => {
+    const probes = fakeProbes(async () => {
+      throw new AppError('ssh.unreachable', 'm1 does not answer.')
+    })
+    const program = await start({ probes })
+    const { setups } = program
+    const id = await draftOf(program, ['m1'])
+    setups.session(id).check(undefined)
+    await eventually(() => expect(setups.get(id).checks[0]?.state).toBe('done'))
+    expect(setups.get(id).checks[0]?.findings[0]).toMatchObject({
+      severity: 'blocking',
+      error: { code: 'ssh.unreachable' },
+    })
+    expect(setups.get(id).notReady?.message).toContain('m1: m1 does not answer.')
+  })
+
+  it('finds a pair that cannot talk: that stops the set-up until it is mended or accepted', async () => {
+    let blocked = true
+    const probes = fakeProbes(sound, (from, to, port) =>
+      blocked && from === 'm1' && to === 'm2' && port === 'data' ? { state: 'blocked', arrived: 0 } : null,
+    )
+    const program = await start({ probes })
+    const { setups } = program
+    const id = await draftOf(program, ['m1', 'm2'])
+    setups.session(id).check(undefined)
+    await eventually(() =>
+      expect(setups.get(id).notReady?.message).toContain('m1: Does not reach m2 on 4789/udp.'),
+    )
+    await setups.change(id, { accepted: ['m1/reachability'] })
+    expect(setups.get(id)).toMatchObject({ notReady: null, steps: { length: 4 } })
+    await setups.change(id, { accepted: [] })
+    blocked = false
+    setups.session(id).check(['m2'])
+    await eventually(() => expect(setups.get(id).notReady).toBeNull())
+  })
+})

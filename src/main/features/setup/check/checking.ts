@@ -1,0 +1,158 @@
+// The check of a set-up: every machine for itself, all at once; then all of them side by side. Nothing of it is written down.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import { Slots } from '../../../core/hosts/slots.ts'
+import { reachFindings } from '../reachFindings.ts'
+import { memberCheck } from './members.ts'
+import { SideBySide, type SideBySideParts } from './sideBySide.ts'
+
+/** How many machines are looked at at once. */
+const atOnce = 16
+
+export interface CheckingParts extends SideBySideParts {
+  /** The next use of the machine's link logs in anew. */
+  readonly loginAnew: (machineId: string) => void
+}
+
+/** Owns what was found. */
+export class Checking {
+  readonly #parts: CheckingParts
+  readonly #sideBySide: SideBySide
+  readonly #found = new Map<string, MachineCheck>()
+  readonly #jobs = new Map<string, AbortController>()
+  readonly #slots = new Slots(atOnce)
+
+  constructor(parts: CheckingParts) {
+    this.#parts = parts
+    this.#sideBySide = new SideBySide(parts)
+  }
+
+  get busy(): boolean {
+    return this.#jobs.size > 0 || this.#sideBySide.busy
+  }
+
+  get reach(): readonly ReachProbe[] {
+    return this.#sideBySide.reach
+  }
+
+  get isAlone(): boolean {
+    return this.#sideBySide.isAlone
+  }
+
+  get nodeAddresses(): readonly string[] {
+    return this.#sideBySide.nodeAddresses
+  }
+
+  /** What each machine tells of itself, in the order of the choices: all that roles and addresses rest on. */
+  get own(): MachineCheck[] {
+    return [...this.#found.values()]
+  }
+
+  /** With what shows side by side; then the members of the swarm that is joined, so that their names are known. */
+  checks(machineIds: readonly string[]): MachineCheck[] {
+    const members = this.#sideBySide.members.map(memberCheck)
+    const names = new Map(
+      [...this.own, ...members].map(({ machineId, facts }) => [machineId, facts?.hostname]),
+    )
+    const reached = reachFindings(machineIds, this.reach, (id) => names.get(id) ?? id)
+    const own = machineIds.flatMap((id): MachineCheck[] => {
+      const check = this.#found.get(id)
+      if (check?.state !== 'done') return check === undefined ? [] : [check]
+      const reach = reached.get(id)
+      const instead = [...this.#sideBySide.findings(id), ...(reach === undefined ? [] : [reach])]
+      const kept = check.findings.filter(({ about }) => !instead.some((each) => each.about === about))
+      return [{ ...check, findings: [...kept, ...instead] }]
+    })
+    return [...own, ...members]
+  }
+
+  /**
+   * Looks at these machines, or at all, then at all side by side; with none given, at that only.
+   * Errors: `input.invalid` for a machine that is not there.
+   */
+  check(machineIds: readonly string[] | undefined): void {
+    const all = this.#parts.scene().machineIds
+    const strange = machineIds?.findIndex((id) => !all.includes(id)) ?? -1
+    if (strange >= 0) {
+      throw new AppError('input.invalid', 'That machine is not in this set-up.', {
+        field: `machineIds.${strange}`,
+      })
+    }
+    this.#sideBySide.end(() => true)
+    for (const id of machineIds ?? all) void this.#look(id)
+    if (this.#jobs.size === 0) void this.#sideBySide.begin(this.own)
+    this.#parts.onChange()
+  }
+
+  /** Ends what is under way; what was not finished is as if never begun. */
+  stop(): void {
+    this.#sideBySide.end()
+    for (const job of this.#jobs.values()) job.abort(stopped())
+    this.#jobs.clear()
+    for (const { machineId, state } of this.own) if (state !== 'done') this.#found.delete(machineId)
+    this.#parts.onChange()
+  }
+
+  /** What was found does not hold any more: the machine is gone, or reached another way. */
+  forget(isStale: (machineId: string) => boolean): void {
+    const stale = this.own.filter(({ machineId }) => isStale(machineId))
+    if (stale.length === 0) return
+    for (const { machineId } of stale) {
+      this.#jobs.get(machineId)?.abort(stopped())
+      this.#jobs.delete(machineId)
+      this.#found.delete(machineId)
+    }
+    this.#sideBySide.end(isStale)
+    if (this.#jobs.size === 0) this.#sideBySide.reconsider(this.own)
+  }
+
+  /** Other roles or addresses ask for other probes. */
+  reconsider(): void {
+    if (this.#jobs.size === 0) this.#sideBySide.reconsider(this.own)
+  }
+
+  async #look(machineId: string): Promise<void> {
+    this.#jobs.get(machineId)?.abort(stopped())
+    const job = new AbortController()
+    this.#jobs.set(machineId, job)
+    const before = this.#found.get(machineId)?.facts ?? null
+    const step = 'Waits for its turn'
+    let shown: MachineCheck = { machineId, state: 'waiting', step, at: null, facts: before, findings: [] }
+    const show = (check: Partial<MachineCheck>): void => {
+      if (job.signal.aborted) return
+      shown = { ...shown, ...check }
+      this.#found.set(machineId, shown)
+      this.#parts.onChange()
+    }
+    show({})
+    let release = (): void => {}
+    try {
+      release = await this.#slots.take(job.signal)
+      show({ state: 'checking', step: 'Logging in' })
+      // Somebody may have added the login to the group docker or sudo since: a group holds for new logins only.
+      if (before?.docker.permitted === false || before?.root === 'none') this.#parts.loginAnew(machineId)
+      const host = this.#parts.host(machineId)
+      const onStep = (step: string): void => show({ step })
+      const { facts, findings } = await this.#parts.probes.machine({ machineId, host, onStep }, job.signal)
+      show({ state: 'done', step: '', at: now(), facts, findings: [...findings] })
+    } catch (error) {
+      show({ state: 'done', step: '', at: now(), facts: null, findings: [failed(error)] })
+    } finally {
+      release()
+      if (this.#jobs.get(machineId) === job) {
+        this.#jobs.delete(machineId)
+        if (this.#jobs.size === 0) void this.#sideBySide.begin(this.own)
+      }
+    }
+  }
+}
+
+const now = (): string => new Date().toISOString()
+const stopped = (): AppError => new AppError('cancelled', 'The check was stopped.')
+
+function failed(error: unknown): Finding {
+  const said = toAppError(error, 'The check')
+  const text = said.message.replace(/\.$/, '')
+  return { about: 'ssh', severity: 'blocking', text, reason: said.hint, remedies: [], error: said.toData() }
+}

@@ -1,0 +1,190 @@
+// What shows only with all machines side by side: clones, clocks, another swarm, and who reaches whom.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
+import type { Log } from '../../../core/deps.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { mtuAt } from '../probe/findings/network.ts'
+import type { Probes, ReachMachine } from '../probe/probes.ts'
+import type { RunScene } from '../setupDocument.ts'
+import type { JoinedSwarm, Member } from './members.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+export interface CheckScene {
+  readonly machineIds: readonly string[]
+  /** As chosen or recommended; without those of which nothing is known. */
+  readonly addresses: ReadonlyMap<string, string>
+  readonly managers: ReadonlySet<string>
+  readonly options: RunScene['options']
+  /** The swarm that machines of this set-up are in already, where a run has begun. */
+  readonly begun: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
+}
+
+export interface SideBySideParts {
+  readonly probes: Probes
+  readonly log: Log
+  readonly host: (machineId: string) => Host
+  /** As the choices say now. */
+  readonly scene: () => CheckScene
+  /** The swarm that is joined; null for a new one. */
+  readonly joined: (signal: AbortSignal) => Promise<JoinedSwarm | null>
+  readonly onChange: () => void
+}
+
+/** The user clicks through roles: who reaches whom is tried again only once that has come to rest. Milliseconds. */
+const restMs = 400
+
+export class SideBySide {
+  readonly #parts: SideBySideParts
+  #across: ReadonlyMap<string, readonly Finding[]> = new Map()
+  #probes: ReadonlyMap<string, ReachProbe> = new Map()
+  #joined: JoinedSwarm | null = null
+  /** What the probes rest on, as one text; empty while there are none. */
+  #tried = ''
+  #underway: AbortController | null = null
+  #isAlone = false
+
+  constructor(parts: SideBySideParts) {
+    this.#parts = parts
+  }
+
+  get busy(): boolean {
+    return this.#underway !== null
+  }
+
+  get reach(): readonly ReachProbe[] {
+    return [...this.#probes.values()]
+  }
+
+  /** There was nobody to try it with: a single machine, and no node of the swarm that it joins can be asked. */
+  get isAlone(): boolean {
+    return this.#isAlone
+  }
+
+  get members(): readonly Member[] {
+    return this.#joined?.members ?? []
+  }
+
+  /** Where the nodes of the swarm that is joined reach each other, as last read. */
+  get nodeAddresses(): readonly string[] {
+    return this.#joined?.addresses ?? []
+  }
+
+  /** Each stands in place of the machine's own finding about the same. */
+  findings(machineId: string): readonly Finding[] {
+    return this.#across.get(machineId) ?? []
+  }
+
+  /** Tries it with what is known of each machine now. Never rejects. */
+  async begin(done: readonly MachineCheck[], afterMs = 0): Promise<void> {
+    this.#underway?.abort(ended())
+    const underway = new AbortController()
+    this.#underway = underway
+    try {
+      await pause(afterMs, underway.signal)
+      if (underway.signal.aborted) return
+      this.#joined = await this.#parts.joined(underway.signal)
+      if (!underway.signal.aborted) await this.#try(done, underway.signal)
+    } catch (error) {
+      if (!underway.signal.aborted) this.#failed(error)
+    } finally {
+      if (this.#underway === underway) {
+        this.#underway = null
+        this.#parts.onChange()
+      }
+    }
+  }
+
+  /** Other roles or addresses ask for other probes; other address pools only for another look at what is known. */
+  reconsider(done: readonly MachineCheck[]): void {
+    if (this.#tried === '') return
+    if (this.#tried !== wanted(this.#parts.scene())) void this.begin(done, restMs)
+    else if (this.#underway === null) this.#compare(done)
+  }
+
+  /** Ends what is under way. @param forget what was found does not hold any more, of one machine or of all */
+  end(forget?: (machineId: string) => boolean): void {
+    this.#underway?.abort(ended())
+    this.#underway = null
+    if (forget === undefined) return
+    this.#probes = new Map([...this.#probes].filter(([, { from, to }]) => !forget(from) && !forget(to)))
+    this.#across = new Map([...this.#across].filter(([id]) => !forget(id)))
+    if (this.#probes.size === 0) this.#tried = ''
+  }
+
+  async #try(done: readonly MachineCheck[], signal: AbortSignal): Promise<void> {
+    const { probes, scene, onChange } = this.#parts
+    const now = scene()
+    this.#tried = wanted(now)
+    this.#probes = new Map()
+    const machines = this.#machines(now, done)
+    this.#isAlone = machines.length === 1
+    this.#compare(done)
+    if (machines.length < 2) return
+    const onProbe = (probe: ReachProbe): void => {
+      if (signal.aborted) return
+      this.#probes = new Map([...this.#probes, [`${probe.from} ${probe.to} ${probe.port}`, probe]])
+      onChange()
+    }
+    const dataPathPort = this.#joined?.dataPathPort ?? now.options.dataPathPort
+    await probes.reach(machines, { dataPathPort }, onProbe, signal)
+  }
+
+  #compare(done: readonly MachineCheck[]): void {
+    const now = this.#parts.scene()
+    this.#across = this.#parts.probes.across(done, {
+      joins: this.#joined?.swarmId ?? now.begun?.swarmId ?? null,
+      members: new Set([...(this.#joined?.nodeIds ?? []), ...(now.begun?.nodeIds ?? [])]),
+      addressPools: now.options.addressPools,
+      subnetSize: now.options.subnetSize,
+      addresses: now.addresses,
+      memberMtus: this.members.flatMap(({ facts, address }) => mtuAt(facts, address) ?? []),
+    })
+    if (this.#isAlone && this.#joined !== null) this.#add(untried)
+  }
+
+  #machines({ addresses, managers }: CheckScene, done: readonly MachineCheck[]): ReachMachine[] {
+    const own = done.flatMap(({ machineId: id, facts }): ReachMachine[] => {
+      const address = addresses.get(id)
+      if (facts === null || address === undefined) return []
+      // One that is half joined holds its ports already, or wants them at any moment.
+      const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
+      const host = this.#parts.host(id)
+      return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
+    })
+    return own.length === 0 ? [] : [...own, ...this.members.map((each) => ({ ...each, member: true }))]
+  }
+
+  /** Nothing can be said of who reaches whom: every machine tells that. */
+  #failed(error: unknown): void {
+    const said = toAppError(error, 'Who reaches whom')
+    this.#parts.log('warn', 'Who reaches whom could not be tried', { code: said.code, error: said.message })
+    this.#add({
+      about: 'reachability',
+      severity: 'warning',
+      text: said.message.replace(/\.$/, ''),
+      reason: said.hint,
+      remedies: [],
+      error: said.toData(),
+    })
+  }
+
+  #add(finding: Finding): void {
+    this.#across = new Map(this.#parts.scene().machineIds.map((id) => [id, [...this.findings(id), finding]]))
+  }
+}
+
+const untried: Finding = {
+  about: 'reachability',
+  severity: 'warning',
+  text: 'Whether the swarm’s nodes reach it was not tried',
+  reason:
+    'None of them can be reached from here. “Test links” on the Nodes page says why. The run itself tries the overlay.',
+  remedies: [],
+  error: null,
+}
+
+const wanted = ({ addresses, managers, options }: CheckScene): string =>
+  JSON.stringify([[...addresses], [...managers], options.dataPathPort])
+
+const ended = (): AppError => new AppError('cancelled', 'The check was stopped.')

@@ -1,0 +1,137 @@
+// Passwords and passphrases of a draft: taken out of what the user sends, kept sealed, and given back to links only.
+import { isDeepStrictEqual } from 'node:util'
+import { sudoHop, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
+import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
+import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { hopsOf, splitEndpoint, strangersOn } from '../../core/store/endpointSecrets.ts'
+import { owners, type Secrets } from '../../core/store/secrets.ts'
+
+export interface SplitChoices {
+  /** Every password and passphrase is null. */
+  readonly choices: SetupChoices
+  /** What was in them; `machineId` null is the shared login. */
+  readonly secrets: ReadonlyArray<{
+    readonly machineId: string | null
+    readonly hop: number
+    readonly secret: string
+  }>
+}
+
+/** The shared login as an endpoint, so that its hops count as everywhere; the host is each machine's own. */
+const sharedEndpoint = (choices: SetupChoices): Endpoint =>
+  machineEndpoint({ id: 'shared', way: { kind: 'shared', host: 'shared' } }, choices.shared)
+
+/** Separates choices from the secrets inside them. Pure. */
+export function splitChoices(given: SetupChoices): SplitChoices {
+  const secrets: Array<SplitChoices['secrets'][number]> = []
+  const take = (machineId: string | null, endpoint: Endpoint): Endpoint => {
+    const split = splitEndpoint(endpoint)
+    for (const [hop, secret] of [...split.hops.entries(), [sudoHop, split.sudo] as const]) {
+      if (secret !== null) secrets.push({ machineId, hop, secret })
+    }
+    return split.endpoint
+  }
+  const shared = take(null, sharedEndpoint(given))
+  const machines = given.machines.map((machine): SetupMachine => {
+    if (machine.way.kind !== 'own') return machine
+    const endpoint = take(machine.id, machine.way.endpoint)
+    return endpoint.kind === 'ssh' ? { ...machine, way: { kind: 'own', endpoint } } : machine
+  })
+  return {
+    choices: {
+      ...given,
+      machines,
+      shared:
+        shared.kind === 'ssh' ? { ...given.shared, auth: shared.auth, jump: shared.jump } : given.shared,
+    },
+    secrets,
+  }
+}
+
+/** Keeps what was given, and forgets what belonged to machines and logins that are no longer meant. */
+export async function keepSecrets(
+  secrets: Secrets,
+  id: string,
+  before: SetupChoices,
+  { choices, secrets: given }: SplitChoices,
+): Promise<void> {
+  const forgetStrangers = (machineId: string | null, was: Endpoint, is: Endpoint): void => {
+    for (const hop of strangersOn(is, was)) secrets.forget(owners.setup(id, machineId), hop)
+  }
+  if (!isDeepStrictEqual(before.shared, choices.shared)) {
+    forgetStrangers(null, sharedEndpoint(before), sharedEndpoint(choices))
+  }
+  for (const machine of before.machines) {
+    const now = choices.machines.find((each) => each.id === machine.id)
+    if (now === undefined) secrets.forgetAll(owners.setup(id, machine.id))
+    else
+      forgetStrangers(
+        machine.id,
+        machineEndpoint(machine, before.shared),
+        machineEndpoint(now, choices.shared),
+      )
+  }
+  // Own ones last: the shared login's take the place of what its machines had.
+  for (const each of given) if (each.machineId === null) await keepSecret(secrets, id, choices, each)
+  for (const each of given) if (each.machineId !== null) await keepSecret(secrets, id, choices, each)
+}
+
+/** Keeps one secret; the shared login's (`machineId` null) for every machine that shares it. */
+export async function keepSecret(
+  secrets: Secrets,
+  id: string,
+  choices: SetupChoices,
+  { machineId, hop, secret }: SplitChoices['secrets'][number],
+): Promise<void> {
+  // What a machine was given back of an earlier run comes before the shared login, and is older than this.
+  if (machineId === null) {
+    for (const machine of choices.machines)
+      if (machine.way.kind === 'shared') secrets.forget(owners.setup(id, machine.id), hop)
+  }
+  await secrets.keep(owners.setup(id, machineId), hop, secret)
+}
+
+/** What a link to this machine is given: its own secrets before those of the shared login. */
+export function secretsOf(
+  secrets: Secrets,
+  id: string,
+  machine: SetupMachine,
+  endpoint: Endpoint,
+): EndpointSecrets {
+  const own = secrets.of(owners.setup(id, machine.id), endpoint)
+  if (machine.way.kind !== 'shared') return own
+  const shared = secrets.of(owners.setup(id, null), endpoint)
+  return {
+    hops: own.hops.map((secret, hop) => secret ?? shared.hops[hop] ?? null),
+    sudo: own.sudo ?? shared.sudo ?? null,
+  }
+}
+
+/** Machines that ask for a password which is not there. A passphrase is only missed once the key turns out to need it. */
+export function machinesWithoutSecret(secrets: Secrets, id: string, choices: SetupChoices): string[] {
+  return choices.machines
+    .filter((machine) => {
+      const endpoint = machineEndpoint(machine, choices.shared)
+      const { hops } = secretsOf(secrets, id, machine, endpoint)
+      return hopsOf(endpoint).some(({ auth }, hop) => auth.kind === 'password' && !hops[hop])
+    })
+    .map((machine) => machine.id)
+}
+
+/** The endpoint with its secrets back in it, to save it as a connection. */
+export function endpointWithSecrets(endpoint: Endpoint, { hops, sudo = null }: EndpointSecrets): Endpoint {
+  if (endpoint.kind === 'local') return { ...endpoint, sudoPassword: sudo }
+  if (endpoint.kind !== 'ssh') return endpoint
+  return {
+    ...endpoint,
+    sudoPassword: sudo,
+    auth: authWith(endpoint.auth, hops[0] ?? null),
+    jump: endpoint.jump.map((hop, index) => ({ ...hop, auth: authWith(hop.auth, hops[index + 1] ?? null) })),
+  }
+}
+
+function authWith(auth: SshAuth, secret: string | null): SshAuth {
+  if (secret === null) return auth
+  if (auth.kind === 'password') return { kind: 'password', password: secret }
+  return auth.kind === 'key' ? { ...auth, passphrase: secret } : auth
+}

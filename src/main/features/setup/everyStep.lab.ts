@@ -1,0 +1,162 @@
+// A machine that loses its power, or its cable, in each step of a run on real hosts: what the run says then, and how it goes
+// on. The same set-up is run and undone for every step; `badDays.lab.ts` has the days that are bad in other ways.
+import { execFile, execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import {
+  failed,
+  freshFolder,
+  labDraft,
+  openProgram,
+  powerOn,
+  removeFolder,
+  type LabProgram,
+} from '../../../testing/lab/setupApp.ts'
+import { ran, undone } from '../../../testing/setup/programFixture.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+const thorough = process.env['SWARMDECK_LAB_THOROUGH'] !== undefined
+const nodes = ['node1', 'node2', 'node3', 'node4']
+const managers = 3
+const script = join(import.meta.dirname, '../../../../e2e/lab/lab.sh')
+
+interface BadDay {
+  /** The beginning of its title. */
+  readonly step: string
+  readonly machine: string
+  readonly how: 'kill' | 'cut'
+  /** `before`: gone before the step asks it anything. `amid`: goes while the step is at it. */
+  readonly when: 'before' | 'amid'
+}
+
+/** The machine that each step is about, or that it asks. */
+const steps: ReadonlyArray<readonly [step: string, machine: string]> = [
+  ['Check all machines', 'node3'],
+  ['Create the swarm', 'node1'],
+  ['Join node2', 'node2'],
+  ['Join node4', 'node4'],
+  ['Test the network', 'node3'],
+]
+const everyDay = steps.flatMap(([step, machine]) =>
+  (['before', 'amid'] as const).flatMap((when) =>
+    (['kill', 'cut'] as const).map((how): BadDay => ({ step, machine, how, when })),
+  ),
+)
+/** What `badDays.lab.ts` does not have, once each; a day takes half a minute, mostly for silence to be noticed. */
+const telling: readonly BadDay[] = [
+  { step: 'Create the swarm', machine: 'node1', how: 'cut', when: 'amid' },
+  // Another manager is asked then.
+  { step: 'Test the network', machine: 'node1', how: 'cut', when: 'before' },
+  { step: 'Test the network', machine: 'node3', how: 'kill', when: 'amid' },
+]
+const days = thorough ? everyDay : telling
+
+if (ready && !thorough) {
+  // oxlint-disable-next-line no-console -- a part that is left out says why
+  console.warn(
+    `everyStep.lab: ${telling.length} of ${everyDay.length} bad days, for time; all with SWARMDECK_LAB_THOROUGH=1`,
+  )
+}
+
+describe.skipIf(!ready)('a machine that is lost in the middle of a run, on the lab', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram
+  let id = ''
+  /** Waits for its step to begin. */
+  let armed: BadDay | null = null
+  let struck: Promise<unknown> = Promise.resolve()
+
+  const strike = ({ how, machine, when }: BadDay): void => {
+    const env = { ...process.env, LAB: lab.folder }
+    // The whole program stands still meanwhile: not one request of this step is sent before.
+    if (when === 'before') execFileSync(script, [how, machine], { env })
+    else
+      struck = new Promise((resolve, reject) => {
+        execFile(script, [how, machine], { env }, (error) => (error === null ? resolve(null) : reject(error)))
+      })
+  }
+  const strikeIn = (operation: Operation): void => {
+    const day = armed
+    if (day === null) return
+    if (!operation.steps.some(({ title, state }) => title.startsWith(day.step) && state === 'running')) return
+    armed = null
+    strike(day)
+  }
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: nodes.length })
+    program = await openProgram(folder, strikeIn)
+    id = await labDraft(program, lab, nodes, managers, { name: 'every step' })
+  })
+  afterAll(async () => {
+    await program.end()
+    await lab.down()
+    removeFolder(folder)
+  })
+  afterEach(async (test) => {
+    armed = null
+    if (test.task.result?.state !== 'fail') return
+    await powerOn(lab, nodes)
+    if (program.setups.get(id).state !== 'undone') await undone(program, id)
+    await lab.lab('reset')
+  })
+
+  const docker = async (node: string, ...words: string[]): Promise<string[]> => {
+    const said = await lab.exec(node, 'docker', ...words)
+    return said
+      .trim()
+      .split('\n')
+      .map((line) => line.trim())
+      .sort()
+  }
+  const inWords = ({ state, detail, steps: all }: Operation): string =>
+    [`${state}: ${detail}`, ...all.map((step) => `${step.title} ${step.state}: ${step.detail}`)].join('\n')
+
+  it.each(days)(
+    '$machine, $how $when “$step”: the run stops, says what is so, and goes on once it is back',
+    async (day) => {
+      const { machine, how } = day
+      armed = day
+      const { operation: first, setup } = await ran(program, id)
+      await struck
+      const said = inWords(first)
+      expect(armed, `the step was never begun\n${said}`).toBeNull()
+      await lab.lab(how === 'kill' ? 'start' : 'heal', machine)
+      // What goes when nothing is left to do, or where others do as well, keeps nobody.
+      if (first.state !== 'converged') {
+        expect([first.state, setup.state], said).toEqual(['failed', 'stopped'])
+        expect(first.error?.message, said).toContain(machine)
+        expect(first.error?.hint, said).not.toBe('')
+        const { operation: next } = await ran(program, id)
+        expect([next.state, failed(next)], `${said}\n\nthen\n${inWords(next)}`).toEqual(['converged', []])
+      }
+
+      const format = '{{.Hostname}} {{.Status}} {{if .ManagerStatus}}manager{{end}}'
+      await eventually(async () => {
+        expect(await docker('node1', 'node', 'ls', '--format', format)).toEqual([
+          'node1 Ready manager',
+          'node2 Ready manager',
+          'node3 Ready manager',
+          'node4 Ready',
+        ])
+      })
+      // The network of the test stays on a node until its last container is gone.
+      await eventually(async () => {
+        const overlays = ['network', 'ls', '-f', 'driver=overlay', '--format', '{{.Name}}']
+        expect(await docker('node1', ...overlays)).toEqual(['ingress'])
+      })
+      expect(program.clusters.all().map(({ name }) => name)).toEqual(['every step'])
+
+      const { operation: last } = await undone(program, id)
+      expect(last.state, inWords(last)).toBe('converged')
+      for (const node of nodes)
+        expect(await docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')).toEqual(['inactive'])
+      await eventually(() => expect(program.clusters.all()).toEqual([]))
+    },
+    600_000,
+  )
+})

@@ -1,0 +1,21 @@
+// Setting up machines: the draft, the check, and the actions that follow from them.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Setups } from './setups.ts'
+
+export function setupHandlers(setups: Setups): Handlers['setup'] {
+  return {
+    list: async () => setups.list(),
+    create: ({ connectionId }) => setups.create(connectionId),
+    get: async ({ id }) => setups.get(id),
+    change: ({ id, choices }) => setups.change(id, choices),
+    remove: ({ id }) => setups.remove(id),
+    watch: ({ id }, { signal }) => setups.watch(id, signal),
+    check: async ({ id, machineIds }) => setups.session(id).check(machineIds),
+    stopChecking: async ({ id }) => setups.session(id).stopChecking(),
+    provideSecret: ({ id, machineId, hop, secret }) =>
+      setups.session(id).provideSecret(machineId, hop, secret),
+    run: ({ id, without = [] }, { caller }) => setups.session(id).run(without, caller),
+    undo: ({ id }, { caller }) => setups.session(id).undo(caller),
+    unlockKey: async ({ id }) => ({ key: setups.unlockKey(id) }),
+  }
+}

@@ -1,0 +1,64 @@
+// Machines added to a swarm that is there, through its saved connection and its node links; and taken out of it again.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import {
+  failed,
+  freshFolder,
+  labDraft,
+  openProgram,
+  removeFolder,
+  type LabProgram,
+} from '../../../testing/lab/setupApp.ts'
+import { ran, stepOf, undone } from '../../../testing/setup/programFixture.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a swarm that grows, on the lab', () => {
+  const folder = freshFolder()
+  const { signal } = new AbortController()
+  let lab: FreshLab
+  let program: LabProgram
+  let connectionId: string
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 4 })
+    await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
+    const token = (await lab.exec('node1', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
+    await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node1')}:2377`)
+    program = await openProgram(folder)
+    const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1') }
+    connectionId = (await program.clusters.add(saved)).id
+    // The key of node1 is pinned by the connection, that of node2 by a way of its own.
+    const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
+    await program.clusters.get(connectionId).feed.synced(signal)
+    await program.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
+  })
+  afterAll(async () => {
+    await program.end()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  const names = async (): Promise<string> => {
+    const format = '{{.Hostname}} {{.Status}}{{.ManagerStatus}}'
+    const listed = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
+    return listed.trim().split('\n').sort().join(', ')
+  }
+
+  it('takes two machines in, one as a manager, and tries the overlay with the nodes that were there', async () => {
+    const id = await labDraft(program, lab, ['node4', 'node3'], 1, {}, connectionId)
+    const done = await ran(program, id)
+    expect([done.operation.state, failed(done.operation)]).toEqual(['converged', []])
+    expect(await names()).toBe('node1 ReadyLeader, node2 Ready, node3 Ready, node4 ReadyReachable')
+    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12 ways')
+    const links = await program.nodeLinks.test(connectionId, undefined, signal)
+    expect(links.map(({ hostname, state }) => `${hostname} ${state.state}`).sort()).toEqual([
+      'node1 ready',
+      'node2 ready',
+      'node3 ready',
+      'node4 ready',
+    ])
+    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect(await names()).toBe('node1 ReadyLeader, node2 Ready')
+  }, 400_000)
+})

@@ -1,0 +1,46 @@
+// A new swarm on real machines, from a checked draft to a verified swarm, compared with what docker says there.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import {
+  freshFolder,
+  labDraft,
+  openProgram,
+  removeFolder,
+  type LabProgram,
+} from '../../../testing/lab/setupApp.ts'
+import { ran, stepOf } from '../../../testing/setup/programFixture.ts'
+
+const ready = process.env['SWARMDECK_LAB'] !== undefined
+
+describe.skipIf(!ready)('a new swarm, on the lab', { tags: 'core' }, () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3 })
+    program = await openProgram(folder)
+  })
+  afterAll(async () => {
+    await program.end()
+    await lab.down()
+    removeFolder(folder)
+  })
+
+  it('becomes a manager and two workers that docker lists as ready, with every way over the overlay open', async () => {
+    const id = await labDraft(program, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
+    const done = await ran(program, id)
+    expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])
+    expect(stepOf(done, 'Test the network').detail).toBe(
+      'All 3 nodes are ready; 6 of 6 ways over the overlay work',
+    )
+    const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
+    const listed = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
+    const lines = listed.trim().split('\n')
+    expect(lines.map((line) => line.trim()).sort()).toEqual([
+      'node1 Ready Leader',
+      'node2 Ready',
+      'node3 Ready',
+    ])
+  }, 400_000)
+})

@@ -1,0 +1,163 @@
+// The steps from machines to a verified swarm, in the order they are shown, each with those it needs and the docker commands it
+// amounts to. Tokens are masked, always. Pure.
+import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
+import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { overlayOptions } from './overlayOptions.ts'
+import type { RunScene, SceneMachine } from './setupDocument.ts'
+
+export interface PlannedStep extends SetupStep {
+  readonly id: string
+  readonly kind: 'prepare' | 'preflight' | 'init' | 'leaveOut' | 'join' | 'verify' | 'lock'
+  /** Ids of the steps that must be done before. */
+  readonly needs: readonly string[]
+}
+
+/** On what a run makes in the swarm, so that it is known again after a crash. */
+export const setupLabel = 'swarmdeck.setup'
+
+/** Managers join one after the other; workers need the swarm only, and join side by side. */
+export function planOf(
+  scene: RunScene,
+  repairs: readonly Repair[] = [],
+  without: ReadonlySet<string> = new Set(),
+): PlannedStep[] {
+  const first = scene.machines.find(({ id }) => id === scene.first) ?? null
+  const rest = scene.machines.filter((machine) => machine !== first && !without.has(machine.id))
+  const steps: PlannedStep[] = []
+  const add = (step: PlannedStep): string => {
+    steps.push(step)
+    return step.id
+  }
+  // Side by side on all machines; on one machine one after the other, for two package managers at once would spoil each other.
+  const prepared = new Map<string, string>()
+  for (const { id, machineId, title, commands } of repairs) {
+    const before = prepared.get(machineId)
+    const needs = before === undefined ? [] : [before]
+    prepared.set(machineId, add({ id: `prepare:${id}`, kind: 'prepare', machineId, title, commands, needs }))
+  }
+  const looked = add({
+    id: 'preflight',
+    kind: 'preflight',
+    machineId: null,
+    title: 'Check all machines',
+    commands: ['docker info', ...(scene.kind === 'join' ? ['docker node ls'] : [])],
+    needs: [...prepared.values()],
+  })
+  const swarm =
+    first === null
+      ? looked
+      : add({
+          id: `init:${first.id}`,
+          kind: 'init',
+          machineId: first.id,
+          title: `Create the swarm on ${first.name}`,
+          commands: initCommands(scene, first),
+          needs: [looked],
+        })
+  let before = swarm
+  for (const { id, name } of scene.machines.filter((machine) => without.has(machine.id))) {
+    before = add({
+      id: `leaveOut:${id}`,
+      kind: 'leaveOut',
+      machineId: id,
+      title: `Go on without ${name}`,
+      commands: [shellLine(['docker', 'node', 'rm', '--force', name])],
+      needs: [before],
+    })
+  }
+  const cleared = before
+  const join = (machine: SceneMachine, needs: string): string =>
+    add({
+      id: `join:${machine.id}`,
+      kind: 'join',
+      machineId: machine.id,
+      title: `Join ${machine.name} as a ${machine.role}`,
+      commands: joinCommands(machine, first?.address ?? ''),
+      needs: [needs],
+    })
+  const joined = [cleared]
+  for (const machine of rest.filter(({ role }) => role === 'manager'))
+    joined.push((before = join(machine, before)))
+  for (const machine of rest.filter(({ role }) => role === 'worker')) joined.push(join(machine, cleared))
+  const verified = add({
+    id: 'verify',
+    kind: 'verify',
+    machineId: null,
+    title:
+      scene.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
+    commands: verifyCommands(scene),
+    needs: joined,
+  })
+  if (scene.kind === 'new' && scene.options.autolock) {
+    add({
+      id: 'lock',
+      kind: 'lock',
+      machineId: null,
+      title: 'Turn autolock on',
+      commands: ['docker swarm update --autolock=true'],
+      // Once all managers are in; see run/autolock.ts.
+      needs: [verified],
+    })
+  }
+  return steps
+}
+
+/** Where Swarm has its own subnets unless told otherwise; named where only the size of the subnets was changed. */
+const usualPool = '10.0.0.0/8'
+const usualSize = 24
+const usualDataPort = 4789
+
+/** The pools to ask the engine for: a size alone means nothing to it. */
+export function poolsOf({ addressPools, subnetSize }: RunScene['options']): readonly string[] {
+  return addressPools.length === 0 && subnetSize !== usualSize ? [usualPool] : addressPools
+}
+
+function initCommands({ options }: RunScene, { address }: SceneMachine): string[] {
+  const pools = poolsOf(options)
+  return [
+    shellLine([
+      'docker',
+      'swarm',
+      'init',
+      '--advertise-addr',
+      address,
+      ...pools.flatMap((pool) => ['--default-addr-pool', pool]),
+      ...(pools.length === 0 ? [] : ['--default-addr-pool-mask-length', String(options.subnetSize)]),
+      ...(options.dataPathPort === usualDataPort ? [] : ['--data-path-port', String(options.dataPathPort)]),
+    ]),
+  ]
+}
+
+/** @param manager where to join; empty where it is read when the time comes */
+const joinCommands = ({ address }: SceneMachine, manager: string): string[] => [
+  joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketed(manager)}:2377`, [
+    '--advertise-addr',
+    address,
+  ]),
+]
+
+/** An IPv6 address before a port. */
+const bracketed = (address: string): string => (address.includes(':') ? `[${address}]` : address)
+
+/** What the overlay's test makes, and removes again. */
+export const verifyName = ({ setupId }: Pick<RunScene, 'setupId'>): string =>
+  `swarmdeck-verify-${setupId.slice(0, 8)}`
+
+function verifyCommands(scene: RunScene): string[] {
+  const { verifyImage } = scene
+  if (verifyImage === null) return ['docker node ls']
+  const name = verifyName(scene)
+  const options = Object.entries(overlayOptions(scene)).flatMap(([key, value]) => [
+    '--opt',
+    `${key}=${value}`,
+  ])
+  return [
+    'docker node ls',
+    shellLine(['docker', 'network', 'create', '--driver', 'overlay', ...options, name]),
+    `docker service create --name ${name} --mode global --endpoint-mode dnsrr --network ${name} ${shellLine([verifyImage])} httpd -f -p 8080 -h /tmp/w`,
+    shellLine(['docker', 'service', 'rm', name]),
+    shellLine(['docker', 'network', 'rm', name]),
+    '# only on a new node that no other one reaches: sudo systemctl restart docker',
+  ]
+}

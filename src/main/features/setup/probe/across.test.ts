@@ -1,0 +1,213 @@
+// Machines side by side: clones, clocks, names, addresses, packet sizes, and swarms they are in already.
+import { describe, expect, it } from 'vitest'
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
+import { acrossMachines } from './across.ts'
+import { answering, seenOn, type EngineWords } from '../../../../testing/setup/seenFixture.ts'
+import { findingsOf } from './machine/lookAtMachine.ts'
+import type { AcrossScene } from './probes.ts'
+
+/** A sound machine with an address of its own, but for what is given. */
+function check(id: string, words: EngineWords = {}, more: Partial<MachineFacts> = {}): MachineCheck {
+  const number = Number(id.slice(1))
+  const seen = seenOn('debianSid', answering({ id: `engine-${id}`, ...words }))
+  const address = { address: `192.168.7.${number}`, interface: 'eth0', mtu: 1500, defaultRoute: true }
+  const facts = { ...seen.reading.facts, hostname: `fra-${number}`, addresses: [address], ...more }
+  const findings = findingsOf({ ...seen, machineId: id, reading: { ...seen.reading, facts } })
+  return { machineId: id, state: 'done', step: '', at: '2026-01-01T00:00:00Z', facts, findings }
+}
+const of = (
+  checks: readonly MachineCheck[],
+  id: string,
+  about: Finding['about'],
+  scene: AcrossScene = { joins: null },
+): Finding | undefined =>
+  acrossMachines(checks, scene)
+    .get(id)
+    ?.find((each) => each.about === about)
+
+describe('machines side by side', () => {
+  it('have nothing against each other where all differ as they should', () => {
+    const found = [
+      ...acrossMachines([check('m1'), check('m2'), check('m3')], { joins: null }).values(),
+    ].flat()
+    expect(found.length).toBeGreaterThan(0)
+    expect(found.filter(({ severity }) => severity !== 'fine')).toEqual([])
+  })
+
+  it('are found to be copies of one, with the way to a new identity', () => {
+    const checks = [check('m1', { id: 'same' }), check('m2', { id: 'same' }), check('m3')]
+    const found = of(checks, 'm1', 'identity')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Its engine has the same id as fra-2’s' })
+    expect(found?.remedies[0]?.commands).toEqual([
+      'data=$(docker info --format "{{.DockerRootDir}}")',
+      'service docker stop',
+      'rm -f "$data/engine-id" /etc/docker/key.json',
+      'update-rc.d docker defaults',
+      'service docker status >/dev/null 2>&1 || service docker start',
+      `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`,
+    ])
+    expect(of(checks, 'm3', 'identity')?.severity).toBe('fine')
+  })
+
+  it('are found to be one machine that is in the list twice', () => {
+    const twin = { ...check('m1', { id: 'same' }), machineId: 'm9' }
+    const found = of([check('m1', { id: 'same' }), twin], 'm9', 'identity')
+    expect(found).toMatchObject({ severity: 'blocking', remedies: [] })
+    expect(found?.text).toContain('in the list twice')
+  })
+
+  it('may not share a host name', () => {
+    const checks = [
+      check('m1', {}, { hostname: 'debian' }),
+      check('m2', {}, { hostname: 'debian' }),
+      check('m3'),
+    ]
+    expect(of(checks, 'm2', 'hostname')).toMatchObject({
+      severity: 'warning',
+      text: 'Its host name debian is another machine’s too',
+    })
+    expect(of(checks, 'm2', 'hostname')?.remedies[0]?.commands).toContain('hostname debian-2')
+    expect(of(checks, 'm3', 'hostname')?.severity).toBe('fine')
+  })
+
+  it('have their clocks measured against the one here, or against theirs where they agree and it does not', () => {
+    const ahead = [check('m1'), check('m2', {}, { clockOffsetMs: 95_000 })]
+    expect(of(ahead, 'm2', 'clock')).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
+    expect(of(ahead, 'm1', 'clock')?.severity).toBe('fine')
+
+    const wrongHere = [
+      check('m1', {}, { clockOffsetMs: 60_000 }),
+      check('m2', {}, { clockOffsetMs: 60_040 }),
+      check('m3', {}, { clockOffsetMs: 52_000 }),
+    ]
+    expect(of(wrongHere, 'm1', 'clock')?.severity).toBe('fine')
+    expect(of(wrongHere, 'm1', 'clock')?.text).toContain('the one here that differs')
+    const behind = of(wrongHere, 'm3', 'clock')
+    expect(behind).toMatchObject({ severity: 'warning', text: 'The clock is 8 s behind the others' })
+  })
+
+  const behindNat = (id: string, second: string | null): MachineCheck =>
+    check(
+      id,
+      {},
+      {
+        addresses: [
+          { address: '10.0.2.15', interface: 'eth0', mtu: 1500, defaultRoute: true },
+          ...(second === null
+            ? []
+            : [{ address: second, interface: 'eth1', mtu: 1500, defaultRoute: false }]),
+        ],
+      },
+    )
+  it('behind one NAT are told which address is theirs alone', () => {
+    const checks = [behindNat('m1', '192.168.56.11'), behindNat('m2', '192.168.56.12')]
+    expect(of(checks, 'm1', 'address')).toMatchObject({
+      severity: 'warning',
+      text: '10.0.2.15 is also fra-2’s; 192.168.56.11 on eth1 is its alone',
+    })
+    expect(of([behindNat('m1', null), behindNat('m2', null)], 'm1', 'address')?.severity).toBe('blocking')
+  })
+
+  const at = (address: string): MachineCheck =>
+    check('m1', {}, { addresses: [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }] })
+  it('are warned where Swarm would take their own network for its overlays', () => {
+    expect(of([at('10.0.0.5')], 'm1', 'address')).toMatchObject({ severity: 'warning' })
+    expect(of([at('10.0.0.5')], 'm1', 'address')?.text).toContain('10.0.0.0/20')
+    expect(of([at('10.20.0.5')], 'm1', 'address')?.severity).toBe('fine')
+    expect(
+      of([at('10.0.0.5')], 'm1', 'address', { joins: null, addressPools: ['172.30.0.0/16'] })?.severity,
+    ).toBe('fine')
+    expect(of([at('10.0.0.5')], 'm1', 'address', { joins: 'c1' })?.severity).toBe('fine')
+  })
+
+  it('are blocked at an IPv6 address where the engine is older than overlays over it', () => {
+    const six = { address: 'fd00:7::1', interface: 'eth0', mtu: 1500, defaultRoute: true }
+    const found = (version: string, scene?: AcrossScene) =>
+      of([check('m1', { version }, { addresses: [six] }), check('m2')], 'm1', 'address', scene)
+    expect(found('24.0.9')).toMatchObject({
+      severity: 'blocking',
+      text: 'The others would reach it at fd00:7::1, and Docker 24.0.9 has no overlay networks over IPv6',
+      remedies: [{ label: 'Install a newer Docker', runnable: false }],
+    })
+    expect(found('25.0.0')?.severity).toBe('fine')
+    expect(found('20.10.24', { joins: null, addresses: new Map([['m1', '10.20.0.1']]) })?.severity).toBe(
+      'fine',
+    )
+  })
+
+  it('are told of the smallest MTU among them', () => {
+    const small = { address: '192.168.7.2', interface: 'wg0', mtu: 1420, defaultRoute: true }
+    const checks = [check('m1'), check('m2', {}, { addresses: [small] })]
+    expect(of(checks, 'm1', 'mtu')?.text).toBe(
+      'MTU 1500, though the smallest here is 1420: overlay networks have 1370 of it',
+    )
+    expect(of(checks, 'm2', 'mtu')?.text).toBe('MTU 1420: overlay networks have 1370 of it')
+  })
+
+  it('are judged by the MTU of the interface that they advertise, and by that of the nodes they join', () => {
+    const two = (id: string): MachineCheck => {
+      const number = id.slice(1)
+      const eth0 = { address: `203.0.113.${number}`, interface: 'eth0', mtu: 1500, defaultRoute: true }
+      const wg0 = { address: `10.8.0.${number}`, interface: 'wg0', mtu: 1420, defaultRoute: false }
+      return check(id, {}, { addresses: [eth0, wg0] })
+    }
+    const addresses = new Map([
+      ['m1', '10.8.0.1'],
+      ['m2', '10.8.0.2'],
+    ])
+    const found = of([two('m1'), two('m2')], 'm1', 'mtu', { joins: null, addresses })
+    expect(found).toMatchObject({ severity: 'warning', text: 'MTU 1420: overlay networks have 1370 of it' })
+    expect(of([check('m1')], 'm1', 'mtu', { joins: 'c1', memberMtus: [1450] })?.text).toBe(
+      'MTU 1500, though the smallest here is 1450: overlay networks have 1400 of it',
+    )
+  })
+
+  it('of several architectures are warned, and of old engines told', () => {
+    const checks = [check('m1', { version: '20.10.24' }), check('m2', {}, { architecture: 'aarch64' })]
+    expect(of(checks, 'm1', 'system')).toMatchObject({ severity: 'warning' })
+    expect(of(checks, 'm1', 'dockerVersion')).toMatchObject({
+      severity: 'fine',
+      text: 'Docker 20.10.24, API 1.52; the newest here is 29.1.3',
+    })
+  })
+
+  const member = (state: 'active' | 'locked', cluster: string | null): EngineWords => ({
+    swarm: {
+      LocalNodeState: state,
+      NodeID: 'n7',
+      ControlAvailable: false,
+      Cluster: cluster === null ? null : { ID: cluster },
+    },
+  })
+  it('are well in the swarm that is joined, and blocked in any other', () => {
+    const scene = { joins: 'ours', members: new Set(['n7']) }
+    expect(of([check('m1', member('active', 'ours'))], 'm1', 'swarm', { joins: 'ours' })?.severity).toBe(
+      'fine',
+    )
+    expect(of([check('m1', member('active', null))], 'm1', 'swarm', scene)?.severity).toBe('fine')
+    expect(of([check('m1', member('active', 'theirs'))], 'm1', 'swarm', { joins: 'ours' })).toMatchObject({
+      severity: 'blocking',
+      text: 'Already a worker of another swarm, theirs',
+    })
+    expect(of([check('m1', member('active', null))], 'm1', 'swarm', { joins: 'ours' })?.severity).toBe(
+      'blocking',
+    )
+    expect(of([check('m1', member('locked', 'ours'))], 'm1', 'swarm', scene)?.severity).toBe('blocking')
+  })
+
+  it('give the same findings again once those are merged', () => {
+    const checks = [check('m1', { id: 'same' }), check('m2', { id: 'same' }, { clockOffsetMs: 5000 })]
+    const first = acrossMachines(checks, { joins: null })
+    const merged = checks.map((each) => {
+      const instead = first.get(each.machineId) ?? []
+      const kept = each.findings.filter(({ about }) => !instead.some((one) => one.about === about))
+      return { ...each, findings: [...kept, ...instead] }
+    })
+    expect(acrossMachines(merged, { joins: null })).toEqual(first)
+  })
+
+  it('leave out those that were not read', () => {
+    const blind = { ...check('m2'), facts: null, findings: [] }
+    expect([...acrossMachines([check('m1'), blind], { joins: null }).keys()]).toEqual(['m1'])
+  })
+})

@@ -1,0 +1,51 @@
+// How the engine's service is started, stopped and told to read its settings again, by each kind of init.
+import { assertNever } from '../../../../../shared/errors.ts'
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+
+export interface ServiceWays {
+  readonly start: readonly string[]
+  readonly stop: readonly string[]
+  /** Reads /etc/docker/daemon.json again; containers go on. */
+  readonly reload: readonly string[]
+}
+
+/** The engine answers a moment after its service started, where the init does not wait for it. */
+const untilItAnswers = `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`
+const hangUp = 'kill -HUP "$(pidof dockerd | cut -d" " -f1)"'
+
+export type Init = 'systemd' | 'openrc' | 'other'
+
+export const initOf = ({ tools }: Pick<MachineFacts, 'tools'>): Init =>
+  tools.includes('systemd') ? 'systemd' : tools.includes('openrc') ? 'openrc' : 'other'
+
+/** By the init that runs there; `service` is what nearly every other one understands. */
+export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceWays {
+  if (snap) return { start: ['snap start --enable docker'], stop: ['snap stop docker'], reload: [hangUp] }
+  const init = initOf(facts)
+  switch (init) {
+    case 'systemd':
+      return {
+        start: ['systemctl enable --now docker'],
+        stop: ['systemctl stop docker.socket docker.service'],
+        reload: ['systemctl reload docker'],
+      }
+    case 'openrc':
+      return {
+        start: ['rc-update add docker default', 'rc-service docker start', untilItAnswers],
+        stop: ['rc-service docker stop'],
+        reload: [hangUp],
+      }
+    case 'other':
+      return {
+        start: [
+          ...(facts.tools.includes('apt-get') ? ['update-rc.d docker defaults'] : []),
+          'service docker status >/dev/null 2>&1 || service docker start',
+          untilItAnswers,
+        ],
+        stop: ['service docker stop'],
+        reload: [hangUp],
+      }
+    default:
+      return assertNever(init)
+  }
+}

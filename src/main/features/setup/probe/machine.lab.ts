@@ -1,0 +1,195 @@
+// Each finding about a machine, provoked for real on a lab of five, and its remedy run.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import { acrossMachines } from './across.ts'
+import { LabProbes } from '../../../../testing/lab/labProbes.ts'
+
+const missing = process.env['SWARMDECK_LAB'] === undefined ? 'no lab' : noBase('bare', 'sid')
+// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
+if (missing !== null) console.warn(`machine.lab: skipped, ${missing}`)
+
+const patience = 60_000
+const never = new AbortController().signal
+
+/** A `date` whose clock is its own: ahead by what the file says, and settable. */
+const otherClock = `#!/bin/sh
+ahead=$(cat /run/ahead)
+now=$(/bin/date +%s)
+case $1 in
+  -s) echo $(($(echo "$2" | tr -d @) - now)) > /run/ahead;;
+  *) exec /bin/date -d "$ahead seconds" "$@";;
+esac
+`
+
+describe.skipIf(missing !== null)('a machine of the lab', () => {
+  let lab: FreshLab
+  let on: LabProbes
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 3, more: { node4: 'bare', node5: 'sid' } })
+  })
+  afterAll(() => lab.down())
+  afterEach(() => on.close())
+  const probing = (): LabProbes => (on = new LabProbes(lab))
+  const write = (node: string, path: string, text: string) =>
+    lab.exec(node, 'sh', '-c', `cat > ${path} <<'TEXT'\n${text}TEXT\nchmod 755 ${path}`)
+
+  it('that is sound has nothing that blocks it, and what was read is true', async () => {
+    const { facts, findings } = await probing().look('node1')
+    expect(findings.filter(({ severity }) => severity === 'blocking')).toEqual([])
+    expect(facts).toMatchObject({
+      hostname: 'node1',
+      root: 'root',
+      docker: { installed: true, running: true, permitted: true, version: '20.10.24', liveRestore: false },
+      swarm: { state: 'inactive' },
+    })
+    expect(facts?.addresses.map(({ address }) => address)).toEqual([lab.address('node1')])
+    expect(Math.abs(facts?.clockOffsetMs ?? 1e9)).toBeLessThan(1000)
+    expect(facts?.docker.engineId).toBe((await lab.exec('node1', 'docker', 'info', '-f', '{{.ID}}')).trim())
+  })
+
+  it('whose key is another than the pinned one is not logged in to', async () => {
+    const { facts, findings } = await probing().look('node2', 'root', 'node1')
+    expect(facts).toBeNull()
+    expect(findings).toMatchObject([
+      { about: 'hostKey', severity: 'blocking', error: { code: 'ssh.hostKeyChanged' } },
+    ])
+  })
+
+  it('whose sudo asks gets the password of the login, and is mended as root with it', async () => {
+    expect(await probing().finding('node4', 'root', 'guest')).toMatchObject({
+      severity: 'warning',
+      text: 'guest cannot become root: sudo refuses it',
+    })
+    await lab.exec('node4', 'usermod', '-aG', 'sudo', 'guest')
+    expect(await on.finding('node4', 'root', 'guest')).toMatchObject({
+      severity: 'fine',
+      text: 'guest may use sudo with its password',
+    })
+    expect(await on.finding('node4', 'docker', 'guest')).toMatchObject({ remedies: [{ runnable: true }] })
+    const shell = await on.host('node4', 'guest').shell(never)
+    const root = { signal: never, asRoot: true, input: 'fed' }
+    expect(await shell.must('id -un; cat', root)).toBe('root\nfed')
+  })
+
+  it('without Docker gets it from its distribution', async () => {
+    const found = await probing().finding('node4', 'docker')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Docker is not installed' })
+    await lab.lab('uplink', 'on')
+    try {
+      await on.run(found.remedies[0])
+    } finally {
+      await lab.lab('uplink', 'off')
+    }
+    expect(await on.finding('node4', 'docker')).toMatchObject({ severity: 'fine' })
+    expect((await lab.exec('node4', 'docker', 'version', '-f', '{{.Server.Version}}')).trim()).toMatch(
+      /^\d+\./,
+    )
+  })
+
+  it('with live-restore on gets it turned off, and nothing else of its settings changed', async () => {
+    const settings = (await lab.exec('node2', 'cat', '/etc/docker/daemon.json')).trim()
+    const changed = settings.replace('{', '{ "live-restore": true,')
+    await lab.exec('node2', 'sh', '-c', `echo '${changed}' > /etc/docker/daemon.json; pkill -HUP -x dockerd`)
+    const isOn = async (): Promise<string> =>
+      (await lab.exec('node2', 'docker', 'info', '-f', '{{.LiveRestoreEnabled}}')).trim()
+    await eventually(async () => expect(await isOn()).toBe('true'), patience)
+    const found = await probing().finding('node2', 'liveRestore')
+    expect(found).toMatchObject({ severity: 'blocking' })
+    await on.run(found.remedies[0])
+    await eventually(async () => expect(await isOn()).toBe('false'), patience)
+    expect(await on.finding('node2', 'liveRestore')).toMatchObject({ severity: 'fine' })
+    const after: unknown = JSON.parse(await lab.exec('node2', 'cat', '/etc/docker/daemon.json'))
+    expect(after).toEqual({ ...JSON.parse(settings), 'live-restore': false })
+  })
+
+  it('whose clock runs ahead has it set', async () => {
+    await write('node3', '/usr/local/bin/date', otherClock)
+    await lab.exec('node3', 'sh', '-c', 'echo 95 > /run/ahead')
+    const found = await probing().finding('node3', 'clock')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
+    const checks = await Promise.all(['node1', 'node2', 'node3'].map((node) => on.check(node)))
+    const across = acrossMachines(checks, { joins: null })
+    expect(across.get('node3')?.find(({ about }) => about === 'clock')?.severity).toBe('blocking')
+    expect(across.get('node1')?.find(({ about }) => about === 'clock')?.severity).toBe('fine')
+    await on.run(found.remedies.find(({ id }) => id === 'clock.set'))
+    expect(await on.finding('node3', 'clock')).toMatchObject({ severity: 'fine' })
+    await lab.exec('node3', 'rm', '/usr/local/bin/date')
+  })
+
+  it('whose login may not use the engine is told how, and may after that', async () => {
+    const found = await probing().finding('node1', 'dockerAccess', 'guest')
+    expect(found).toMatchObject({ severity: 'blocking', error: { code: 'docker.permission' } })
+    expect(found.remedies[0]).toMatchObject({ runnable: false, commands: ['usermod -aG docker guest'] })
+    expect((await on.finding('node1', 'root', 'guest')).severity).toBe('warning')
+    await lab.exec('node1', 'sh', '-ec', found.remedies[0]?.commands.join('\n') ?? 'false')
+    expect(await on.finding('node1', 'dockerAccess', 'guest')).toMatchObject({ severity: 'fine' })
+  })
+
+  it('whose engine is stopped is started', async () => {
+    await lab.exec('node5', 'service', 'docker', 'stop')
+    const found = await probing().finding('node5', 'docker')
+    expect(found).toMatchObject({ severity: 'blocking', text: 'Docker is installed, but does not run' })
+    await on.run(found.remedies[0])
+    expect(await on.finding('node5', 'docker')).toMatchObject({ severity: 'fine' })
+  })
+
+  it('that is in a swarm already is told which, also as a worker and while its engine is down', async () => {
+    await lab.exec('node3', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node3'))
+    const token = (await lab.exec('node3', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
+    await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node3')}:2377`)
+    const swarmId = (await lab.exec('node3', 'docker', 'info', '-f', '{{.Swarm.Cluster.ID}}')).trim()
+    probing()
+    const [manager, worker] = await Promise.all(['node3', 'node2'].map((node) => on.check(node)))
+    expect(manager?.facts?.swarm).toMatchObject({ state: 'active', clusterId: swarmId, manager: true })
+    expect(worker?.facts?.swarm).toMatchObject({ state: 'active', clusterId: swarmId, manager: false })
+    const joining = acrossMachines([manager!, worker!], { joins: swarmId })
+    expect(
+      [...joining.values()].flat().filter(({ about, severity }) => about === 'swarm' && severity !== 'fine'),
+    ).toEqual([])
+    const found = worker?.findings.find(({ about }) => about === 'swarm')
+    expect(found).toMatchObject({
+      severity: 'blocking',
+      text: `Already a worker of swarm ${swarmId.slice(0, 12)}`,
+    })
+
+    await lab.exec('node3', 'service', 'docker', 'stop')
+    expect(await on.finding('node3', 'swarm')).toMatchObject({ severity: 'blocking' })
+    await lab.exec('node3', 'service', 'docker', 'start')
+    await on.run(found?.remedies[0])
+    expect(await on.finding('node2', 'swarm')).toMatchObject({ severity: 'fine' })
+    await eventually(async () => {
+      await on.run((await on.finding('node3', 'swarm')).remedies[0])
+    }, patience)
+    expect(await on.finding('node3', 'swarm')).toMatchObject({ severity: 'fine' })
+  })
+
+  it('that is a copy of another gets an engine id of its own', async () => {
+    await lab.exec('node1', 'service', 'docker', 'stop')
+    const key = await lab.exec('node2', 'cat', '/etc/docker/key.json')
+    await write('node1', '/etc/docker/key.json', key.endsWith('\n') ? key : `${key}\n`)
+    await lab.exec('node1', 'service', 'docker', 'start')
+    probing()
+    await eventually(
+      async () => expect((await on.finding('node1', 'docker')).severity).toBe('fine'),
+      patience,
+    )
+    const look = async () => {
+      const checks = await Promise.all(['node1', 'node2'].map((node) => on.check(node)))
+      return acrossMachines(checks, { joins: null })
+        .get('node1')
+        ?.find(({ about }) => about === 'identity')
+    }
+    const found = await look()
+    expect(found).toMatchObject({ severity: 'blocking' })
+    await on.run(found?.remedies[0])
+    expect(await look()).toMatchObject({ severity: 'fine' })
+  })
+
+  it('that lost its power is said not to answer', async () => {
+    await lab.lab('kill', 'node5')
+    const { facts, findings } = await probing().look('node5')
+    expect(facts).toBeNull()
+    expect(findings).toMatchObject([{ about: 'ssh', severity: 'blocking' }])
+  })
+})

@@ -1,0 +1,114 @@
+// What the engine of a machine says of itself, and the reading with that in it. GET /version, GET /info.
+import { z } from 'zod'
+import type { AppError } from '../../../../../shared/errors.ts'
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import { toAppError } from '../../../../core/docker/toAppError.ts'
+import type { Host } from '../../../../core/hosts/host.ts'
+import { askJson } from '../../../../core/docker/ask.ts'
+import type { Reading } from './reading.ts'
+
+export type EngineAnswer =
+  | { readonly kind: 'answers'; readonly info: EngineInfo; readonly version: EngineVersion }
+  | { readonly kind: 'fails'; readonly error: AppError }
+
+const text = z.string().catch('')
+const engineInfo = z.object({
+  ID: text,
+  Driver: text,
+  OperatingSystem: text,
+  LiveRestoreEnabled: z.boolean().nullable().catch(null),
+  FirewallBackend: z.object({ Driver: text }).nullish().catch(null),
+  SecurityOptions: z.array(z.string()).nullable().catch(null),
+  Swarm: z
+    .object({
+      NodeID: text,
+      LocalNodeState: z.enum(['inactive', 'pending', 'active', 'error', 'locked']).catch('inactive'),
+      ControlAvailable: z.boolean().catch(false),
+      Error: text,
+      Cluster: z.object({ ID: text }).nullish().catch(null),
+    })
+    .nullish()
+    .catch(null),
+})
+type EngineInfo = z.infer<typeof engineInfo>
+const engineVersion = z.object({
+  Version: text,
+  ApiVersion: text,
+  Components: z
+    .array(z.object({ Name: text }))
+    .nullish()
+    .catch(null),
+})
+type EngineVersion = z.infer<typeof engineVersion>
+
+/** @throws only the signal's reason */
+export async function askEngine(host: Host, signal: AbortSignal): Promise<EngineAnswer> {
+  try {
+    const engine = await host.engine(signal)
+    const [info, version] = await Promise.all([
+      askJson(engine, { path: '/info', about: 'the engine itself' }, signal),
+      askJson(engine, { path: '/version', about: 'the engine itself' }, signal),
+    ])
+    return { kind: 'answers', info: engineInfo.parse(info), version: engineVersion.parse(version) }
+  } catch (error) {
+    signal.throwIfAborted()
+    return { kind: 'fails', error: toAppError(error, `The engine on ${host.address}`) }
+  }
+}
+
+/** The engine knows better than its files. */
+export function withEngine(reading: Reading, answer: EngineAnswer): Reading {
+  const { facts } = reading
+  if (answer.kind === 'fails') {
+    const { docker } = facts
+    const permitted = docker.permitted && answer.error.code !== 'docker.permission'
+    return { ...reading, facts: { ...facts, docker: { ...docker, permitted } } }
+  }
+  const { info, version } = answer
+  return {
+    ...reading,
+    podman: version.Components?.some((each) => /podman/i.test(each.Name)) ?? false,
+    facts: {
+      ...facts,
+      docker: {
+        installed: true,
+        running: true,
+        permitted: true,
+        version: plainVersion(version.Version) ?? facts.docker.version,
+        apiVersion: orNull(version.ApiVersion),
+        engineId: orNull(info.ID),
+        liveRestore: info.LiveRestoreEnabled,
+        storageDriver: orNull(info.Driver),
+      },
+      swarm: swarmOf(info, facts.swarm),
+    },
+  }
+}
+
+/** Rootless engines and Docker Desktop's run in a network of their own, which no other machine reaches. */
+export function engineIsApart(answer: EngineAnswer): 'rootless' | 'desktop' | null {
+  if (answer.kind === 'fails') return null
+  if (answer.info.SecurityOptions?.includes('name=rootless') === true) return 'rootless'
+  return answer.info.OperatingSystem === 'Docker Desktop' ? 'desktop' : null
+}
+
+/** What the engine says of a swarm that it cannot work with; empty where there is nothing to say. */
+export const swarmTrouble = (answer: EngineAnswer): string =>
+  answer.kind === 'answers' ? (answer.info.Swarm?.Error.trim() ?? '') : ''
+
+/** Only managers are told the swarm's id; what a worker's own certificate said stays. */
+function swarmOf(info: EngineInfo, read: MachineFacts['swarm']): MachineFacts['swarm'] {
+  const { Swarm: swarm } = info
+  const state = swarm?.LocalNodeState ?? 'inactive'
+  if (state === 'inactive') return { state, nodeId: null, clusterId: null, manager: false }
+  return {
+    state,
+    nodeId: orNull(swarm?.NodeID ?? '') ?? read.nodeId,
+    clusterId: orNull(swarm?.Cluster?.ID ?? '') ?? read.clusterId,
+    manager: swarm?.ControlAvailable === true || (state !== 'active' && read.manager),
+  }
+}
+
+const orNull = (value: string): string | null => (value === '' ? null : value)
+/** `20.10.24+dfsg1` → `20.10.24` */
+const plainVersion = (value: string): string | null => /^v?(\d+(?:\.\d+)*)/.exec(value)?.[1] ?? null

@@ -1,0 +1,33 @@
+// The addresses to advertise, as one machine tells them.
+import { expect, it } from 'vitest'
+import { AppError } from '../../../../../shared/errors.ts'
+import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
+import { machineAddresses } from './machineAddresses.ts'
+
+const never = new AbortController().signal
+
+it('are those of its own interfaces, the way out first, without what only containers see', async () => {
+  const host = fakeHost({
+    run: () => ({
+      stdout: [
+        'addr 1: lo    inet 127.0.0.1/8 scope host lo',
+        'addr 2: eth0    inet 192.168.7.5/24 brd 192.168.7.255 scope global eth0',
+        'addr 3: eth1    inet 10.20.0.5/24 brd 10.20.0.255 scope global eth1',
+        'addr 4: docker0    inet 172.17.0.1/16 brd 172.17.255.255 scope global docker0',
+        'route eth1\t00000000\t0100140A\t0003\t0\t0\t0\t00000000\t0\t0\t0',
+      ].join('\n'),
+    }),
+  })
+  expect(await machineAddresses(host, never)).toEqual(['10.20.0.5', '192.168.7.5'])
+})
+
+it('are none where there is no shell to ask, which is no error', async () => {
+  expect(await machineAddresses(fakeHost({}), never)).toEqual([])
+})
+
+it('say why where the machine does not answer', async () => {
+  const host = {
+    shell: () => Promise.reject(new AppError('ssh.unreachable', 'No answer.')),
+  }
+  await expect(machineAddresses(host, never)).rejects.toMatchObject({ code: 'ssh.unreachable' })
+})

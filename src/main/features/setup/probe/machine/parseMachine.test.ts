@@ -1,0 +1,122 @@
+// What machines of several kinds said, read back: the Debian ones recorded, the others written after the real formats.
+import { execFileSync } from 'node:child_process'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { machineFacts } from '../../../../../shared/model/setup.ts'
+import { machineScript } from './lookAtMachine.ts'
+import { parseMachine } from './parseMachine.ts'
+import type { Reading } from './reading.ts'
+
+const read = (name: string): Reading =>
+  parseMachine(
+    readFileSync(join(import.meta.dirname, '../../../../../testing/data/machines', `${name}.txt`), 'utf8'),
+  )
+
+describe('the reading of a machine', () => {
+  it('has every fact the model asks for, whatever was cut off', () => {
+    const whole = readFileSync(
+      join(import.meta.dirname, '../../../../../testing/data/machines/debian12Manager.txt'),
+      'utf8',
+    )
+    for (let length = 0; length < whole.length; length += 97) {
+      expect(() => machineFacts.parse(parseMachine(whole.slice(0, length)).facts)).not.toThrow()
+    }
+    expect(parseMachine('').system).toBe('')
+  })
+
+  it('knows a manager by its certificate, and keeps nothing else of it', () => {
+    const { facts } = read('debian12Manager')
+    expect(facts.swarm).toEqual({
+      state: 'unknown',
+      clusterId: 'yk86uy2rbzbn24ii5jo02bdqy',
+      nodeId: 'yt3q9lw4pby9q6ff7yr5vz465',
+      manager: true,
+    })
+    expect(facts.docker).toMatchObject({
+      installed: true,
+      running: true,
+      permitted: true,
+      version: '20.10.24',
+    })
+    expect(facts.root).toBe('root')
+    expect(facts.modules).toEqual({ overlay: 'yes', vxlan: 'yes', ipvs: 'no', nfs: 'no' })
+  })
+
+  it('knows a machine without Docker', () => {
+    const { facts } = read('debian12Bare')
+    expect(facts.docker).toMatchObject({ installed: false, running: false, version: null, liveRestore: null })
+    expect(facts.swarm.state).toBe('inactive')
+    expect(facts.addresses.map(({ address }) => address)).toEqual(['10.82.0.14'])
+  })
+
+  it('tells a login in group docker from one that may become root', () => {
+    const { facts, sudoSays } = read('debian12WithoutRoot')
+    expect(facts).toMatchObject({ login: 'ops', root: 'none', firewall: 'unknown' })
+    expect(facts.docker.permitted).toBe(true)
+    expect(sudoSays).toBe('sudo is not installed')
+  })
+
+  it('puts the address of the default route first, and leaves out those of containers, guests and a passing day', () => {
+    const { facts } = read('ubuntu2404')
+    expect(facts.addresses).toEqual([
+      { address: '203.0.113.14', interface: 'ens3', mtu: 1500, defaultRoute: true },
+      { address: '10.40.0.14', interface: 'enp7s0', mtu: 1450, defaultRoute: false },
+      { address: '10.9.0.4', interface: 'wg0', mtu: 1420, defaultRoute: false },
+      { address: '2001:db8:4:1:5054:ff:fe12:3456', interface: 'ens3', mtu: 1500, defaultRoute: true },
+    ])
+    expect(facts).toMatchObject({ root: 'sudo', firewall: 'ufw' })
+    expect(facts.disk).toEqual({ totalBytes: 100_597_760 * 1024, freeBytes: 86_016_000 * 1024 })
+  })
+
+  it('takes the default route with the smaller metric, names VLANs rightly, and puts an alias last', () => {
+    expect(read('rocky9').facts.addresses).toEqual([
+      { address: '10.120.0.31', interface: 'bond0.120', mtu: 9000, defaultRoute: true },
+      { address: '10.20.0.31', interface: 'eno1', mtu: 1500, defaultRoute: false },
+      { address: '10.120.0.99', interface: 'bond0.120', mtu: 9000, defaultRoute: true },
+    ])
+  })
+
+  it('does not take Podman for Docker', () => {
+    const { facts, podman } = read('rocky9')
+    expect(podman).toBe(true)
+    expect(facts.docker).toMatchObject({ installed: false, version: null })
+    expect(facts.tools).toContain('platform-python')
+  })
+
+  it('reads busybox’s own words on Alpine', () => {
+    const { facts, liveRestoreInFile } = read('alpine320')
+    expect(facts.addresses.map(({ address }) => address)).toEqual([
+      '192.168.64.7',
+      'fd5c:1:2:3:50:1aff:fe2b:3c4d',
+    ])
+    expect(liveRestoreInFile).toBe(true)
+    expect(facts.docker.liveRestore).toBe(true)
+  })
+
+  it('sees nftables that nobody else keeps, and what could not be told of the kernel', () => {
+    const { facts, liveRestoreInFile } = read('leap156')
+    expect(facts.firewall).toBe('nft')
+    expect(facts.modules).toMatchObject({ vxlan: 'unknown', ipvs: 'unknown' })
+    expect(facts.docker).toMatchObject({ installed: true, running: false, version: '24.0.7' })
+    expect(liveRestoreInFile).toBe(true)
+  })
+})
+
+const shells: ReadonlyArray<{ name: string; path: string; words: readonly string[] }> = [
+  { name: 'dash', path: '/bin/dash', words: [] },
+  { name: 'bash', path: '/bin/bash', words: [] },
+  { name: 'busybox’s ash', path: '/bin/busybox', words: ['sh'] },
+]
+
+describe.skipIf(process.platform !== 'linux')('the script that reads a machine', () => {
+  it.each(shells.filter(({ path }) => existsSync(path)))('runs in $name', ({ path, words }) => {
+    const said = execFileSync(path, [...words, '-c', machineScript], { encoding: 'utf8' })
+    const { facts, system } = parseMachine(said)
+    expect(system).toBe('Linux')
+    expect(said.trim().endsWith('end .')).toBe(true)
+    expect(facts.tools).toContain('tar')
+    expect(facts.memoryBytes).toBeGreaterThan(0)
+    expect(facts.disk?.totalBytes).toBeGreaterThan(0)
+  })
+})

@@ -1,0 +1,246 @@
+// Reads what machineScript printed. Whatever is missing or strange there becomes "could not be read", never an error.
+import { X509Certificate } from 'node:crypto'
+import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Reading } from './reading.ts'
+
+/** @param said the script's stdout, whole or cut */
+export function parseMachine(said: string): Reading {
+  const lines = new Lines(said)
+  const podman = /podman/i.test(lines.first('docker'))
+  const running = lines.first('engine') === 'running' || lines.first('engine') === 'listening'
+  const snap =
+    lines.first('dockerdPath').startsWith('/snap/') || lines.first('dockerPath').startsWith('/snap/')
+  const command = lines.has('dockerPath') && !podman
+  // The command alone runs nothing, but a snap keeps its engine where no path leads.
+  const installed = lines.has('dockerdPath') || (command && (running || snap))
+  const member = memberOf(lines.all('certificate'))
+  const socket = oneOf(lines.first('socket'), ['usable', 'refused'] as const) ?? 'absent'
+  const root = oneOf(lines.first('root'), ['root', 'sudo'] as const) ?? 'none'
+  const groups = lines.first('groups').split(' ')
+  const liveRestoreInFile = lines.first('liveRestore') === 'true'
+  return {
+    facts: {
+      hostname: lines.first('hostname'),
+      login: lines.first('login'),
+      root,
+      os: osOf(lines.all('os')),
+      kernel: lines.first('kernel'),
+      architecture: lines.first('architecture'),
+      cpus: wholeOf(lines.first('cpus')),
+      memoryBytes: kibibytes(/(\d+) kB/.exec(lines.first('memory'))?.[1]),
+      disk: diskOf(lines.first('disk')),
+      docker: {
+        installed,
+        running,
+        permitted:
+          socket === 'usable' || (socket === 'absent' && (root !== 'none' || groups.includes('docker'))),
+        version: versionOf(lines.first('dockerd')) ?? (podman ? null : versionOf(lines.first('docker'))),
+        apiVersion: null,
+        engineId: null,
+        liveRestore: installed ? liveRestoreInFile : null,
+        storageDriver: null,
+      },
+      // What an engine left behind counts again once there is one.
+      swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
+      clockOffsetMs: null,
+      addresses: [
+        ...addressesOf({
+          addr: lines.all('addr'),
+          route: lines.all('route'),
+          route6: lines.all('route6'),
+          mtu: lines.all('mtu'),
+        }),
+      ],
+      modules: modulesOf(lines.all('module')),
+      firewall: firewallOf(lines),
+      tools: lines.all('tool'),
+    },
+    system: lines.first('system'),
+    sudoSays: lines.first('sudo'),
+    podman,
+    engineLost: command && !installed,
+    snap,
+    liveRestoreInFile,
+    time: timeOf(lines.first('time')),
+  }
+}
+
+/** The lines by their first word. */
+class Lines {
+  readonly #lines = new Map<string, string[]>()
+
+  constructor(text: string) {
+    for (const line of text.split('\n')) {
+      const space = line.indexOf(' ')
+      if (space <= 0) continue
+      const word = line.slice(0, space)
+      const told = this.#lines.get(word)
+      if (told) told.push(line.slice(space + 1))
+      else this.#lines.set(word, [line.slice(space + 1)])
+    }
+  }
+  all(word: string): string[] {
+    return this.#lines.get(word) ?? []
+  }
+  first(word: string): string {
+    return this.all(word)[0]?.trim() ?? ''
+  }
+  has(word: string): boolean {
+    return this.first(word) !== ''
+  }
+}
+
+/** os-release: `KEY=value`, `KEY="value"`. */
+function osOf(lines: readonly string[]): MachineFacts['os'] {
+  const values = new Map(
+    lines.flatMap((line) => {
+      const [, key = '', value = ''] = /^([A-Z_]+)=(.*)$/.exec(line.trim()) ?? []
+      return key === '' ? [] : [[key, value.replace(/^(["'])(.*)\1$/, '$2')] as const]
+    }),
+  )
+  return {
+    id: values.get('ID') ?? '',
+    version: values.get('VERSION_ID') ?? '',
+    name: values.get('PRETTY_NAME') ?? values.get('NAME') ?? '',
+    like: (values.get('ID_LIKE') ?? '').split(/\s+/).filter((each) => each !== ''),
+  }
+}
+
+/** A line of `df -Pk`: device, blocks, used, available, percent, mounted on; a device's name may hold spaces. */
+function diskOf(line: string): MachineFacts['disk'] {
+  const [, total, free] = /\s(\d+)\s+\d+\s+(-?\d+)\s+\d+%\s/.exec(line) ?? []
+  const totalBytes = kibibytes(total)
+  const freeBytes = kibibytes(free)
+  return totalBytes === null || freeBytes === null ? null : { totalBytes, freeBytes }
+}
+
+function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
+  const said = new Map(lines.map((line) => [line.split(' ')[0], line.split(' ')[1] ?? ''] as const))
+  const of = (name: string): 'yes' | 'no' | 'unknown' =>
+    oneOf(said.get(name) ?? '', ['yes', 'no'] as const) ?? 'unknown'
+  return { overlay: of('overlay'), vxlan: of('vxlan'), ipvs: of('ipvs'), nfs: of('nfs') }
+}
+
+/** Tables that the iptables command keeps, and Docker's own: their rules are seen by other ways. */
+const otherKeepers = /^table (ip6? (filter|nat|mangle|raw|security)|inet firewalld|ip6? docker-bridges)\b/
+
+function firewallOf(lines: Lines): MachineFacts['firewall'] {
+  const filters = lines.all('filter')
+  if (filters.includes('ufw')) return 'ufw'
+  if (filters.includes('firewalld')) return 'firewalld'
+  if (!filters.includes('readable')) return 'unknown'
+  let own = false
+  for (const line of lines.all('nftables')) {
+    if (line.startsWith('table')) own = !otherKeepers.test(line)
+    else if (own) return 'nft'
+  }
+  return lines.has('iptables') ? 'iptables' : 'none'
+}
+
+/** Swarm's certificates: O is the swarm's id, CN the node's, OU its role. */
+function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'> {
+  const none = { nodeId: null, clusterId: null, manager: false }
+  if (lines.length === 0) return none
+  try {
+    const { subject } = new X509Certificate(lines.join('\n'))
+    const of = (key: string): string | null => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1] ?? null
+    return { nodeId: of('CN'), clusterId: of('O'), manager: of('OU') === 'swarm-manager' }
+  } catch {
+    return none
+  }
+}
+
+/** Nanoseconds; where `date` knows none (busybox), the middle of the second. */
+function timeOf(text: string): number | null {
+  if (!/^\d{10,}$/.test(text)) return null
+  return text.length > 13 ? Number(BigInt(text) / 1000n) / 1000 : Number(text) * 1000 + 500
+}
+
+/** `Docker version 20.10.24+dfsg1, build 5d6db84` → `20.10.24` */
+const versionOf = (text: string): string | null => /\bversion v?(\d+(?:\.\d+)+)/i.exec(text)?.[1] ?? null
+
+const wholeOf = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null)
+const kibibytes = (text: string | undefined): number | null =>
+  text === undefined ? null : Math.max(0, Number(text)) * 1024
+const oneOf = <T extends string>(text: string, words: readonly T[]): T | null =>
+  words.find((word) => word === text) ?? null
+
+// A machine's own global addresses out of `ip -o addr`, the one of the default route first.
+
+type Address = MachineFacts['addresses'][number]
+
+/** Interfaces that containers and virtual machines hang on: no other machine reaches these. */
+const inner =
+  /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
+
+/** The lines of the machine's script that concern addresses, each without its first word. */
+interface AddressLines {
+  readonly addr: readonly string[]
+  /** Default routes of /proc/net/route and /proc/net/ipv6_route. */
+  readonly route: readonly string[]
+  readonly route6: readonly string[]
+  /** `eth0 1500` */
+  readonly mtu: readonly string[]
+}
+
+interface Found {
+  readonly address: string
+  readonly interface: string
+  /** An alias beside the interface's own address. */
+  readonly secondary: boolean
+}
+
+/** Sorted by how well they serve others: the default route's interface first, IPv4 before IPv6, aliases last. */
+function addressesOf(lines: AddressLines): readonly Address[] {
+  const mtus = new Map(
+    lines.mtu.map((line) => {
+      const [name = '', mtu = ''] = line.split(' ')
+      return [name, Number(mtu)] as const
+    }),
+  )
+  const routes = { 4: defaultInterfaces4(lines.route), 6: defaultInterfaces6(lines.route6) }
+  const found = fromIp(lines.addr)
+  const rank = (each: Found): number => {
+    const six = each.address.includes(':')
+    const place = routes[six ? 6 : 4].indexOf(each.interface)
+    return (six ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (place < 0 ? 1000 : place)
+  }
+  return found
+    .filter((each) => !inner.test(each.interface))
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((each) => ({
+      address: each.address,
+      interface: each.interface,
+      mtu: mtus.get(each.interface) ?? 1500,
+      defaultRoute: routes[each.address.includes(':') ? 6 : 4][0] === each.interface,
+    }))
+}
+
+/** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
+function fromIp(lines: readonly string[]): Found[] {
+  return lines.flatMap((line): Found[] => {
+    const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
+    const [, name = '', address = '', rest = ''] = match ?? []
+    if (match === null || !/\bscope (global|site)\b/.test(rest)) return []
+    if (/\b(temporary|deprecated|tentative|dadfailed)\b/.test(rest)) return []
+    const flags = Number.parseInt(/\bflags ([0-9a-f]+)/.exec(rest)?.[1] ?? '0', 16)
+    const temporary = address.includes(':') && (flags & 0x21) !== 0
+    if (temporary || /^(127\.|169\.254\.)/.test(address)) return []
+    return [{ address, interface: name, secondary: /\bsecondary\b/.test(rest) }]
+  })
+}
+
+/** By metric: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
+const defaultInterfaces4 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .filter((words) => words[1] === '00000000' && words[7] === '00000000')
+    .toSorted((one, other) => Number(one[6]) - Number(other[6]))
+    .map((words) => words[0] ?? '')
+
+/** The metric is hexadecimal, the interface last. */
+const defaultInterfaces6 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))
+    .map((words) => words.at(-1) ?? '')

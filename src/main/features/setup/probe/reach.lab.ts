@@ -1,0 +1,167 @@
+// Who reaches whom among five real hosts: packet filters of each kind shut ways, the probes name the rule, its remedy opens it.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
+import { LabProbes } from '../../../../testing/lab/labProbes.ts'
+
+const missing = process.env['SWARMDECK_LAB'] === undefined ? 'no lab' : noBase('bare')
+// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
+if (missing !== null) console.warn(`reach.lab: skipped, ${missing}`)
+
+const nodes = ['node1', 'node2', 'node3', 'node4', 'node5']
+const shut = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }) => state !== 'open')
+const ways = (all: readonly ReachProbe[]): string[] =>
+  shut(all).map(({ from, to, label, state }) => `${from} ${to} ${label} ${state}`)
+
+describe.skipIf(missing !== null)('five hosts of the lab', () => {
+  let lab: FreshLab
+  let on: LabProbes
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 4, more: { node5: 'bare' } })
+  })
+  afterAll(() => lab.down())
+  afterEach(() => on.close())
+  const machines = (): ReturnType<LabProbes['machine']>[] => {
+    on = new LabProbes(lab)
+    return nodes.map((node) => on.machine(node))
+  }
+  const reachAmong = async (all: ReturnType<LabProbes['machine']>[]): Promise<ReachProbe[]> =>
+    on.reach(await Promise.all(all))
+  const runAll = async (remedies: readonly Remedy[]): Promise<void> => {
+    const once = new Map(remedies.map((remedy) => [remedy.id, remedy]))
+    for (const remedy of once.values()) await on.run(remedy)
+  }
+  const listening = (node: string): Promise<string> =>
+    lab.exec(node, 'sh', '-c', 'ss -Hlntu | grep -E ":(2377|7946|4789) " || true')
+  /** Whatever of the probes still lies about there. */
+  const left = (node: string): Promise<string> => lab.exec(node, 'ls', '-A', '/tmp')
+
+  it('reach each other on every port, and keep nothing of the probes', async () => {
+    const all = await reachAmong(machines())
+    expect(all).toHaveLength(20 * 3 + 4)
+    expect(ways(all)).toEqual([])
+    expect(all.every(({ arrived }) => arrived > 0)).toBe(true)
+    for (const node of nodes) {
+      expect(await left(node)).toBe('')
+      expect(await listening(node)).toBe('')
+    }
+  })
+
+  it('have rules of iptables found on the side that they are on, and opened', async () => {
+    const drop = ['-p', 'udp', '-s', lab.address('node3'), '--dport', '4789', '-j', 'DROP']
+    await lab.exec('node5', 'iptables', '-I', 'INPUT', ...drop)
+    await lab.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'tcp', '--dport', '7946', '-j', 'REJECT')
+    await lab.exec(
+      'node4',
+      'iptables',
+      '-A',
+      'OUTPUT',
+      '-p',
+      'udp',
+      '--dport',
+      '7946',
+      '-d',
+      lab.address('node1'),
+      '-j',
+      'DROP',
+    )
+    const all = await reachAmong(machines())
+    expect(new Set(ways(all))).toEqual(
+      new Set([
+        'node3 node5 4789/udp blocked',
+        'node4 node1 7946/udp blocked',
+        ...['node1', 'node3', 'node4', 'node5'].map((node) => `${node} node2 7946/tcp blocked`),
+      ]),
+    )
+    const one = shut(all).find(({ label }) => label === '4789/udp')
+    expect(one?.rule).toBe(`-A INPUT -s ${lab.address('node3')}/32 -p udp -m udp --dport 4789 -j DROP`)
+    expect(one?.reason).toContain('A rule of iptables on node5 drops UDP 4789.')
+    const out = shut(all).find(({ label }) => label === '7946/udp')
+    expect(out?.remedies[0]).toMatchObject({ machineId: 'node4', label: 'Let node4 send to 7946/udp' })
+
+    await runAll(shut(all).flatMap(({ remedies }) => remedies.slice(0, 1)))
+    await on.close()
+    expect(ways(await reachAmong(machines()))).toEqual([])
+    for (const node of ['node2', 'node4', 'node5'])
+      for (const chain of ['INPUT', 'OUTPUT']) await lab.exec(node, 'iptables', '-F', chain)
+  })
+
+  it('have a closed nftables opened for all its ports at once', async () => {
+    const rules = `table inet guard {
+  chain input {
+    type filter hook input priority 0; policy drop;
+    ct state established,related accept
+    iif lo accept
+    tcp dport 22 accept
+  }
+}`
+    await lab.exec('node5', 'sh', '-c', `echo '${rules}' | nft -f -`)
+    const all = await reachAmong(machines())
+    expect(shut(all).every(({ to, state }) => to === 'node5' && state === 'blocked')).toBe(true)
+    expect(shut(all)).toHaveLength(4 * 3)
+    expect(shut(all)[0]?.rule).toContain('policy drop')
+    const together = shut(all)[0]?.remedies.find(({ id }) => id.endsWith(':all'))
+    expect(together?.label).toBe('Open 7946/tcp, 7946/udp, 4789/udp on node5')
+    await on.run(together)
+    await on.close()
+    expect(ways(await reachAmong(machines()))).toEqual([])
+    await lab.exec('node5', 'nft', 'delete', 'table', 'inet', 'guard')
+  })
+
+  it('have a port that somebody holds named with its holder', async () => {
+    await lab.exec(
+      'node4',
+      'sh',
+      '-c',
+      'setsid busybox httpd -f -p 7946 -h /tmp >/dev/null 2>&1 </dev/null & sleep 0.5',
+    )
+    const all = await reachAmong(machines())
+    expect(new Set(ways(all))).toEqual(
+      new Set(['node1', 'node2', 'node3', 'node5'].map((node) => `${node} node4 7946/tcp blocked`)),
+    )
+    expect(shut(all)[0]?.reason).toMatch(/^busybox on node4 holds 7946\/tcp already/)
+    await lab.exec('node4', 'pkill', '-f', 'httpd -f -p 7946')
+  })
+
+  it('are tried without Python as well', async () => {
+    await lab.exec('node4', 'sh', '-c', 'chmod a-x /usr/bin/python3*')
+    const all = await reachAmong(machines())
+    await lab.exec('node4', 'sh', '-c', 'chmod a+x /usr/bin/python3*')
+    expect(ways(all)).toEqual([])
+  })
+
+  it('that are in the swarm are tried by their own engines', async () => {
+    await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
+    await lab.exec(
+      'node1',
+      'iptables',
+      '-A',
+      'INPUT',
+      '-p',
+      'udp',
+      '-s',
+      lab.address('node5'),
+      '--dport',
+      '4789',
+      '-j',
+      'DROP',
+    )
+    on = new LabProbes(lab)
+    const joining = [on.machine('node1', { member: true }), on.machine('node2'), on.machine('node5')]
+    const all = await reachAmong(joining)
+    expect(ways(all)).toEqual(['node5 node1 4789/udp blocked'])
+    expect(shut(all)[0]?.remedies[0]?.label).toBe('Open 4789/udp on node1')
+    await lab.exec('node1', 'iptables', '-F', 'INPUT')
+    await lab.exec('node1', 'docker', 'swarm', 'leave', '--force')
+  })
+
+  it('of which one is cut off are told so, and the others go on', async () => {
+    const ready = await Promise.all(machines())
+    await lab.lab('cut', 'node3')
+    const all = await on.reach(ready)
+    await lab.lab('heal', 'node3')
+    expect(shut(all).every(({ from, to }) => from === 'node3' || to === 'node3')).toBe(true)
+    expect(shut(all)).toHaveLength(4 * 6 + 1)
+    expect(shut(all).every(({ state }) => state === 'unknown')).toBe(true)
+  })
+})

@@ -1,0 +1,99 @@
+// Set-ups that a released version saved (database format 10) go on where they stopped, and are taken back.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { beforeEach, expect, it } from 'vitest'
+import type { SetupSummary } from '../../../shared/model/setup.ts'
+import type { FakeMachines } from '../../../testing/state/fakeMachines.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { setupLabel } from './plan.ts'
+import { playground, ran, undone, type FakeProgram } from '../../../testing/setup/programFixture.ts'
+import { setupTable } from './setupTable.ts'
+
+let machines: FakeMachines
+let program: FakeProgram
+let setups: readonly SetupSummary[]
+beforeEach(async () => {
+  const ground = await playground(9)
+  ;({ machines } = ground)
+  const database = readFileSync(new URL('../../../testing/data/store/setups10.db.gz', import.meta.url))
+  writeFileSync(join(ground.folder, 'swarmdeck.db'), gunzipSync(database))
+  program = await ground.start()
+  setups = program.setups.list()
+})
+
+const idOf = (name: string): string => setups.find((each) => each.name === name)?.id ?? expect.fail()
+const statesOf = (...names: readonly string[]): string[] => names.map((name) => machines.machine(name).state)
+
+/** The swarm as that version left it, with the service that it made on request. */
+function leave(id: string, ...names: readonly string[]): void {
+  const { scene } = setupTable(program.store.database, () => {}).read(id)
+  const [first = ''] = names
+  machines.makeForeign(first)
+  const swarm = machines.machine(first).swarm ?? expect.fail()
+  const labels = { [setupLabel]: id }
+  Object.assign(swarm, { id: scene?.swarmId, labels })
+  swarm.nodes.clear()
+  for (const name of names) {
+    const nodeId = scene?.nodeIds[name] ?? `node of ${name}`
+    const role = name === first ? 'manager' : 'worker'
+    swarm.nodes.set(nodeId, {
+      id: nodeId,
+      machine: name,
+      role,
+      availability: 'active',
+      labels: {},
+      version: 1,
+    })
+    Object.assign(machines.machine(name), { state: 'active', nodeId, swarm })
+  }
+  swarm.services.set('hello', { id: 'hello', spec: { Name: 'hello', Labels: labels, TaskTemplate: {} } })
+}
+
+it('They are listed as they were left; one that is done for the key that it holds', () => {
+  expect(
+    setups.map(({ name, state, holdsKey }) => `${name}: ${state}${holdsKey ? ', key' : ''}`).sort(),
+  ).toEqual(['done: done, key', 'draft: draft', 'running: stopped', 'stopped: stopped'])
+})
+
+it('A draft keeps its choices, and runs once it is checked', async () => {
+  const id = idOf('draft')
+  const { choices } = program.setups.get(id)
+  expect(choices).toMatchObject({ verifyImage: 'busybox:1.36', accepted: ['m1/clock'], repairs: {} })
+  program.setups.session(id).check(undefined)
+  await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
+  expect((await ran(program, id)).setup.state).toBe('done')
+})
+
+it.each([
+  ['stopped at a machine', 'stopped', ['m2', 'm3'], 'm4'],
+  ['cut off by the end of the program', 'running', ['m7', 'm8', 'm9'], null],
+])('One that was %s goes on, and is taken back as a whole', async (_, name, inside, missing) => {
+  const id = idOf(name)
+  leave(id, ...inside)
+  const all = missing === null ? inside : [...inside, missing]
+  const { operation, setup } = await ran(program, id)
+  expect([operation.error, setup.state]).toEqual([null, 'done'])
+  expect(machines.picture(all[0] ?? '').nodes).toEqual(
+    all.map((each, index) => `${each} ${index === 0 ? 'manager' : 'worker'}`),
+  )
+  expect(program.clusters.all().map((each) => each.name)).toContain(name)
+  expect((await undone(program, id)).setup.state).toBe('undone')
+  expect(new Set(statesOf(...all))).toEqual(new Set(['inactive']))
+})
+
+it('One that stopped can be taken back at once', async () => {
+  const id = idOf('stopped')
+  leave(id, 'm2', 'm3')
+  expect((await undone(program, id)).setup.state).toBe('undone')
+  expect(statesOf('m2', 'm3')).toEqual(['inactive', 'inactive'])
+})
+
+it('One that is done gives the unlock key of its swarm, and is taken back with its connection', async () => {
+  const id = idOf('done')
+  leave(id, 'm5', 'm6')
+  expect(program.setups.unlockKey(id)).toBe('SWMKEY-1-m5')
+  expect((await undone(program, id)).setup.state).toBe('undone')
+  expect(statesOf('m5', 'm6')).toEqual(['inactive', 'inactive'])
+  await eventually(() => expect(program.clusters.all()).toEqual([]))
+})

@@ -1,0 +1,153 @@
+// Autolock comes last, and until its user was shown the key no engine that starts again may be lost for it. What is locked and not
+// proven to be of this run is somebody else's.
+import { readFileSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { swarmOptions } from '../../../../shared/model/setup.ts'
+import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
+import { owners } from '../../../core/store/secrets.ts'
+import type { FakeMachine } from '../../../../testing/state/fakeSwarmApi.ts'
+import {
+  besideSwarm,
+  checkedDraft,
+  playground,
+  ran,
+  stepOf,
+  undone,
+  type FakeProgram,
+  type Playground,
+} from '../../../../testing/setup/programFixture.ts'
+import { restartLocked, teachAutolock } from '../../../../testing/setup/lockingFixture.ts'
+
+const names = ['m1', 'm2', 'm3', 'm4']
+const managers = ['m1', 'm2', 'm3']
+const options = swarmOptions.parse({ autolock: true })
+
+let ground: Playground
+let program: FakeProgram
+beforeEach(async () => {
+  teachAutolock()
+  ground = await playground(4)
+  program = await ground.start()
+})
+afterEach(() => vi.restoreAllMocks())
+
+const machine = (name: string): FakeMachine => ground.machines.machine(name)
+const restart = (...all: readonly string[]): void => all.forEach((name) => restartLocked(machine(name)))
+const heldKey = (id: string): string | null => program.store.secrets.one(owners.setupSwarm(id))
+const refuse = (name: string, path: RegExp): void => {
+  machine(name).fault = { path, status: 500, message: 'disk on fire' }
+}
+const leaves = (): readonly string[] => ground.machines.changes.filter((each) => each.endsWith('/leave'))
+const locking = (): Promise<string> => checkedDraft(program, names, 3, { options })
+
+describe('a swarm that shall lock itself', () => {
+  it('does so once every manager is in, and its key is held for the user, sealed', async () => {
+    const id = await locking()
+    const keys: unknown[] = []
+    ground.machines.meddle = (request) => {
+      if (request.endsWith('/swarm/join')) keys.push(machine('m1').swarm?.unlockKey)
+    }
+    const done = await ran(program, id)
+    expect([done.setup.state, keys]).toEqual(['done', ['', '', '']])
+    expect(ground.machines.changes.at(-1)).toBe('m1 POST /swarm/update')
+    const key = machine('m1').swarm?.unlockKey ?? expect.fail()
+    expect([heldKey(id), program.setups.unlockKey(id)]).toEqual([key, key])
+    expect(JSON.stringify([done, program.store.audit.list({ limit: 100 })])).not.toContain('SWMKEY')
+    for (const name of readdirSync(ground.folder).filter((each) => each.includes('.db')))
+      expect(readFileSync(join(ground.folder, name)).includes(key)).toBe(false)
+    const readOnly = program.clusters.all().map((each) => ({ ...each, readOnly: true }))
+    Object.assign(program.clusters, { all: () => readOnly })
+    expect(() => program.setups.unlockKey(id)).toThrow(/is read-only/)
+  })
+
+  it('is unlocked when the run goes on, with the key that another manager tells', async () => {
+    const id = await locking()
+    refuse('m1', /^GET \/swarm\/unlockkey/)
+    expect(stepOf(await ran(program, id), 'Turn autolock on').state).toBe('failed')
+    restart('m1')
+    expect((await ran(program, id)).setup.state).toBe('done')
+    expect([machine('m1').state, heldKey(id)]).toEqual(['active', machine('m1').swarm?.unlockKey])
+  })
+
+  it('can be undone where nobody knows the key any more', async () => {
+    const id = await locking()
+    refuse('m1', /^GET \/swarm\/unlockkey/)
+    await ran(program, id)
+    restart(...managers)
+    expect((await ran(program, id)).operation.error).toMatchObject({
+      code: 'swarm.locked',
+      hint: expect.stringContaining('Or undo'),
+    })
+    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect(names.map((name) => machine(name).state)).toEqual(names.map(() => 'inactive'))
+  })
+
+  it('that could not be undone whole leaves no key to the one that is made after it', async () => {
+    const id = await locking()
+    await ran(program, id)
+    machine('m4').dead = true
+    await undone(program, id)
+    expect(heldKey(id)).not.toBeNull()
+    machine('m4').dead = false
+    refuse('m2', /^POST \/swarm\/join/)
+    await ran(program, id)
+    expect(heldKey(id)).toBeNull()
+    // It was dead, and held itself for a node of the first one.
+    expect(ground.machines.picture('m1').nodes).toEqual(['m1 manager', 'm4 worker'])
+  })
+})
+
+describe('a machine that is locked in a swarm of somebody else by now', () => {
+  /** A step fails; then its user takes the machine for another swarm, which locks itself. */
+  async function taken(name: string, path: RegExp): Promise<string> {
+    const id = await locking()
+    refuse(name, path)
+    expect((await ran(program, id)).setup.state).toBe('stopped')
+    ground.machines.makeForeign(name)
+    restart(name)
+    return id
+  }
+
+  it('is not made to leave for the first manager of this one, nor by undo', async () => {
+    const id = await taken('m1', /^POST \/swarm\/init/)
+    expect((await ran(program, id)).operation.error).toMatchObject({
+      code: 'swarm.locked',
+      hint: expect.stringContaining('docker swarm unlock'),
+    })
+    const after = await undone(program, id)
+    expect(stepOf(after, 'm1').detail).toBe('m1 is in another swarm by now and was left alone')
+    expect([after.setup.state, leaves()]).toEqual(['undone', []])
+  })
+
+  it('can be given up, and stays as it is', async () => {
+    const id = await taken('m2', /^POST \/swarm\/join/)
+    expect((await ran(program, id)).operation.error?.code).toBe('swarm.locked')
+    expect((await ran(program, id, ['m2'])).setup.state).toBe('done')
+    expect(ground.machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 manager', 'm4 worker'])
+    expect(leaves()).toEqual([])
+  })
+
+  it('is left to its user where nobody may read there which swarm that is', async () => {
+    const id = await taken('m2', /^POST \/swarm\/join/)
+    Object.assign(machine('m2'), { shell: async () => '' })
+    const half = await undone(program, id)
+    expect(stepOf(half, 'm2').state).toBe('failed')
+    expect(half.operation.error).toMatchObject({
+      code: 'swarm.locked',
+      hint: expect.stringMatching(/docker swarm unlock .* docker swarm leave --force/),
+    })
+    expect(leaves()).not.toContain('m2 POST /swarm/leave')
+  })
+})
+
+it('unlocks a manager of the swarm that is joined whose engine it started again itself', async () => {
+  const beside = await besideSwarm(ground, [], { autolock: true })
+  const lonely = machine('m3')
+  const shell = restartingShell(() => void Object.assign(lonely, { lonely: false, state: 'locked' }))
+  Object.assign(lonely, { lonely: true, shell })
+  const id = await checkedDraft(beside.program, ['m2', 'm3'], 2, {}, beside.connectionId)
+  const done = await ran(beside.program, id)
+  expect(stepOf(done, 'Test the network').detail).toMatch(/engine of m3 was started again/)
+  expect([done.setup.state, lonely.state]).toEqual(['done', 'active'])
+})

@@ -1,0 +1,184 @@
+// Joining one machine, as a manager or a worker, and waiting until the swarm counts on it.
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { joinSwarm, leaveSwarm, readStanding, type Standing } from '../../../core/docker/membership.ts'
+import { changeNode } from '../../nodes/rawNode.ts'
+import type { SceneMachine, RunScene } from '../setupDocument.ts'
+import { findWayIn, type WayIn } from './wayIn.ts'
+import { managerEngine } from './managerEngine.ts'
+import { removeNode, nodesPatiently, setRole, untilNodes } from './nodeObject.ts'
+import { isOurs, isOursToClear, otherSwarm, refuseLocked } from './sameSwarm.ts'
+import { type RunContext, engineOf, machineOf, type Work } from './work.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+
+/** The docker command line waits as long; the engine itself answers after 20 s and goes on. */
+const joinMs = 60_000
+const readyMs = 30_000
+/** An engine that was started again finds back into its swarm by itself, once enough managers answer. */
+const comeUpMs = 20_000
+/** Managers that were apart for a while may need as long to find each other. */
+const leaderlessMs = 150_000
+const lookEveryMs = 300
+
+/** POST /swarm/join with a token read at this moment, then GET /nodes until it is ready and all managers are reachable. */
+export const join: Work = {
+  limitMs: joinMs + readyMs + comeUpMs + leaderlessMs,
+  breakable: false,
+  sendsIn: true,
+  already: async (context) => {
+    const machine = machineOf(context)
+    const standing = await readStanding(await engineOf(context, machine), context.signal)
+    if (standing.state !== 'active' || standing.nodeId === null || !isOurs(standing, context.scene))
+      return null
+    remember(context, machine, standing.nodeId)
+    const nodes = await nodesPatiently(await managerEngine(context), context.signal)
+    const node = nodes.find(({ id }) => id === standing.nodeId)
+    if (node?.role !== machine.role || isEmptied(context, node) || !countsOn(context.scene, nodes, node))
+      return null
+    await context.tools.remember(machine, node.id)
+    return `${machine.name} was in the swarm already`
+  },
+  take: async (context) => {
+    const machine = machineOf(context)
+    const engine = await engineOf(context, machine)
+    const manager = await managerEngine(context, machine.id)
+    const before = await comeUp(context, machine, engine)
+    const isIn = before.state === 'active' && before.nodeId !== null
+    if (isIn && !isOurs(before, context.scene)) throw otherSwarm(machine.name, before)
+    // It may hold itself for a node that the swarm has forgotten, as where it was dead while the others were undone.
+    const listed = isIn ? await nodesPatiently(manager, context.signal) : []
+    let nodeId = listed.find(({ id }) => id === before.nodeId)?.id ?? null
+    let remark = ''
+    if (nodeId === null) {
+      refuseLocked(machine.name, before)
+      // Asked before anything is cleared: a manager that counts already must not leave while there is no majority.
+      const wayIn = await findWayIn(context, machine, manager)
+      const stale = await clear(context, machine, engine)
+      nodeId = await enter(context, machine, engine, wayIn)
+      remark = wayIn.remark
+      if (stale !== null && stale !== nodeId) await removeNode(manager, stale, context.signal)
+    }
+    remember(context, machine, nodeId)
+    await settle(context, machine, manager, nodeId)
+    await context.tools.remember(machine, nodeId)
+    return `${machine.name} joined as a ${machine.role}${remark}`
+  },
+}
+
+/** The half of a join that was cut off; answers the node it had become, for the swarm to forget. */
+async function clear(context: RunContext, machine: SceneMachine, engine: Engine): Promise<string | null> {
+  const standing = await readStanding(engine, context.signal)
+  if (standing.state === 'inactive') return null
+  if (!context.begunBefore || !isOursToClear(standing, context.scene))
+    throw otherSwarm(machine.name, standing)
+  context.say('Clearing what the last attempt left')
+  await leaveSwarm(engine, { force: true }, context.signal)
+  return standing.nodeId
+}
+
+async function enter(
+  context: RunContext,
+  machine: SceneMachine,
+  engine: Engine,
+  { token, remoteAddrs }: WayIn,
+): Promise<string> {
+  context.say(`Joining at ${remoteAddrs.join(', ')}`)
+  const { doors } = context.scene
+  if (!remoteAddrs.every((each) => doors.includes(each)))
+    context.learn({ doors: [...new Set([...doors, ...remoteAddrs])] })
+  try {
+    return await joinSwarm(
+      engine,
+      { remoteAddrs, joinToken: token, advertiseAddr: machine.address, limitMs: joinMs },
+      context.signal,
+    )
+  } catch (error) {
+    // A program that was killed may have sent the same wish a moment before it ended.
+    const isTwice = context.begunBefore && error instanceof AppError && error.code === 'swarm.already'
+    const standing = isTwice ? await comeUp(context, machine, engine) : null
+    if (standing?.state !== 'active' || standing.nodeId === null || !isOurs(standing, context.scene))
+      throw error
+    return standing.nodeId
+  }
+}
+
+/** A manager that was cut off in the middle may count already: it is given the time to come up by itself. */
+async function comeUp(context: RunContext, machine: SceneMachine, engine: Engine): Promise<Standing> {
+  const deadline = Date.now() + comeUpMs
+  for (;;) {
+    const standing = await readStanding(engine, context.signal)
+    const stuck = standing.state === 'pending' || standing.state === 'error'
+    const mayCount = context.begunBefore && machine.role === 'manager' && standing.nodeId !== null
+    if (!stuck || !mayCount || Date.now() > deadline) return standing
+    context.say('Waiting whether it finds back by itself')
+    await pause(lookEveryMs, context.signal)
+    context.signal.throwIfAborted()
+  }
+}
+
+async function settle(
+  context: RunContext,
+  machine: SceneMachine,
+  manager: Engine,
+  nodeId: string,
+): Promise<void> {
+  const node = (await nodesPatiently(manager, context.signal)).find(({ id }) => id === nodeId)
+  if (node !== undefined && node.role !== machine.role) {
+    context.say(`Making it a ${machine.role}`)
+    await setRole(manager, nodeId, machine.role, context.signal)
+  }
+  if (node !== undefined && isEmptied(context, node)) {
+    context.say('Letting it take tasks again')
+    await changeNode(manager, nodeId, ({ Spec }) => ({ ...Spec, Availability: 'active' }), context.signal)
+  }
+  context.say(
+    machine.role === 'manager' ? 'Waiting until all managers reach each other' : 'Waiting until it is ready',
+  )
+  await untilNodes(
+    manager,
+    (nodes) => {
+      const found = nodes.find(({ id }) => id === nodeId)
+      return found !== undefined && found.role === machine.role && countsOn(context.scene, nodes, found)
+        ? true
+        : null
+    },
+    {
+      withinMs: readyMs,
+      waiting: (nodes) => missing(machine, nodes, nodeId),
+      hint: `Check that ${machine.name} and the managers reach each other on 2377/tcp and 7946, then try again.`,
+    },
+    context.signal,
+  )
+}
+
+/** By an undo that got no further; see takeOut.ts. */
+const isEmptied = ({ scene, begunBefore }: RunContext, { availability }: SwarmNode): boolean =>
+  scene.kind === 'join' && begunBefore && availability === 'drain'
+
+/** A manager of a new swarm counts once every manager is reachable: only then may the next one come. */
+function countsOn({ kind }: RunScene, nodes: readonly SwarmNode[], node: SwarmNode): boolean {
+  if (node.state !== 'ready') return false
+  if (node.role === 'worker') return true
+  const reachable = ({ manager }: SwarmNode): boolean => manager?.reachability === 'reachable'
+  // In one that was there before, another manager may have been away for long.
+  return (
+    reachable(node) && (kind === 'join' || nodes.every((each) => each.manager === null || reachable(each)))
+  )
+}
+
+function missing(machine: SceneMachine, nodes: readonly SwarmNode[], nodeId: string): string {
+  const node = nodes.find(({ id }) => id === nodeId)
+  if (node === undefined) return `${machine.name} joined, but the swarm did not list it`
+  if (node.state !== 'ready') return `${machine.name} joined, but was ${node.state}`
+  const away = nodes.filter(({ manager }) => manager !== null && manager.reachability !== 'reachable')
+  return `${away.map(({ hostname }) => hostname).join(', ') || machine.name} could not be reached by the other managers`
+}
+
+function remember(context: RunContext, { id, role }: SceneMachine, nodeId: string): void {
+  const { nodeIds, managers } = context.scene
+  context.learn({
+    nodeIds: { ...nodeIds, [id]: nodeId },
+    managers: role === 'manager' ? [...new Set([...managers, nodeId])] : managers,
+  })
+}

@@ -1,0 +1,135 @@
+// Machines that are added to a swarm that is there, and taken out of it again.
+import { beforeEach, describe, expect, it } from 'vitest'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import {
+  besideSwarm,
+  caller,
+  checkedDraft,
+  ended,
+  joinByHand,
+  playground,
+  ran,
+  stepOf,
+  undone,
+  type Playground,
+} from '../../../../testing/setup/programFixture.ts'
+
+const before = ['m1 manager', 'm2 worker']
+let ground: Playground
+beforeEach(async () => {
+  ground = await playground(4)
+})
+
+describe('machines that join a swarm', () => {
+  it('are tried against its nodes, and their links are remembered; undo leaves it as it was', async () => {
+    const { machines } = ground
+    const { program, connectionId } = await besideSwarm(ground, ['m2'])
+    const id = await checkedDraft(program, ['m3', 'm4'], 1, {}, connectionId)
+    const { choices, checks } = program.setups.get(id)
+    expect([choices.name, checks.map(({ facts }) => facts?.hostname)]).toEqual([
+      'old',
+      ['m3', 'm4', 'm1', 'm2'],
+    ])
+    const done = await ran(program, id)
+    expect([done.setup.state, done.setup.connectionId]).toEqual(['done', connectionId])
+    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12 ways')
+    expect(machines.picture('m1').nodes).toEqual([...before, 'm3 manager', 'm4 worker'])
+    expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual([
+      `${connectionId} m3`,
+      `${connectionId} m4`,
+    ])
+    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect(machines.picture('m1')).toEqual({ nodes: before, networks: [], services: [] })
+    expect(['m3', 'm4'].map((name) => machines.machine(name).state)).toEqual(['inactive', 'inactive'])
+    expect(program.clusters.all()).toHaveLength(1)
+  })
+
+  it('hand their tasks to other nodes before undo takes them out; cut off there, they take tasks again', async () => {
+    const { machines } = ground
+    const { program, connectionId } = await besideSwarm(ground)
+    const id = await checkedDraft(program, ['m3'], 0, {}, connectionId)
+    await ran(program, id)
+    machines.meddle = (request) => {
+      if (/^m3 POST .swarm.leave|^m1 DELETE .nodes/.test(request))
+        machines.machine(request.slice(0, 2)).fault = { path: /./, status: 500, message: 'disk on fire' }
+    }
+    expect(stepOf(await undone(program, id), 'm3').state).toBe('failed')
+    machines.meddle = () => {}
+    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker drain'])
+    expect((await ran(program, id)).setup.state).toBe('done')
+    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker'])
+    machines.changes.length = 0
+    const nodeId = machines.machine('m3').nodeId ?? ''
+    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect(machines.changes).toEqual([
+      `m1 POST /nodes/${nodeId}/update`,
+      'm3 POST /swarm/leave',
+      `m1 DELETE /nodes/${nodeId}`,
+    ])
+  })
+
+  it('and die are taken off its list all the same by undo, which says what is left of them', async () => {
+    const { program, connectionId } = await besideSwarm(ground, ['m2'])
+    const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
+    await ran(program, id)
+    ground.machines.machine('m4').dead = true
+    const half = await undone(program, id)
+    expect([half.setup.state, stepOf(half, 'm4').state]).toEqual(['stopped', 'failed'])
+    expect(half.operation.error?.hint).toContain('docker swarm leave --force on m4')
+    expect(ground.machines.picture('m1').nodes).toEqual(before)
+  })
+
+  it('do not make it whole while an old node is down', async () => {
+    const { program, connectionId } = await besideSwarm(ground, ['m2'])
+    const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
+    ground.machines.machine('m2').dead = true
+    expect(stepOf(await ran(program, id), 'Test the network').detail).toBe(
+      '3 of 4 nodes are ready, m2 is not; 6 of 6 ways over the overlay work',
+    )
+  })
+
+  it('are refused where the connection is read-only', async () => {
+    const program = await ground.start()
+    const endpoint = { kind: 'local', socket: '/nothing' } as const
+    const { id } = await program.clusters.add({ name: 'old', readOnly: true, endpoint })
+    await expect(program.setups.create(id)).rejects.toMatchObject({ code: 'connection.readOnly' })
+  })
+})
+
+// Two managers never come into one swarm at once, also where others than this run let one in.
+describe('a manager that joins a swarm', () => {
+  const waits = 'Waits until m2 is settled'
+
+  it.each([
+    ['waits until one that somebody let in a moment ago is settled', ['m3'], 'manager' as const, [waits]],
+    // That one was waited for when it came.
+    ['waits for no worker, and for no manager of its own run', ['m3', 'm4'], 'worker' as const, []],
+  ])('%s', async (_, names, role, expected) => {
+    const { program, connectionId } = await besideSwarm(ground)
+    const came = await joinByHand(ground, 'm2', role)
+    came.updatedAt = new Date(Date.now() - 2000).toISOString()
+    ground.machines.meddle = () => {
+      const nodes = ground.machines.machine('m3').swarm?.nodes.values() ?? []
+      for (const node of nodes) if (node.machine === 'm3') node.updatedAt = new Date().toISOString()
+    }
+    const id = await checkedDraft(program, names, names.length, {}, connectionId)
+    const { operation, setup } = await ran(program, id)
+    const said = operation.log.flatMap(({ text }) => (text.startsWith('Waits') ? [text] : []))
+    expect([setup.state, said]).toEqual(['done', expected])
+  })
+
+  it('does not join any more where the user stops the run meanwhile', async () => {
+    const { program, connectionId } = await besideSwarm(ground)
+    const came = await joinByHand(ground, 'm2', 'manager')
+    came.updatedAt = new Date().toISOString()
+    const id = await checkedDraft(program, ['m3'], 1, {}, connectionId)
+    const operation = await program.setups.session(id).run([], caller)
+    await eventually(() =>
+      expect(stepOf({ operation: program.operations.get(operation.id) }, 'Join m3').detail).toBe(waits),
+    )
+    program.operations.detach(operation.id)
+    const stopped = await ended(program, operation, id)
+    expect([stopped.operation.state, stopped.setup.state]).toEqual(['stopped', 'stopped'])
+    expect(ground.machines.picture('m1').nodes).toEqual(['m1 manager', 'm2 manager'])
+  })
+})

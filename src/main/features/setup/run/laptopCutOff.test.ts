@@ -1,0 +1,72 @@
+// The laptop's own link is cut in the middle of a run: all machines fall silent at once, and later all answer again.
+import { expect, it } from 'vitest'
+import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import { checkedDraft, playground, ran } from '../../../../testing/setup/programFixture.ts'
+
+const names = ['m1', 'm2', 'm3']
+
+/**
+ * At the n-th request that changes something; between two of them it makes no difference where. `asked`: that request does not
+ * arrive any more. `done`: it is done there, and the answer is lost. At 0 nothing arrives at all.
+ */
+interface Cut {
+  readonly at: number
+  readonly when: 'asked' | 'done'
+}
+
+it('stops, and goes on to the same swarm, wherever the link was cut', async () => {
+  expect(await runCutOff({ at: 0, when: 'asked' })).toBe(true)
+  for (let at = 1, cut = true; cut; at += 2) {
+    // Side by side, for each of them mostly waits before it tries a link again.
+    const cuts = [at, at + 1].flatMap((n): Cut[] => [
+      { at: n, when: 'asked' },
+      { at: n, when: 'done' },
+    ])
+    cut = (await Promise.all(cuts.map(runCutOff))).every(Boolean)
+  }
+}, 240_000)
+
+/** @returns whether the run came as far as the cut */
+async function runCutOff(cut: Cut): Promise<boolean> {
+  const place = `${cut.when} ${cut.at}`
+  const { machines, start } = await playground(names.length)
+  const program = await start()
+  const id = await checkedDraft(program, names, 2)
+  const isCut = cutLink(machines, cut)
+  const { operation, setup } = await ran(program, id)
+  if (!isCut()) return false
+  expect([place, operation.state, setup.state]).toEqual([place, 'failed', 'stopped'])
+  plugIn(machines)
+  const after = await ran(program, id)
+  const unfinished = after.operation.steps.filter(({ state }) => state !== 'done')
+  expect([place, after.setup.state, unfinished]).toEqual([place, 'done', []])
+  expect([place, machines.picture('m1')]).toEqual([
+    place,
+    { nodes: ['m1 manager', 'm2 manager', 'm3 worker'], networks: [], services: [] },
+  ])
+  expect(program.clusters.all()).toHaveLength(1)
+  return true
+}
+
+/** @returns whether that moment has come */
+function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
+  let changes = 0
+  const silence = (): void => machines.machines.forEach((machine) => void (machine.dead = true))
+  if (at === 0) silence()
+  machines.meddle = (request) => {
+    const [name = '', method, path = ''] = request.split(' ')
+    if (method === 'GET' || path.includes('/exec')) return
+    changes += 1
+    if (changes !== at) return
+    if (when === 'asked') return silence()
+    machines.machine(name).fault = { path: /^/, message: '', after: true }
+    // Once this request is done, and before the next one comes.
+    queueMicrotask(silence)
+  }
+  return () => changes >= at
+}
+
+function plugIn(machines: FakeMachines): void {
+  machines.meddle = () => {}
+  machines.machines.forEach((machine) => void (machine.dead = false))
+}

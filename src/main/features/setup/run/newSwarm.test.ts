@@ -1,0 +1,117 @@
+// Making a swarm of machines, and taking it back.
+import { beforeEach, describe, expect, it } from 'vitest'
+import { machineEndpoint } from '../../../../shared/model/setup.ts'
+import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import {
+  caller,
+  checkedDraft,
+  ended,
+  playground,
+  ran,
+  stepOf,
+  undone,
+  type FakeProgram,
+  type Playground,
+} from '../../../../testing/setup/programFixture.ts'
+
+const names = ['m1', 'm2', 'm3', 'm4']
+const whole = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']
+let ground: Playground
+let machines: FakeMachines
+let program: FakeProgram
+beforeEach(async () => {
+  ground = await playground(4)
+  ;({ machines } = ground)
+  program = await ground.start()
+})
+
+describe('a new swarm', () => {
+  it('is made of all machines, saved as a connection with the ways to its nodes, and undone as a whole', async () => {
+    const id = await checkedDraft(program, names, 3)
+    const { setup, operation } = await ran(program, id)
+    expect(operation.steps.map(({ title, state }) => `${title}: ${state}`)).toEqual([
+      'Check all machines: done',
+      'Create the swarm on m1: done',
+      'Join m2 as a manager: done',
+      'Join m3 as a manager: done',
+      'Join m4 as a worker: done',
+      'Test the network between all nodes: done',
+    ])
+    expect([operation.state, setup.state]).toEqual(['converged', 'done'])
+    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual(
+      names.map((name) => `${setup.connectionId} ${name}`),
+    )
+    // As from the list of operations.
+    const undo = operation.undo ?? expect.fail()
+    const back = await program.operations.run(setup.connectionId ?? '', undo, caller)
+    const after = await ended(program, back, id)
+    expect([after.setup.operationId, after.setup.state]).toEqual([back.id, 'undone'])
+    expect(names.map((name) => machines.machine(name).state)).toEqual(names.map(() => 'inactive'))
+    await expect.poll(() => program.clusters.all()).toEqual([])
+    expect((await ran(program, id)).setup.state).toBe('done')
+    await undone(program, id)
+    await expect.poll(() => program.clusters.all()).toEqual([])
+  })
+
+  it('gives its name to the connection that led to its first machine before; undo gives that its own again', async () => {
+    const id = await checkedDraft(program, names, 1)
+    const { shared, machines: chosen } = program.setups.get(id).choices
+    const endpoint = machineEndpoint(chosen[0] ?? expect.fail(), shared)
+    const saved = await program.clusters.add({ name: 'first', readOnly: false, endpoint })
+    expect((await ran(program, id)).setup).toMatchObject({ connectionId: saved.id, state: 'done' })
+    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    await undone(program, id)
+    await expect.poll(() => program.clusters.all().map(({ name }) => name)).toEqual(['first'])
+  })
+
+  it('is saved again where its connection was removed meanwhile', async () => {
+    machines.machine('m2').fault = { path: /^POST \/swarm\/join/, status: 500, message: 'disk on fire' }
+    const id = await checkedDraft(program, names, 3)
+    await program.clusters.remove((await ran(program, id)).setup.connectionId ?? '')
+    expect((await ran(program, id)).setup.state).toBe('done')
+    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+  })
+
+  it('is made anew where its first machine lost its power in the middle, unless somebody put something in it', async () => {
+    machines.machine('m1').fault = { path: /^POST \/swarm\/init/, status: 500, message: 'the power is gone' }
+    const id = await checkedDraft(program, names, 3)
+    expect(stepOf(await ran(program, id), 'Create the swarm').state).toBe('failed')
+    // The engine gives a swarm its labels a moment after it has made it.
+    machines.makeForeign('m1')
+    const { swarm } = machines.machine('m1')
+    swarm?.services.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })
+    expect((await ran(program, id)).operation.error?.code).toBe('swarm.already')
+    swarm?.services.clear()
+    expect((await ran(program, id)).setup.state).toBe('done')
+    expect(machines.picture('m1').nodes).toEqual(whole)
+  })
+
+  it('keeps the network that it was made with, whatever is chosen before the run goes on', async () => {
+    machines.machine('m2').fault = { path: /^POST \/swarm\/join/, status: 500, message: 'disk on fire' }
+    const id = await checkedDraft(program, names, 3)
+    await ran(program, id)
+    const { options } = program.setups.get(id).choices
+    await program.setups.change(id, { options: { ...options, dataPathPort: 4790, subnetSize: 26 } })
+    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
+    const commands = program.setups.get(id).steps.flatMap((step) => step.commands)
+    expect(commands[1]).toBe('docker swarm init --advertise-addr 10.0.0.1')
+  })
+
+  it('is not undone while it runs services that others made', async () => {
+    const id = await checkedDraft(program, names, 3)
+    await ran(program, id)
+    const services = machines.machine('m1').swarm?.services
+    services?.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })
+    const refused = await undone(program, id)
+    expect(refused.operation.error).toMatchObject({
+      code: 'engine.conflict',
+      message: expect.stringContaining('a service (shop)'),
+    })
+    expect(machines.picture('m1').nodes).toEqual(whole)
+    services?.clear()
+    expect((await undone(program, id)).setup.state).toBe('undone')
+  })
+})

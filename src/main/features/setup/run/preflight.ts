@@ -1,0 +1,122 @@
+// The last look before anything changes: every machine answers, its engine too, and none is in another swarm.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { readStanding, type Standing } from '../../../core/docker/membership.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
+import { oldAddressOf, refuseOldAddress } from '../../cluster/oldAddress.ts'
+import type { SceneMachine } from '../setupDocument.ts'
+import { unlocked } from './autolock.ts'
+import { isHalfMade, isOurs, isOursToClear, otherSwarm } from './sameSwarm.ts'
+import { aboutMachine, engineOf, type RunContext, type Work } from './work.ts'
+
+export const preflight: Work = {
+  limitMs: 100_000,
+  breakable: true,
+  take: async (context) => {
+    if (context.scene.kind === 'join') await lookAtSwarm(context)
+    const machines = context.scene.machines.filter(({ id }) => !context.without.has(id))
+    const looks = await Promise.allSettled(machines.map((machine) => look(context, machine)))
+    const failures = looks.flatMap((each): unknown[] => (each.status === 'rejected' ? [each.reason] : []))
+    if (failures.length > 0) throw together(failures, machines.length)
+    const answers = looks.map((each) => (each.status === 'fulfilled' ? each.value : null))
+    refuseTwins(
+      machines.flatMap((machine, index) => {
+        const standing = answers[index] ?? null
+        return standing === null ? [] : [{ machine, standing }]
+      }),
+    )
+    const silent = machines.filter((_, index) => answers[index] === null).map(({ name }) => name)
+    if (silent.length > 0) {
+      return `${machines.length - silent.length} of ${machines.length} answer; ${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not`
+    }
+    return machines.length === 1 ? 'It answers' : `All ${machines.length} answer`
+  },
+}
+
+/**
+ * Null for one that does not answer once a run has begun on any: its own step fails then, or the test of the whole swarm where
+ * it has joined. It holds back no others, and can be left out.
+ */
+async function look(context: RunContext, machine: SceneMachine): Promise<Standing | null> {
+  const { scene, wasBegun } = context
+  const isBegun = wasBegun(machine.id)
+  let standing: Standing
+  let engine: Engine
+  try {
+    engine = await engineOf(context, machine)
+    standing = await readStanding(engine, context.signal)
+  } catch (error) {
+    if (scene.machines.some(({ id }) => wasBegun(id)) && !context.signal.aborted) return null
+    throw aboutMachine(machine.name, error)
+  }
+  if (standing.state === 'locked') standing = await unlocked(context, machine, standing)
+  const ours = isOurs(standing, scene)
+  const halfWay =
+    standing.state === 'pending' || standing.state === 'error'
+      ? isBegun && isOursToClear(standing, scene)
+      : !ours && isBegun && scene.first === machine.id && (await isHalfMade(engine, standing, context.signal))
+  if (standing.state !== 'inactive' && !ours && !halfWay) throw otherSwarm(machine.name, standing)
+  if (ours && standing.nodeId !== null) {
+    context.learn({ nodeIds: { ...context.scene.nodeIds, [machine.id]: standing.nodeId } })
+  }
+  return standing
+}
+
+/** The swarm that is joined has a leader, and its managers are known from now on. */
+async function lookAtSwarm(context: RunContext): Promise<void> {
+  const engine: Engine = await context.tools.connectedEngine(context.signal)
+  const standing = await readStanding(engine, context.signal)
+  if (context.scene.swarmId !== null && standing.swarmId !== context.scene.swarmId) {
+    throw new AppError(
+      'engine.conflict',
+      'The connection leads to another swarm than when this set-up began.',
+      {
+        hint: 'Begin a new set-up for the swarm that is there now.',
+      },
+    )
+  }
+  const nodes = await listNodes(engine, context.signal)
+  if (context.scene.machines.some(({ role }) => role === 'manager')) {
+    const own = nodes.find(({ id }) => id === standing.nodeId)
+    const old = own === undefined ? null : oldAddressOf(own, standing.nodeAddress)
+    refuseOldAddress(old === null ? [] : [old])
+  }
+  context.learn({
+    swarmId: standing.swarmId,
+    managers: nodes.filter(({ role }) => role === 'manager').map(({ id }) => id),
+  })
+}
+
+/** One engine that answers under two names would join itself. */
+function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Standing }>): void {
+  const seen = new Map<string, string>()
+  for (const { machine, standing } of looks) {
+    if (standing.engineId === '') continue
+    const key = `${standing.engineId} ${standing.name}`
+    const twin = seen.get(key)
+    if (twin !== undefined) {
+      throw new AppError(
+        'engine.conflict',
+        `${machine.address} and ${twin} lead to the same engine (${standing.name}).`,
+        {
+          hint: 'Take one of them out of the set-up.',
+        },
+      )
+    }
+    seen.set(key, machine.address)
+  }
+}
+
+function together(failures: readonly unknown[], machines: number): unknown {
+  const [first] = failures
+  if (failures.length === 1 || !(first instanceof AppError)) return first
+  const said = failures.map((each) => (each instanceof Error ? each.message : String(each)))
+  return new AppError(
+    first.code,
+    `${failures.length} of ${machines} machines are not ready. ${said.join(' ')}`,
+    {
+      hint: first.hint,
+      cause: first,
+    },
+  )
+}

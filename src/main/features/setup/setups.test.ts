@@ -1,0 +1,229 @@
+// Drafts: what is kept of them and what is not, and what is refused and where.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, describe, expect, it } from 'vitest'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import { setup as setupSchema, setupChoices, type Setup } from '../../../shared/model/setup.ts'
+import { owners } from '../../core/store/secrets.ts'
+import {
+  caller,
+  checkedDraft,
+  ended,
+  playground,
+  ran,
+  shared,
+  type Playground,
+} from '../../../testing/setup/programFixture.ts'
+import { setupTable } from './setupTable.ts'
+
+let ground: Playground
+const start: Playground['start'] = (options) => ground.start(options)
+beforeEach(async () => {
+  ground = await playground(2)
+})
+
+const machinesOf = (value: unknown): Setup['choices']['machines'] => setupChoices.shape.machines.parse(value)
+const password = (user: string, secret: string) => ({
+  user,
+  port: 22,
+  auth: { kind: 'password' as const, password: secret },
+  jump: [],
+})
+const refusal = (code: string, field: string): unknown => expect.objectContaining({ code, field })
+const plan = { role: 'worker' as const, advertise: null }
+
+describe('a draft', () => {
+  it('is kept at once and found again after a restart; what was found on machines is not', async () => {
+    const first = await start()
+    const id = await checkedDraft(first, ['m1', 'm2'], 1)
+    expect(first.setups.get(id).checks).toHaveLength(2)
+    await first.close()
+    const second = await start()
+    const setup = second.setups.get(id)
+    expect(setup.choices.machines.map((machine) => machine.id)).toEqual(['m1', 'm2'])
+    expect([setup.checks, setup.reach, setup.notReady?.field]).toEqual([[], [], 'checks'])
+    expect(second.setups.list()).toMatchObject([
+      { id, kind: 'new', name: 'prod', machines: 2, state: 'draft' },
+    ])
+  })
+
+  it('of machines for a saved cluster begins with the login of that cluster, its password too', async () => {
+    const { setups, clusters, store } = await start()
+    const auth = { kind: 'password', password: 'correct horse' } as const
+    const login = { user: 'ops', port: 2222, auth, jump: [] }
+    const endpoint: SshEndpoint = { kind: 'ssh', host: 'm1', socket: '/var/run/docker.sock', ...login }
+    const saved = await clusters.add({ name: 'old', readOnly: false, endpoint })
+    const { id, choices } = await setups.create(saved.id)
+    expect(choices.shared).toEqual({
+      user: 'ops',
+      port: 2222,
+      auth: { kind: 'password', password: null },
+      jump: [],
+    })
+    expect(store.secrets.one(owners.setup(id, null))).toBe('correct horse')
+  })
+
+  it('keeps secrets apart, sealed, and gives them to nobody; forgotten with it', async () => {
+    const { setups, store } = await start()
+    const { id } = await setups.create(undefined)
+    const sent = await setups.change(id, {
+      shared: password('ops', 'correct horse'),
+      machines: machinesOf([
+        shared('m1'),
+        {
+          id: 'own',
+          way: {
+            kind: 'own',
+            endpoint: {
+              kind: 'ssh',
+              host: 'm2',
+              user: 'root',
+              auth: { kind: 'key', path: '/k', passphrase: 'open sesame' },
+              jump: [{ host: 'gate', user: 'j', auth: { kind: 'password', password: 'jumping jack' } }],
+            },
+          },
+        },
+      ]),
+    })
+    for await (const seen of setups.watch(id, AbortSignal.timeout(300))) {
+      expect(JSON.stringify(seen)).not.toMatch(/correct horse|open sesame|jumping jack/)
+    }
+    expect(JSON.stringify(sent)).not.toMatch(/correct horse|open sesame|jumping jack/)
+    expect(setupSchema.parse(sent)).toEqual(sent)
+    for (const file of readdirSync(ground.folder)) {
+      expect(readFileSync(join(ground.folder, file)).toString('latin1')).not.toMatch(
+        /correct horse|open sesame|jumping jack/,
+      )
+    }
+    expect(store.secrets.one(`setup:${id}:`)).toBe('correct horse')
+    expect([0, 1].map((hop) => store.secrets.one(`setup:${id}:own`, hop))).toEqual([
+      'open sesame',
+      'jumping jack',
+    ])
+    await setups.remove(id)
+    expect(store.secrets.one(`setup:${id}:`)).toBeNull()
+    expect(store.database.prepare('SELECT count(*) AS n FROM secrets').get()).toEqual({ n: 0 })
+  })
+
+  it('says which machines lack a password, and is content once it is given', async () => {
+    const { setups } = await start()
+    const { id } = await setups.create(undefined)
+    const choices = {
+      shared: { ...password('ops', ''), auth: { kind: 'password' as const } },
+      machines: ['m1', 'm2'].map(shared),
+    }
+    expect((await setups.change(id, choices)).secretsMissing).toEqual(['m1', 'm2'])
+    await setups.session(id).provideSecret('m2', 0, 'its own')
+    expect(setups.get(id).secretsMissing).toEqual(['m1'])
+    await setups.session(id).provideSecret(null, 0, 'for all')
+    expect(setups.get(id).secretsMissing).toEqual([])
+    await expect(setups.session(id).provideSecret(null, 3, 'x')).rejects.toMatchObject({
+      code: 'input.invalid',
+      field: 'hop',
+    })
+    await expect(setups.session(id).provideSecret('nope', 0, 'x')).rejects.toMatchObject({
+      field: 'machineId',
+    })
+  })
+
+  it('offers a secret to no other login than the one it was given for', async () => {
+    const { setups, store } = await start()
+    const { id } = await setups.create(undefined)
+    await setups.change(id, {
+      shared: password('ops', 'correct horse'),
+      machines: [shared('m1')],
+    })
+    await setups.change(id, {
+      shared: { ...password('root', ''), auth: { kind: 'password', password: null } },
+    })
+    expect(store.secrets.one(`setup:${id}:`)).toBeNull()
+    expect(setups.get(id).secretsMissing).toEqual(['m1'])
+  })
+
+  it('refuses the same machine twice, plans for strangers and taken names, each at its field', async () => {
+    const { setups, clusters } = await start()
+    await clusters.add({ name: 'Prod', readOnly: false, endpoint: { kind: 'local', socket: '/x' } })
+    const { id } = await setups.create(undefined)
+    const twins = machinesOf([
+      shared('m1'),
+      { id: 'b', way: { kind: 'own', endpoint: { kind: 'ssh', host: 'M1', user: 'ops' } } },
+    ])
+    await expect(setups.change(id, { machines: twins })).rejects.toEqual(
+      refusal('input.invalid', 'choices.machines.1.way.endpoint.host'),
+    )
+    await expect(setups.change(id, { machines: ['m1', 'm1'].map(shared) })).rejects.toEqual(
+      refusal('input.invalid', 'choices.machines.1.id'),
+    )
+    await expect(setups.change(id, { plans: { m9: plan } })).rejects.toEqual(
+      refusal('input.invalid', 'choices.plans.m9'),
+    )
+    await expect(setups.change(id, { accepted: ['m9/clock'] })).rejects.toEqual(
+      refusal('input.invalid', 'choices.accepted.0'),
+    )
+    await expect(setups.change(id, { name: 'prod' })).rejects.toEqual(
+      refusal('input.invalid', 'choices.name'),
+    )
+    await expect(setups.change(id, { verifyImage: 'Web::' })).rejects.toEqual(
+      refusal('input.invalid', 'choices.verifyImage'),
+    )
+    expect(setups.get(id).choices).toMatchObject({ name: 'New swarm', machines: [], plans: {}, accepted: [] })
+  })
+
+  it('drops plans and acceptances with the machine they were for', async () => {
+    const { setups } = await start()
+    const { id } = await setups.create(undefined)
+    await setups.change(id, {
+      machines: ['m1', 'm2'].map(shared),
+      plans: { m1: plan, m2: plan },
+      accepted: ['m2/clock'],
+    })
+    const { choices } = await setups.change(id, { machines: [shared('m1')] })
+    expect([Object.keys(choices.plans), choices.accepted]).toEqual([['m1'], []])
+  })
+
+  it('stays as it is once it is done', async () => {
+    const program = await start()
+    const id = await checkedDraft(program, ['m1', 'm2'], 1)
+    await ran(program, id)
+    await expect(program.setups.change(id, { machines: [] })).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
+  })
+
+  it('cannot be run while another one, or another program, works on its machines', async () => {
+    const program = await start()
+    const id = await checkedDraft(program, ['m1', 'm2'], 1)
+    const second = await checkedDraft(program, ['m1'], 1, { name: 'other' })
+    const running = await program.setups.session(id).run([], caller)
+    await expect(program.setups.session(second).run([], caller)).rejects.toMatchObject({
+      code: 'setup.running',
+      message: 'm1 is being set up as a part of prod at this moment.',
+    })
+    await ended(program, running, id)
+    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    const operation = { id: '', program: `${process.ppid} another`, at: new Date().toISOString() }
+    setupTable(program.store.database, () => {}).change(id, { ended: 'stopped', operation })
+    expect(program.setups.get(id).state).toBe('running')
+    await expect(program.setups.session(id).run([], caller)).rejects.toThrow('by another Swarmdeck')
+  })
+
+  it('is unknown by another id', async () => {
+    const { setups } = await start()
+    expect(() => setups.get('nope')).toThrow(expect.objectContaining({ code: 'setup.notFound' }))
+    const { id } = await setups.create(undefined)
+    await setups.remove(id)
+    expect(() => setups.session(id)).toThrow(expect.objectContaining({ code: 'setup.notFound' }))
+    expect(setups.list()).toEqual([])
+  })
+
+  it('that another release wrote does not keep the program from starting', async () => {
+    const first = await start()
+    first.store.database
+      .prepare('INSERT INTO setups VALUES (?, ?, ?)')
+      .run('odd', '2026-01-01T00:00:00.000Z', '{"id":"odd"}')
+    await first.close()
+    const second = await start()
+    expect(second.setups.list()).toEqual([])
+    expect(second.store.database.prepare('SELECT count(*) AS n FROM setups').get()).toEqual({ n: 1 })
+  })
+})

@@ -1,0 +1,144 @@
+// All set-ups of this database: begun, found again after a restart, forgotten.
+import { AppError } from '../../../shared/errors.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
+import { changesOf } from '../../core/jobs/changesOf.ts'
+import { thisProgram } from '../../core/store/program.ts'
+import { owners } from '../../core/store/secrets.ts'
+import type { ChoicesPatch } from './choices.ts'
+import { forgetLogins } from './doneLogins.ts'
+import { emptyDocument, type SetupDocument } from './setupDocument.ts'
+import { freeName, type SetupParts } from './setupParts.ts'
+import { SetupSession } from './setupSession.ts'
+
+/** Watchers hear of changes so often; milliseconds. */
+const quietMs = 100
+/** What another program does is looked up so often; milliseconds. */
+const foreignMs = 1000
+
+/** Errors of all that take an id: `setup.notFound`. See shared/contract/setup.ts for what each does. */
+export class Setups {
+  readonly #parts: SetupParts
+  readonly #sessions = new Map<string, SetupSession>()
+
+  constructor(parts: Omit<SetupParts, 'program' | 'busyPlaces'>) {
+    this.#parts = { ...parts, program: thisProgram(), busyPlaces: (except) => this.#busyPlaces(except) }
+    // Earlier releases kept them.
+    for (const document of parts.table.all()) forgetLogins(parts, document)
+  }
+
+  /** Those that are done stand there only while they hold the unlock key of their swarm. */
+  list(): SetupSummary[] {
+    return this.#parts.table
+      .all()
+      .map(({ id }) => this.session(id).summary)
+      .filter(({ state, holdsKey }) => state !== 'done' || holdsKey)
+      .sort((a, b) => b.updatedAt.localeCompare(a.updatedAt))
+  }
+
+  async create(connectionId: string | undefined): Promise<Setup> {
+    const { clusters, table } = this.#parts
+    const joined = connectionId === undefined ? null : clusters.connection(connectionId)
+    if (joined !== null) refuseReadOnly(joined)
+    // Its live picture says how many managers there are.
+    if (joined !== null) clusters.get(joined.id)
+    const empty = emptyDocument(joined?.name ?? freeName(clusters.all(), 'New swarm'), joined?.id ?? null)
+    table.add(joined === null ? empty : await this.#withLoginOf(joined, empty))
+    return this.session(empty.id).setup
+  }
+
+  /** More machines mostly log in as those that are there: the connection's login becomes the shared one. */
+  async #withLoginOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
+    if (endpoint.kind !== 'ssh') return document
+    const { user, port, auth, jump } = endpoint
+    const choices = { ...document.choices, shared: { user, port, auth, jump } }
+    const { secrets } = this.#parts
+    await secrets.keepAll(owners.setup(document.id, null), secrets.of(id, endpoint))
+    return { ...document, choices }
+  }
+
+  get(id: string): Setup {
+    return this.session(id).setup
+  }
+
+  async change(id: string, choices: ChoicesPatch): Promise<Setup> {
+    await this.session(id).change(choices)
+    return this.get(id)
+  }
+
+  async remove(id: string): Promise<void> {
+    const session = this.session(id)
+    session.refuseRunning()
+    await session.close()
+    this.#parts.table.remove(id)
+    this.#sessions.delete(id)
+    this.#parts.secrets.forgetFamily(`setup:${id}:`)
+  }
+
+  async *watch(id: string, signal: AbortSignal): AsyncGenerator<Setup> {
+    const session = this.session(id)
+    let seen = ''
+    const subscribe = (listener: () => void): (() => void) => {
+      const unsubscribe = session.onChange(listener)
+      // Another program may have changed it.
+      const look = setInterval(() => {
+        if (this.#changedAt(id) !== seen) listener()
+      }, foreignMs)
+      return () => {
+        unsubscribe()
+        clearInterval(look)
+      }
+    }
+    for await (const _ of changesOf(subscribe, signal, quietMs)) {
+      seen = this.#changedAt(id)
+      yield this.get(id)
+    }
+  }
+
+  unlockKey(id: string): string {
+    const { connectionId } = this.#parts.table.read(id)
+    const saved = this.#parts.clusters.all().find((connection) => connection.id === connectionId)
+    if (saved?.readOnly === true) {
+      throw new AppError(
+        'connection.readOnly',
+        `${saved.name} is read-only: its unlock key is not given out there.`,
+      )
+    }
+    return this.#parts.secrets.one(owners.setupSwarm(id)) ?? ''
+  }
+
+  session(id: string): SetupSession {
+    this.#parts.table.read(id)
+    const known = this.#sessions.get(id)
+    if (known !== undefined) return known
+    const session = new SetupSession(this.#parts, id)
+    this.#sessions.set(id, session)
+    return session
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#sessions.values()].map((session) => session.close()))
+  }
+
+  #changedAt(id: string): string {
+    try {
+      return this.#parts.table.read(id).updatedAt
+    } catch {
+      return 'gone'
+    }
+  }
+
+  #busyPlaces(except: string): ReadonlyMap<string, string> {
+    const others = [...this.#sessions].filter(([id]) => id !== except)
+    return new Map(
+      others.flatMap(([id, session]) =>
+        session.placesInUse.map((place) => [place, this.#parts.table.read(id).choices.name] as const),
+      ),
+    )
+  }
+}
+
+const refuseReadOnly = ({ name, readOnly }: Connection): void => {
+  if (readOnly)
+    throw new AppError('connection.readOnly', `${name} is read-only: no machines are added there.`)
+}

@@ -1,0 +1,64 @@
+// A Compose file for one machine on a real swarm, once it is adapted as proposed: it has its files, and stays with its data.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { removeStack } from '../../../testing/lab/labStack.ts'
+
+const stack = 'labad'
+const text = `services:
+  web:
+    image: registry.lab:5000/web:1.0
+    restart: unless-stopped
+    volumes: ["./checks:/checks", "./data:/data", "certs:/certs"]
+    healthcheck: { test: [CMD, sh, /checks/ok.sh], interval: 1s, retries: 2 }
+  proxy:
+    image: registry.lab:5000/web:1.0
+    volumes: ["certs:/certs", "/var/run/docker.sock:/var/run/docker.sock:ro"]
+volumes: { certs: }
+`
+
+describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await labApp()
+    await removeStack(stack)
+  })
+  afterAll(async () => {
+    await removeStack(stack)
+    tryOn(1, 'docker', 'volume', 'rm', `${stack}_data`, `${stack}_certs`)
+    await lab.close()
+  })
+
+  it('runs with its scripts and data, all on one manager as the engine’s socket asks', async () => {
+    const { stacks } = lab.app.handlers
+    const file = (path: string, content: string) => ({ path, text: content, encoding: 'utf8' as const })
+    const files = [
+      file('compose.yml', text),
+      file('checks/ok.sh', '#!/bin/sh\ntest "$(cat /data/deep/seed.txt)" = seed\n'),
+      file('data/deep/seed.txt', 'seed'),
+    ]
+    const given = { files, compose: ['compose.yml'], env: {}, profiles: [] }
+    const places = { nodes: ['node2', 'node3', 'node1'], managers: ['node1'] }
+    const { source } = await stacks.adapt({ source: given, stack, choices: {}, ...places }, lab.context)
+    const { connectionId } = lab
+    const wish = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
+    const plan = await stacks.plan(wish, lab.context)
+    expect(plan.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
+    const ended = await lab.ended({ kind: 'stack.deploy', stack, plan: plan.id })
+    expect(ended.state, told(ended)).toBe('converged')
+    const nodes = dockerOn(
+      1,
+      'stack',
+      'ps',
+      stack,
+      '--filter',
+      'desired-state=running',
+      '--format',
+      '{{.Node}}',
+    )
+    expect(new Set(nodes.trim().split('\n'))).toEqual(new Set(['node1']))
+    // The files are there now: the next plan copies nothing over what the service has written.
+    const again = await stacks.plan(wish, lab.context)
+    expect(again.items.filter(({ verb }) => verb !== 'leave')).toEqual([])
+  })
+})

@@ -1,0 +1,64 @@
+// Networks, secrets and configs that are there by the time a deploy creates them.
+import { describe, expect, it } from 'vitest'
+import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { applyObject, createNetwork } from './applyObjects.ts'
+
+const labels = { 'com.docker.stack.namespace': 'shop' }
+
+/** An engine that has the secret shop_key with this value, of the same stack. */
+const engineWith = (data: string) =>
+  standInEngine(({ method, path, body }) => {
+    if (path === '/secrets/create') {
+      return { status: 409, body: { message: 'secret shop_key already exists' } }
+    }
+    if (method === 'GET') {
+      return { body: { ID: 's1', Version: { Index: 7 }, Spec: { Name: 'shop_key', Labels: labels } } }
+    }
+    return JSON.stringify(body).includes(`"Data":"${data}"`)
+      ? { body: {} }
+      : { status: 400, body: { message: 'only updates to Labels are allowed' } }
+  })
+
+it.each([
+  ['the same value is taken', 'bWluZQ==', 's1'],
+  ['another value is refused', 'dGhlaXJz', null],
+])('of a secret that someone else deployed meanwhile, %s', async (_, theirs, id) => {
+  const standIn = await engineWith(theirs)
+  const body = { Name: 'shop_key', Labels: labels, Data: 'bWluZQ==' }
+  const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' } as const
+  const wish = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
+  const applied = applyObject(standIn.engine, wish, 'shop', new AbortController().signal)
+  if (id === null)
+    await expect(applied).rejects.toMatchObject({ code: 'engine.conflict', details: { newName } })
+  else expect(await applied).toBe(id)
+  await standIn.close()
+})
+
+describe('a network whose name is taken by now', () => {
+  const message = 'network with name shop_report already exists'
+  /** @param there the swarm's network of that name; null: only this machine has one */
+  async function created(there: object | null): Promise<unknown> {
+    const standIn = await standInEngine(({ method }) => {
+      if (method === 'POST') return { status: 409, body: { message } }
+      return there === null ? undefined : { body: there }
+    })
+    const network = { name: 'shop_report', body: { Driver: 'overlay' } }
+    const signal = new AbortController().signal
+    const ended = await createNetwork(standIn.engine, network, 'shop', signal).catch(
+      (error: unknown) => error,
+    )
+    await standIn.close()
+    return ended
+  }
+
+  it('is as asked where an earlier attempt made it, whose answer was lost', async () => {
+    expect(await created({ Name: 'shop_report', Labels: labels })).toBe(false)
+  })
+
+  it('is refused in the engine’s own words where the swarm has none of that name', async () => {
+    expect(await created(null)).toMatchObject({
+      code: 'engine.conflict',
+      message: expect.stringContaining(message),
+    })
+  })
+})

@@ -1,0 +1,133 @@
+// Sends the networks, secrets and configs of a plan, and takes services away; each can be done again where the answer was lost.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest, rawRequest } from '../../core/docker/engineRequest.ts'
+import { isOutOfSequence } from '../services/changeService.ts'
+import { overlayRefusal } from '../../core/state/overlayPart.ts'
+import { swarmError } from '../../core/docker/swarmError.ts'
+import { isTaken } from './applyService.ts'
+import type { WantedObject } from './heldPlans.ts'
+import { at } from '../../../shared/util/json.ts'
+import { liveObject } from './liveStack.ts'
+
+const created = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
+
+/**
+ * POST /networks/create. One that this stack has by now is as asked. @returns whether it was created.
+ * Errors: `engine.conflict`, the engine's own.
+ */
+export async function createNetwork(
+  engine: Engine,
+  { name, body }: { readonly name: string; readonly body: Json },
+  stack: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const about = `network ${name}`
+  try {
+    const whole = { ...body, Name: name }
+    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: whole, about }, signal)
+    return true
+  } catch (error) {
+    if (!isTaken(error)) throw await overlayRefusal(engine, swarmError(error, about), signal)
+    const path = `/networks/${encodeURIComponent(name)}`
+    const there = await engineRequest(
+      engine,
+      { method: 'GET', path, query: { scope: 'swarm' }, about },
+      signal,
+    ).catch((missed: unknown) => {
+      // What has the name is no network of the swarm, but of this one machine.
+      const isLocal = missed instanceof AppError && missed.code === 'engine.notFound'
+      throw isLocal ? swarmError(error, about) : missed
+    })
+    if (at(there, 'Labels', 'com.docker.stack.namespace') === stack) return false
+    throw new AppError('engine.conflict', `The network ${name} was created meanwhile.`, {
+      cause: error,
+    })
+  }
+}
+
+/**
+ * POST /secrets/create, /configs/create, or …/{id}/update where it is there. @returns its id.
+ * Errors: `engine.conflict` where its data is another than the live one: no engine changes that; `details.newName` settles it.
+ */
+export async function applyObject(
+  engine: Engine,
+  { kind, name, body, live, newName }: WantedObject,
+  stack: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const about = `${kind} ${name}`
+  let there = live
+  if (there === null) {
+    try {
+      const made = await rawRequest(engine, { method: 'POST', path: `/${kind}s/create`, body, about }, signal)
+      const { ID, Id } = created.parse(made)
+      return ID ?? Id ?? ''
+    } catch (error) {
+      if (!isTaken(error)) throw swarmError(error, about)
+      there = await readObject(engine, kind, name, signal)
+      if (there.stack !== stack) {
+        throw new AppError('engine.conflict', `The ${about} was created meanwhile.`, {
+          cause: error,
+        })
+      }
+      // An earlier attempt whose answer was lost, or somebody who deploys the same stack with a value of their own: only
+      // the engine can compare the two, and does so on an update.
+    }
+  }
+  const { id } = there
+  let { version } = there
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const path = `/${kind}s/${encodeURIComponent(id)}/update`
+      await rawRequest(engine, { method: 'POST', path, query: { version }, body, about }, signal)
+      return id
+    } catch (error) {
+      if (isOutOfSequence(error) && attempt < 6) {
+        version = (await readObject(engine, kind, id, signal)).version
+        continue
+      }
+      const said = swarmError(error, about)
+      if (!/only updates to labels/i.test(said.message)) throw said
+      throw new AppError(
+        'engine.conflict',
+        `The value of ${about} is another than the live one, and Swarm cannot change it.`,
+        {
+          hint: 'Rotate it, or give it another name in the file (name: …), as with a version at its end.',
+          ...(newName === undefined ? {} : { details: { newName } }),
+          cause: error,
+        },
+      )
+    }
+  }
+}
+
+async function readObject(
+  engine: Engine,
+  kind: WantedObject['kind'],
+  reference: string,
+  signal: AbortSignal,
+) {
+  const path = `/${kind}s/${encodeURIComponent(reference)}`
+  return liveObject(
+    await engineRequest(engine, { method: 'GET', path, about: `${kind} ${reference}` }, signal),
+  )
+}
+
+/** DELETE of one of the swarm's objects; one that is gone already is as asked. */
+export async function removeObject(
+  engine: Engine,
+  kind: 'service' | 'network' | 'secret' | 'config',
+  id: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const path = `/${kind}s/${encodeURIComponent(id)}`
+    await engineRequest(engine, { method: 'DELETE', path, about: `${kind} ${name}` }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
+}

@@ -1,0 +1,99 @@
+// An update that comes too late: the service has another version by the time it arrives.
+import { afterEach, expect, it } from 'vitest'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { applyService, isTaken } from './applyService.ts'
+import { liveService } from './liveStack.ts'
+
+const spec = (image: string, replicas = 1): Json => ({
+  Name: 'shop_web',
+  Mode: { Replicated: { Replicas: replicas } },
+  TaskTemplate: { ContainerSpec: { Image: image } },
+})
+const raw = (version: number, now: Json) => ({ ID: 'id-web', Version: { Index: version }, Spec: now })
+
+let stand: EngineStandIn | undefined
+afterEach(() => stand?.close())
+
+/**
+ * Updates web:1, as the plan saw it at version 1, to `image`.
+ * @param meanwhile what others made of it just before each update arrives, with the version
+ */
+async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
+  const coming = [...meanwhile]
+  let [version, now] = [1, spec('web:1')]
+  stand = await standInEngine(({ method, path, query }) => {
+    if (method === 'GET') return { body: raw(version, now) }
+    if (path !== '/services/id-web/update') return undefined
+    const next = coming.shift()
+    if (next !== undefined) [version, now] = next
+    if (query.get('version') === String(version)) return { body: { Warnings: null } }
+    return { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
+  })
+  const wanted = {
+    key: 'web',
+    name: 'shop_web',
+    spec: spec(image),
+    live: liveService(raw(1, spec('web:1'))),
+    changes: true,
+    image,
+  }
+  const sending = {
+    wanted,
+    ids: { secrets: {}, configs: {} },
+    registryAuth: undefined,
+    networks: async () => new Map(),
+  }
+  const ended = await applyService(stand.engine, sending, new AbortController().signal).catch(
+    (error: unknown) => error,
+  )
+  const versions = stand.requests.flatMap(({ method, query }) =>
+    method === 'POST' ? [query.get('version')] : [],
+  )
+  return { ended, versions }
+}
+
+it('is sent again with the version of now, as often as that moves, where the service is still as the plan saw it', async () => {
+  const { ended, versions } = await update([
+    [2, spec('web:1')],
+    [3, spec('web:1')],
+  ])
+  expect(ended).toEqual({ id: 'id-web', warnings: [] })
+  expect(versions).toEqual(['1', '2', '3'])
+})
+
+it('is not sent over what somebody else changed meanwhile, which is named', async () => {
+  const { ended, versions } = await update([[2, spec('web:1', 5)]])
+  expect(ended).toMatchObject({
+    code: 'engine.conflict',
+    message: 'shop_web changed since the plan was made: replicas.',
+  })
+  expect(versions).toEqual(['1'])
+})
+
+it('is not sent again where it was carried out, and only its answer was lost', async () => {
+  const { ended, versions } = await update([[2, spec('web:2')]])
+  expect(ended).toEqual({ id: 'id-web', warnings: [] })
+  expect(versions).toEqual(['1'])
+})
+
+it('is sent again where the plan saw what it asks for: a job runs anew, or a login is renewed', async () => {
+  const { versions } = await update([[2, spec('web:1')]], 'web:1')
+  expect(versions).toEqual(['1', '2'])
+})
+
+it('is given up where the version moves on each time', async () => {
+  const { ended, versions } = await update(
+    Array.from({ length: 20 }, (_, index) => [index + 2, spec('web:1')] as const),
+  )
+  expect(ended).toMatchObject({ code: 'engine.conflict' })
+  expect(versions).toHaveLength(6)
+})
+
+it.each([
+  ['service shop_report already exists', true],
+  ['name conflicts with an existing object: service shop_web already exists', true],
+  ["port '80' is already in use by service 'shop_web' (id-web) as an ingress port", false],
+])('“%s” tells of a name that is taken: %s', (said, taken) => {
+  expect(isTaken(new Error(`rpc error: code = AlreadyExists desc = ${said}`))).toBe(taken)
+})

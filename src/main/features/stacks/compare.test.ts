@@ -1,0 +1,269 @@
+// What a plan says of a service: which fields differ, in whose words, and whether tasks restart for it.
+import { describe, expect, it } from 'vitest'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { canonical } from '../services/canonical.ts'
+import { digestsOf, driftOf, fieldDiff } from '../services/fieldDiff.ts'
+import type { LiveService } from './liveStack.ts'
+import { withAt } from '../../../shared/util/json.ts'
+import { serviceFields } from '../services/serviceFields.ts'
+import { serviceItem, type PlanScene } from './planServices.ts'
+
+const networks = new Map([['n1', 'shop_front']])
+const scene: PlanScene = { networks, tasks: new Map([['s1', 2]]), nodes: 3 }
+
+/** As the docker CLI sends it. */
+const sent: Json = {
+  Name: 'shop_web',
+  Labels: { 'com.docker.stack.namespace': 'shop', 'com.docker.stack.image': 'web:1.0', empty: '' },
+  TaskTemplate: {
+    ContainerSpec: {
+      Image: 'web:1.0@sha256:aaaaaaaaaaaaaaaaaaaaaaaa',
+      Labels: { 'com.docker.stack.namespace': 'shop' },
+      Env: ['EMPTY=', 'MODE=calm', 'DB_PASSWORD=hush'],
+      Secrets: [
+        { File: { Name: 'key', UID: '0', GID: '0', Mode: 292 }, SecretID: '', SecretName: 'shop_key' },
+      ],
+      Mounts: [{ Type: 'volume', Source: 'shop_data', Target: '/data', VolumeOptions: {} }],
+    },
+    Resources: { Limits: { NanoCPUs: 5e8, MemoryBytes: 67108864 } },
+    Placement: { Constraints: ['node.role == worker'] },
+    Networks: [{ Target: 'shop_front', Aliases: ['web'] }],
+    ForceUpdate: 0,
+  },
+  Mode: { Replicated: { Replicas: 2 } },
+  EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8080, Protocol: 'tcp', PublishMode: 'ingress' }] },
+  UpdateConfig: { Parallelism: 1, FailureAction: 'rollback', Order: 'stop-first' },
+}
+/** As the engine gives it back: ids for names, its own defaults, nothing where nothing is. */
+const given = [
+  [['TaskTemplate', 'ContainerSpec', 'Isolation'], 'default'],
+  [
+    ['TaskTemplate', 'ContainerSpec', 'Secrets'],
+    [{ File: { Name: 'key', UID: '0', GID: '0', Mode: 292 }, SecretID: 'x1', SecretName: 'shop_key' }],
+  ],
+  [['TaskTemplate', 'ContainerSpec', 'Mounts'], [{ Type: 'volume', Source: 'shop_data', Target: '/data' }]],
+  [['TaskTemplate', 'Networks'], [{ Target: 'n1', Aliases: ['web'] }]],
+  [['TaskTemplate', 'Runtime'], 'container'],
+  [['EndpointSpec', 'Mode'], 'vip'],
+] as const satisfies ReadonlyArray<readonly [readonly string[], unknown]>
+const set = withAt
+const back = given.reduce<Json>((spec, [path, value]) => set(spec, path, value), sent)
+const live = (spec: Json, standing: Partial<LiveService['standing']> = {}): LiveService => ({
+  id: 's1',
+  version: 7,
+  name: 'shop_web',
+  stack: 'shop',
+  labels: {},
+  spec,
+  standing: { runs: null, running: 2, desired: 2, paused: false, ...standing },
+})
+
+const change = (wanted: Json, deployed?: Record<string, string>) =>
+  serviceItem('shop_web', wanted, live(back), deployed, scene).item
+const container = ['TaskTemplate', 'ContainerSpec'] as const
+
+describe('a plan compares', () => {
+  it('what was sent with what the engine made of it as the same', () => {
+    expect(canonical(back, networks)).toEqual(canonical(sent, networks))
+    expect(change(sent)).toMatchObject({ verb: 'leave', fields: [], tasks: 0, restarts: false })
+  })
+
+  it.each([
+    ['a job', { runs: 3, running: 0 }, 2, 'It is a job, and runs again with each deploy'],
+    ['tasks that ended', { running: 1 }, 1, '1 of 2 tasks runs; those that ended start again'],
+    ['an update that stopped', { paused: true }, 2, 'Its last update stopped in the middle, and goes on'],
+  ])('and sends again what has %s, since that starts it', (_, standing, tasks, note) => {
+    expect(serviceItem('shop_web', sent, live(back, standing), undefined, scene)).toMatchObject({
+      changes: true,
+      item: { verb: 'update', restarts: true, fields: [], tasks, note },
+    })
+  })
+
+  it('and sends again what needs another registry login, which restarts nothing', () => {
+    expect(serviceItem('shop_web', sent, live(back), undefined, scene, true)).toMatchObject({
+      changes: true,
+      item: { verb: 'update', restarts: false, fields: [], tasks: 0, note: expect.stringContaining('login') },
+    })
+  })
+
+  it('and tells apart what only looks like nothing: no replicas, an empty label, an init that is off', () => {
+    expect(change(set(sent, ['Mode', 'Replicated', 'Replicas'], 0)).fields).toMatchObject([
+      { name: 'replicas', now: '2', after: '0' },
+    ])
+    expect(change(set(sent, ['Labels', 'empty'], undefined)).fields).toMatchObject([
+      { name: 'deploy.labels.empty', now: '""', after: null },
+    ])
+    expect(change(set(sent, [...container, 'Init'], false)).fields).toMatchObject([
+      { name: 'init', after: 'false' },
+    ])
+  })
+
+  it('a missing number of replicas as one', () => {
+    expect(canonical({ Mode: { Replicated: {} } }, networks)).toEqual(
+      canonical({ Mode: { Replicated: { Replicas: 1 } } }, networks),
+    )
+    expect(canonical({ Mode: { Global: {} } }, networks)).toEqual({ Mode: { Global: {} } })
+  })
+
+  it.each<[string, readonly string[], unknown, unknown]>([
+    [
+      'a job of no said number, which runs once',
+      ['Mode'],
+      { ReplicatedJob: {} },
+      { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
+    ],
+    [
+      'a protocol and a mode of publishing in other letters',
+      ['EndpointSpec', 'Ports'],
+      [{ TargetPort: 53, PublishedPort: 53, Protocol: 'UDP', PublishMode: 'Host' }],
+      [{ TargetPort: 53, PublishedPort: 53, Protocol: 'udp', PublishMode: 'host' }],
+    ],
+    [
+      'the usual protocol in other letters',
+      ['EndpointSpec', 'Ports'],
+      [{ TargetPort: 80, PublishedPort: 80, Protocol: 'TCP' }],
+      [{ TargetPort: 80, PublishedPort: 80, Protocol: 'tcp', PublishMode: 'ingress' }],
+    ],
+    [
+      'a mount that says how closely host and container agree, which no swarm keeps',
+      ['TaskTemplate', 'ContainerSpec', 'Mounts'],
+      [{ Type: 'bind', Source: '/a', Target: '/a', Consistency: 'cached' }],
+      [{ Type: 'bind', Source: '/a', Target: '/a' }],
+    ],
+  ])('%s, as the same once the engine rewrote it', (_, path, asked, kept) => {
+    const [wanted, now] = [set(sent, path, asked), live(set(back, path, kept))]
+    const deployed = digestsOf(serviceFields(canonical(wanted, networks)))
+    expect(serviceItem('shop_web', wanted, now, deployed, scene).item).toMatchObject({
+      verb: 'leave',
+      restarts: false,
+      fields: [],
+    })
+    expect(driftOf(serviceFields(canonical(now.spec, networks)), deployed)).toEqual([])
+  })
+
+  it('a label that only reads like one of these word by word', () => {
+    const labels = { Protocol: 'TCP', Consistency: 'cached' }
+    expect(canonical({ Labels: labels }, networks)).toMatchObject({ Labels: labels })
+  })
+
+  it.each<[string, Json, { name: string; now: string | null; after: string | null }]>([
+    [
+      'variables one by one',
+      set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=wild', 'DB_PASSWORD=hush']),
+      { name: 'environment.MODE', now: 'calm', after: 'wild' },
+    ],
+    [
+      'limits in units',
+      set(sent, ['TaskTemplate', 'Resources', 'Limits', 'MemoryBytes'], 134217728),
+      { name: 'resources.limits.memory', now: '64 MiB', after: '128 MiB' },
+    ],
+    [
+      'cores',
+      set(sent, ['TaskTemplate', 'Resources', 'Limits', 'NanoCPUs'], 25e7),
+      { name: 'resources.limits.cpus', now: '0.5', after: '0.25' },
+    ],
+    [
+      'mounts by their target',
+      set(
+        sent,
+        [...container, 'Mounts'],
+        [{ Type: 'volume', Source: 'shop_data', Target: '/data', ReadOnly: true }],
+      ),
+      { name: 'volumes./data', now: 'volume shop_data', after: 'volume shop_data, read-only' },
+    ],
+    [
+      'the update policy',
+      set(sent, ['UpdateConfig', 'Delay'], 90e9),
+      { name: 'update_config.delay', now: null, after: '1m30s' },
+    ],
+    [
+      'networks by name',
+      set(sent, ['TaskTemplate', 'Networks'], [{ Target: 'shop_front', Aliases: ['api'] }]),
+      { name: 'networks.shop_front', now: 'as web', after: 'as api' },
+    ],
+    [
+      'what it has no word for',
+      set(sent, [...container, 'Novel'], { Thing: 'on' }),
+      { name: 'TaskTemplate.ContainerSpec.Novel.Thing', now: null, after: 'on' },
+    ],
+  ])('%s', (_, wanted, field) => {
+    expect(change(wanted).fields).toEqual([{ ...field, drift: false }])
+  })
+
+  it('published ports', () => {
+    const wanted = set(
+      sent,
+      ['EndpointSpec', 'Ports'],
+      [{ TargetPort: 80, PublishedPort: 9090, Protocol: 'tcp' }],
+    )
+    expect(change(wanted).fields).toEqual([
+      { name: 'ports.9090:80/tcp', now: null, after: 'ingress', drift: false },
+      { name: 'ports.8080:80/tcp', now: 'ingress', after: null, drift: false },
+    ])
+  })
+
+  it('values that may be passwords without showing either', () => {
+    const wanted = set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=calm', 'DB_PASSWORD=other'])
+    const item = change(wanted)
+    expect(item.fields).toEqual([
+      { name: 'environment.DB_PASSWORD', now: '••••••', after: 'another value', drift: false },
+    ])
+    expect(JSON.stringify([item, serviceItem('shop_web', sent, null, undefined, scene)])).not.toMatch(
+      /hush|other"/,
+    )
+  })
+})
+
+describe('tasks', () => {
+  it.each<[string, Json, boolean, number]>([
+    ['another image', set(sent, [...container, 'Image'], 'web:2.0'), true, 2],
+    ['a variable', set(sent, [...container, 'Env'], []), true, 2],
+    ['a port', set(sent, ['EndpointSpec', 'Ports'], []), true, 2],
+    ['a limit', set(sent, ['TaskTemplate', 'Resources', 'Limits', 'NanoCPUs'], 1e9), true, 2],
+    ['a label of the service', set(sent, ['Labels', 'tier'], 'front'), false, 0],
+    ['the update policy', set(sent, ['UpdateConfig', 'Parallelism'], 2), false, 0],
+    ['a constraint', set(sent, ['TaskTemplate', 'Placement', 'Constraints'], []), false, 0],
+    ['more replicas', set(sent, ['Mode', 'Replicated', 'Replicas'], 5), false, 3],
+    ['fewer replicas', set(sent, ['Mode', 'Replicated', 'Replicas'], 1), false, 0],
+  ])('of %s', (_, wanted, restarts, tasks) => {
+    expect(change(wanted)).toMatchObject({ verb: 'update', restarts, tasks })
+  })
+
+  it('start where a service is new, one on each node that fits where it is global', () => {
+    expect(serviceItem('a', sent, null, undefined, scene).item).toMatchObject({
+      verb: 'create',
+      tasks: 2,
+      note: '2 tasks start',
+    })
+    const global = set(sent, ['Mode'], { Global: {} })
+    expect(serviceItem('a', global, null, undefined, scene).item.tasks).toBe(3)
+  })
+})
+
+describe('drift', () => {
+  const deployed = digestsOf(serviceFields(canonical(sent, networks)))
+
+  it('is what is not as it was deployed, and only that', () => {
+    const byHand = set(back, ['Mode', 'Replicated', 'Replicas'], 5)
+    const wanted = set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=wild', 'DB_PASSWORD=hush'])
+    const now = serviceFields(canonical(byHand, networks))
+    const { fields } = fieldDiff(now, serviceFields(canonical(wanted, networks)), deployed)
+    expect(Object.fromEntries(fields.map(({ name, drift }) => [name, drift]))).toEqual({
+      'environment.MODE': false,
+      replicas: true,
+    })
+    expect(driftOf(now, deployed)).toEqual(['replicas'])
+    expect(driftOf(serviceFields(canonical(back, networks)), deployed)).toEqual([])
+  })
+
+  it('is no restart by hand, before or after a deploy', () => {
+    const restarted = (count: number) =>
+      serviceFields(canonical(set(back, ['TaskTemplate', 'ForceUpdate'], count), networks))
+    expect(driftOf(restarted(1), deployed)).toEqual([])
+    expect(driftOf(restarted(3), digestsOf(restarted(2)))).toEqual([])
+  })
+
+  it('is told without keeping any value', () => {
+    expect(JSON.stringify(deployed)).not.toMatch(/hush|calm/)
+  })
+})

@@ -1,0 +1,133 @@
+// Two revisions compared by what they ask for, and what runs by what was deployed.
+import { describe, expect, it } from 'vitest'
+import { writtenAlike } from '../../core/compose/export/writtenAlike.ts'
+import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
+import { askedFor, compareRequests } from './compareRevisions.ts'
+import { canonical } from '../services/canonical.ts'
+import { driftOfStack } from './driftOfStack.ts'
+import { digestsOf } from '../services/fieldDiff.ts'
+import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
+import { serviceFields } from '../services/serviceFields.ts'
+import { standingDeploys } from './standingDeploys.ts'
+
+const source = (text: string, files: Record<string, string> = {}, env: Record<string, string> = {}) => ({
+  files: Object.entries({ 'stack.yml': text, ...files }).map(([path, content]) => ({
+    path,
+    text: content,
+    encoding: 'utf8' as const,
+  })),
+  compose: ['stack.yml'],
+  env,
+  profiles: [],
+})
+const asked = (...given: Parameters<typeof source>) => {
+  const requests = askedFor(source(...given), 'shop')
+  if (requests === null) throw new Error('the file does not load')
+  return requests
+}
+
+describe('two revisions', () => {
+  const first = `version: '3.8'
+services:
+  web:
+    image: web:1.0
+    environment: { PASSWORD: first, MODE: calm }
+    configs: [motd]
+  old: { image: old:1 }
+configs: { motd: { file: ./motd.txt } }
+`
+  const second = `# The same, otherwise written
+version: "3.8"
+services:
+  web:
+    configs: [ { source: motd } ]
+    image: "web:\${TAG}"
+    environment:
+      - MODE=calm
+      - PASSWORD=second
+    volumes: ["data:/data"]
+  fresh: { image: fresh:1 }
+volumes: { data: {} }
+configs: { motd: { file: ./motd.txt } }
+`
+  const items = compareRequests(
+    asked(first, { 'motd.txt': 'hi' }),
+    asked(second, { 'motd.txt': 'hello' }, { TAG: '2.0' }),
+  )
+  const of = (name: string, kind = 'service') =>
+    items.find((item) => item.name === `shop_${name}` && item.kind === kind)
+
+  it('differ by field, with the variables of then, and not by how they are written', () => {
+    const web = of('web')
+    expect(web?.verb).toBe('update')
+    expect(web?.fields.map(({ name, now, after }) => [name, now, after])).toEqual([
+      ['image', 'web:1.0', 'web:2.0'],
+      ['environment.PASSWORD', '••••••', 'another value'],
+      ['volumes./data', null, 'volume shop_data'],
+    ])
+    expect(JSON.stringify(items)).not.toContain('second')
+  })
+
+  it('name what only one of them has, and what is the same in both', () => {
+    expect([of('old')?.verb, of('fresh')?.verb]).toEqual(['remove', 'create'])
+    expect(of('data', 'volume')?.verb).toBe('create')
+    expect(of('default', 'network')?.verb).toBe('leave')
+  })
+
+  it('tell another content of a config, not the content', () => {
+    expect(of('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
+    expect(JSON.stringify(items)).not.toContain('hello')
+  })
+})
+
+describe('what runs', () => {
+  const text = "version: '3.8'\nservices: { web: { image: 'web:1.0', deploy: { replicas: 2 } } }\n"
+  const [service] = asked(text).services
+  const spec = service?.spec ?? {}
+  const scaled = { ...spec, Name: 'shop_web', Mode: { Replicated: { Replicas: 5 } } }
+
+  it('is told with the live value and the one that was deployed', () => {
+    const kept = revisionFixture(1, {
+      digests: { shop_web: digestsOf(serviceFields(canonical(spec, new Map()))) },
+    })
+    const live = {
+      services: [
+        {
+          id: 's',
+          version: 1,
+          name: 'shop_web',
+          stack: 'shop',
+          labels: {},
+          spec: scaled,
+          standing: { runs: null, running: 2, desired: 2, paused: false },
+        },
+      ],
+      networks: [],
+      secrets: [],
+      configs: [],
+    }
+    const standing = standingDeploys([kept], live, 'shop')
+    expect(driftOfStack(standing, () => source(text), live, 'shop')).toEqual([
+      { service: 'shop_web', fields: [{ name: 'replicas', now: '5', after: '2', drift: true }] },
+    ])
+    expect(driftOfStack(standing, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
+      now: '5',
+      after: null,
+    })
+  })
+
+  it('and what files would make are written alike, so that only what differs does', () => {
+    const live: LiveStack = {
+      stack: 'shop',
+      services: [liveService.parse({ ID: 's', Spec: scaled })],
+      networks: [],
+      secrets: [],
+      configs: [],
+      pools: { ranges: [], size: 24 },
+    }
+    const both = writtenAlike(live, asked(text))
+    const differ = both.files.split('\n').filter((line) => !both.live.split('\n').includes(line))
+    expect(both.live).toContain('replicas: 5')
+    expect(differ.map((line) => line.trim())).toContain('replicas: 2')
+  })
+})

@@ -1,0 +1,98 @@
+// What differs between what two revisions asked the swarm for, field by field, whatever their files look like. Pure.
+import { preciseBytes } from '../../../shared/text/units.ts'
+import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
+import { loadStack } from '../../core/compose/loadStack.ts'
+import { stackRequests, type Json, type StackRequests } from '../../core/compose/stackRequests.ts'
+import { canonical } from '../services/canonical.ts'
+import { fieldDiff } from '../services/fieldDiff.ts'
+import { recordOf, stable, textOf } from '../../../shared/util/json.ts'
+import { networkFields } from './networkItems.ts'
+import { serviceFields, type Fields, type FieldValue } from '../services/serviceFields.ts'
+import { wantedVolumes } from './wantedVolumes.ts'
+
+/** Both are read as the newest engine would be asked: what a revision met then is in its plan. */
+const apiVersion = '1.51'
+const noNames: ReadonlyMap<string, string> = new Map()
+
+/** Null where its files no longer load. */
+export function askedFor(source: StackSource, stack: string): StackRequests | null {
+  const { file } = loadStack(source)
+  return file === null ? null : stackRequests(file, stack, apiVersion)
+}
+
+/** `create`: only the right one has it; `remove`: only the left one. `now` and `after` of a field are left and right. */
+export function compareRequests(left: StackRequests, right: StackRequests): PlanItem[] {
+  const [a, b] = [thingsOf(left), thingsOf(right)]
+  return [...new Set([...b.keys(), ...a.keys()])].flatMap((key) => {
+    const [was, is] = [a.get(key), b.get(key)]
+    const either = is ?? was
+    if (either === undefined) return []
+    const { fields, count } = fieldDiff(was?.fields ?? new Map(), is?.fields ?? new Map(), undefined)
+    const verb =
+      was === undefined ? 'create' : is === undefined ? 'remove' : fields.length > 0 ? 'update' : 'leave'
+    return [
+      {
+        kind: either.kind,
+        name: either.name,
+        id: null,
+        verb,
+        restarts: false,
+        tasks: 0,
+        fields,
+        fieldCount: count,
+        note: '',
+      },
+    ]
+  })
+}
+
+interface Thing {
+  readonly kind: PlanItem['kind']
+  readonly name: string
+  readonly fields: Fields
+}
+
+function thingsOf(requests: StackRequests): ReadonlyMap<string, Thing> {
+  const things: Thing[] = [
+    ...requests.services.map(({ name, spec }) => ({
+      kind: 'service' as const,
+      name,
+      fields: serviceFields(canonical(spec, noNames)),
+    })),
+    ...requests.networks.map(({ name, body }) => ({
+      kind: 'network' as const,
+      name,
+      fields: new Map(networkFields(body).map(([field, shown]) => [field, same(shown)])),
+    })),
+    ...(['secret', 'config'] as const).flatMap((kind) =>
+      (kind === 'secret' ? requests.secrets : requests.configs).map(({ name, body }) => ({
+        kind,
+        name,
+        fields: objectFields(kind, body),
+      })),
+    ),
+    ...wantedVolumes(requests.services).map(({ name, asked }) => ({
+      kind: 'volume' as const,
+      name,
+      fields: new Map(
+        Object.entries(asked ?? { external: 'true' }).map(([field, shown]) => [field, same(shown)]),
+      ),
+    })),
+  ]
+  return new Map(things.map((thing) => [`${thing.kind} ${thing.name}`, thing]))
+}
+
+const same = (shown: string): FieldValue => ({ shown, compare: shown })
+
+/** Of a config how much it holds; what a secret holds was not kept. */
+function objectFields(kind: 'secret' | 'config', body: Json): Fields {
+  const fields = new Map<string, FieldValue>(
+    Object.entries(recordOf(body['Labels']))
+      .filter(([key]) => key !== 'com.docker.stack.namespace')
+      .map(([key, value]) => [`labels.${key}`, same(String(value))]),
+  )
+  const data = textOf(body['Data'])
+  if (kind === 'config')
+    fields.set('content', { shown: preciseBytes(Buffer.from(data, 'base64').length), compare: stable(data) })
+  return fields
+}

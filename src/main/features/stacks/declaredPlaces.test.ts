@@ -1,0 +1,28 @@
+// Where in the files a finding about a network leads.
+import { expect, it } from 'vitest'
+import type { ComposeFile } from '../../core/compose/composeFile.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { declaredPlace } from './declaredPlaces.ts'
+
+const text = 'services:\n  web: { image: nginx }\nnetworks:\n  back:\n    driver: overlay\n'
+const source: StackSource = {
+  files: [{ path: 'a.yml', text, encoding: 'utf8' }],
+  compose: ['a.yml'],
+  env: {},
+  profiles: [],
+}
+const file: ComposeFile = {
+  version: '3',
+  services: [],
+  networks: { back: { driver: 'overlay' } },
+  volumes: {},
+  secrets: {},
+  configs: {},
+  read: { bySecrets: new Set(), byOthers: new Set(), variables: new Set() },
+}
+
+it('is its declaration, and nowhere for the default one that no file declares', () => {
+  const placeOf = (item: string) => declaredPlace(file, source, 'shop', { kind: 'network', item })
+  expect(placeOf('shop_back')).toMatchObject({ file: 'a.yml', line: 4, column: 3 })
+  expect(placeOf('shop_default')).toBeNull()
+})

@@ -1,0 +1,42 @@
+// Where the files declare networks, volumes, secrets and configs, so that a finding about one leads there.
+import type { ComposePlace, PlanFinding, StackSource } from '../../../shared/model/stack.ts'
+import type { ComposeFile } from '../../core/compose/composeFile.ts'
+import { engineName } from '../../core/compose/convert/converting.ts'
+
+const sections = { network: 'networks', volume: 'volumes', secret: 'secrets', config: 'configs' } as const
+type Declared = keyof typeof sections
+const isDeclared = (kind: PlanFinding['kind']): kind is Declared => kind !== undefined && kind in sections
+
+/** What the files call the thing that the engine knows by `name`. */
+export const keyIn = (file: ComposeFile, stack: string, kind: Declared, name: string): string | undefined =>
+  Object.entries(file[sections[kind]]).find(([key, each]) => engineName(stack, key, each) === name)?.[0]
+
+/** Null for what is none of these, and for one that is written on one line with others. */
+export function declaredPlace(
+  file: ComposeFile,
+  source: StackSource,
+  stack: string,
+  { kind, item }: Pick<PlanFinding, 'kind' | 'item'>,
+): ComposePlace | null {
+  if (!isDeclared(kind) || item === null) return null
+  const key = keyIn(file, stack, kind, item)
+  if (key === undefined) return null
+  return source.compose.flatMap((path) => placeIn(source, path, sections[kind], key) ?? [])[0] ?? null
+}
+
+function placeIn(source: StackSource, path: string, section: string, key: string): ComposePlace | null {
+  const lines = source.files.find((each) => each.path === path)?.text.split(/\r?\n/) ?? []
+  const begin = lines.findIndex(
+    (line) => line.startsWith(section) && /^\s*:/.test(line.slice(section.length)),
+  )
+  if (begin === -1) return null
+  for (let at = begin + 1; at < lines.length; at += 1) {
+    const line = lines[at] ?? ''
+    if (/^[^\s#]/.test(line)) return null
+    const [, indent = '', name = ''] = /^(\s+)["']?([\w.-]+)["']?\s*:/.exec(line) ?? []
+    if (name !== key) continue
+    const column = indent.length + 1
+    return { file: path, line: at + 1, column, endLine: at + 1, endColumn: column + key.length }
+  }
+  return null
+}

@@ -1,0 +1,71 @@
+// What deploying a plan does, in short: the plan itself says it field by field.
+import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import type { StackPlan } from '../../../shared/model/stack.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+
+/** Errors: `stack.planGone`. */
+export async function deployPreview(
+  _engine: Engine,
+  _picture: () => Promise<ClusterState>,
+  action: ActionOf<'stack.deploy'>,
+  tools: ActionTools,
+  _signal: AbortSignal,
+): Promise<Omit<ActionPreview, 'asOf'>> {
+  const { plan } = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
+  const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
+  return {
+    title: `Deploy ${plan.stack}?`,
+    intro: 'What the plan says is done in order; each service is followed until it runs as asked.',
+    consequences: planConsequences(plan),
+    dataRisks: plan.dataRisks,
+    commands: plan.commands,
+    confirm: `Deploy ${plan.stack}`,
+    destructive: isRemoving,
+    typedName: isRemoving && plan.revision === null ? plan.stack : null,
+    note: plan.revision === null ? null : `Can be undone by going back to revision ${plan.revision}.`,
+  }
+}
+
+/** Each kind of change once, with the names it is about. */
+export function planConsequences({ items, findings }: StackPlan): Consequence[] {
+  const named = (verb: string, restarts?: boolean): string[] =>
+    items
+      .filter((item) => item.verb === verb && (restarts === undefined || item.restarts === restarts))
+      .map(({ name }) => name)
+  const line = (
+    tone: Consequence['tone'],
+    names: readonly string[],
+    one: string,
+    many: string,
+  ): Consequence[] =>
+    names.length === 0
+      ? []
+      : [
+          consequence(
+            tone,
+            `${counted(names.length, 'object')} ${names.length === 1 ? one : many}.`,
+            listed(names, 8),
+          ),
+        ]
+  const stays = named('leave')
+  const changes = [
+    ...line('busy', named('create'), 'is created', 'are created'),
+    ...line(
+      'warn',
+      named('update', true),
+      'changes and restarts its tasks',
+      'change and restart their tasks',
+    ),
+    ...line('ok', named('update', false), 'changes in place', 'change in place'),
+    ...line('bad', named('remove'), 'is removed', 'are removed'),
+    ...line('idle', stays, 'stays as it is', 'stay as they are'),
+  ]
+  const said = findings
+    .filter(({ severity }) => severity !== 'note')
+    .map(({ severity, message, hint }) => consequence(severity === 'error' ? 'bad' : 'warn', message, hint))
+  return [...changes, ...said]
+}

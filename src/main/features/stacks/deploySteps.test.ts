@@ -1,0 +1,265 @@
+// How the parts of a plan are sent: ports that change hands, and what becomes of the others where one part is refused.
+import { setTimeout as wait } from 'node:timers/promises'
+import { afterEach, expect, it } from 'vitest'
+import { at } from '../../../shared/util/json.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import {
+  standInEngine,
+  type Answer,
+  type EngineStandIn,
+  type Recorded,
+} from '../../../testing/docker/engineStandIn.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { deploying } from './deploySteps.ts'
+import type { HeldPlan, WantedService } from './heldPlans.ts'
+import { liveService } from './liveStack.ts'
+
+const spec = (name: string, port: number | null, replicas = 0): Json => ({
+  Name: name,
+  Labels: { 'com.docker.stack.namespace': 'shop' },
+  Mode: { Replicated: { Replicas: replicas } },
+  TaskTemplate: { ContainerSpec: { Image: 'nginx' } },
+  EndpointSpec: port === null ? {} : { Ports: [{ Protocol: 'tcp', TargetPort: 80, PublishedPort: port }] },
+})
+const raw = (name: string, port: number | null, replicas = 0) => ({
+  ID: `id-${name}`,
+  Version: { Index: 1 },
+  Spec: spec(name, port, replicas),
+})
+const wanted = (name: string, port: number | null, before?: number): WantedService => ({
+  key: name,
+  name,
+  spec: spec(name, port),
+  live: before === undefined ? null : liveService(raw(name, before)),
+  changes: true,
+  image: 'nginx',
+})
+const held = (services: readonly WantedService[]): HeldPlan => ({
+  plan: {
+    id: 'p',
+    connectionId: 'c',
+    stack: 'shop',
+    items: [],
+    findings: [],
+    blocked: false,
+    prune: false,
+    resolveImage: 'never',
+    commands: [],
+    revision: null,
+    asOf: '',
+  },
+  swarmId: 'w',
+  source: { files: [], compose: [], env: {}, profiles: [] },
+  secretFiles: [],
+  networks: [],
+  listedNetworks: [],
+  objects: [],
+  services,
+  removed: [],
+  removedFirst: new Set(),
+  digests: {},
+})
+
+const open: EngineStandIn[] = []
+afterEach(async () => {
+  for (const each of open.splice(0)) await each.close()
+})
+
+/** @param change what POST gets @param replicas of the services as they are listed, which have no task */
+async function deploy(
+  services: readonly WantedService[],
+  change: (request: Recorded) => Answer | Promise<Answer>,
+  replicas = 0,
+  listedNetworks: HeldPlan['listedNetworks'] = [],
+): Promise<{
+  readonly last: StepSighting
+  readonly error: unknown
+  readonly standIn: EngineStandIn
+  readonly logins: ReadonlyArray<readonly [string, string]>
+}> {
+  const standIn = await standInEngine((request) => {
+    if (request.method === 'POST') return change(request)
+    if (request.path === '/services') return { body: services.map(({ name }) => raw(name, null, replicas)) }
+    return { body: [] }
+  })
+  open.push(standIn)
+  const tools: StepTools = {
+    engine: async () => standIn.engine,
+    state: () => emptyClusterState({ state: 'idle' }),
+  }
+  const seen: StepSighting[] = []
+  const ids = { secrets: {}, configs: {} }
+  const given: Array<readonly [string, string]> = []
+  const told = { onLogin: (id: string, login: string) => void given.push([id, login]) }
+  let error: unknown = null
+  try {
+    const nodeHost = async () => expect.fail('no node is asked')
+    const logins = { logins: async () => 'known here', nodeHost }
+    for await (const each of deploying(
+      { ...held(services), listedNetworks },
+      ids,
+      logins,
+      tools,
+      new AbortController().signal,
+      told,
+    ))
+      seen.push(each)
+  } catch (thrown) {
+    error = thrown
+  }
+  const last = seen.at(-1)
+  if (last === undefined) throw new Error('nothing was seen')
+  return { last, error, standIn, logins: given }
+}
+
+it('a port goes to another service only after the one that has it gave it up', async () => {
+  // As swarmkit does: the update is accepted, and its allocator takes the port away some moments later.
+  let isTaken = true
+  const { last, error, standIn } = await deploy(
+    [wanted('proxy', 80), wanted('web', null, 80)],
+    async ({ path }) => {
+      if (path === '/services/id-web/update') {
+        setTimeout(() => {
+          isTaken = false
+        }, 100)
+        return { body: {} }
+      }
+      if (!isTaken) return { status: 201, body: { ID: 'id-proxy' } }
+      const message =
+        "rpc error: code = InvalidArgument desc = port '80' is already in use by service 'web' (id-web) as an ingress port"
+      return { status: 400, body: { message } }
+    },
+  )
+  expect(error).toBeNull()
+  expect(last.state).toBe('converged')
+  const sent = standIn.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
+  expect(sent[0]).toBe('/services/id-web/update')
+})
+
+it('after a refusal nothing more is sent, and what was under way is told as it ended', async () => {
+  let isSent = false
+  const many = Array.from({ length: 8 }, (_, index) => wanted(`more${index}`, null))
+  const services = [wanted('bad', null), wanted('slow', null), wanted('lost', null), ...many]
+  const { error } = await deploy(services, async ({ body }) => {
+    const name = /"Name":"(\w+)"/.exec(JSON.stringify(body))?.[1] ?? ''
+    if (name === 'lost') return { status: 500, body: { message: 'context deadline exceeded' } }
+    await wait(100)
+    if (name === 'bad') return { status: 400, body: { message: 'invalid mount' } }
+    // Longer than between two looks at the services.
+    if (name === 'slow') await wait(1500)
+    if (name === 'slow') isSent = true
+    return { status: 201, body: { ID: `id-${name}` } }
+  })
+  expect(isSent).toBe(true)
+  expect(String(error)).toMatch(/invalid mount.*Applied: create slow, create more0/)
+  expect(String(error)).toContain('Not known whether applied: create lost. Not begun: create more')
+})
+
+it('after a refusal nobody waits for services whose tasks do not run', async () => {
+  const services = [wanted('sick', null), wanted('bad', null)]
+  const { last, error } = await deploy(
+    services,
+    async ({ body }) => {
+      if (JSON.stringify(body).includes('"Name":"sick"')) return { status: 201, body: { ID: 'id-sick' } }
+      await wait(100)
+      return { status: 400, body: { message: 'invalid mount' } }
+    },
+    1,
+  )
+  expect(String(error)).toMatch(/invalid mount.*Applied: create sick\./)
+  expect(last.steps).toMatchObject([
+    { title: 'Create sick', state: 'done', detail: expect.stringContaining('was not waited for') },
+    { title: 'Create bad', state: 'failed' },
+  ])
+})
+
+it('a service that keeps its login is updated with the one of its spec, another gets the one known here', async () => {
+  const { standIn, logins } = await deploy(
+    [{ ...wanted('web', null, 80), keepsLogin: true }, wanted('mail', null, 81)],
+    () => ({ body: {} }),
+  )
+  const sent = (name: string) => {
+    const request = standIn.requests.find(({ path }) => path === `/services/id-${name}/update`)
+    return [request?.registryAuth, request?.query.get('registryAuthFrom')]
+  }
+  expect(sent('web')).toEqual([undefined, 'spec'])
+  expect(sent('mail')).toEqual(['known here', null])
+  // By this a later plan tells whether the login changed since.
+  expect(logins).toEqual([['id-mail', 'known here']])
+})
+
+it('a login stays with its registry: a service whose image moves to another one gets an empty one', async () => {
+  const { standIn, logins } = await deploy(
+    [
+      {
+        ...wanted('web', null, 80),
+        spec: {
+          ...spec('web', null),
+          TaskTemplate: { ContainerSpec: { Image: 'registry.corp:5000/web:1' } },
+        },
+        image: 'registry.corp:5000/web:1',
+        keepsLogin: true,
+      },
+    ],
+    () => ({ body: {} }),
+  )
+  const update = standIn.requests.find(({ path }) => path === '/services/id-web/update')
+  expect(update?.query.has('registryAuthFrom')).toBe(false)
+  expect(Buffer.from(update?.registryAuth ?? '', 'base64').toString()).toBe('{}')
+  expect(logins).toEqual([['id-web', '']])
+})
+
+it('a network that is listed but that the swarm has just removed is created again', async () => {
+  const network = { name: 'shop_default', key: 'default', body: { Driver: 'overlay' } }
+  const { standIn, error } = await deploy(
+    [wanted('web', null)],
+    ({ path }) => ({ status: 201, body: { ID: path === '/networks/create' ? 'new' : 'id-web' } }),
+    0,
+    [network],
+  )
+  expect(error).toBeNull()
+  const sent = standIn.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
+  expect(sent).toEqual(['/networks/create', '/services/create'])
+})
+
+it('a failed job fails the deploy with its exit code, and shows while another service is stuck', async () => {
+  const job = {
+    ...raw('job', null),
+    Spec: {
+      Name: 'job',
+      Mode: { ReplicatedJob: { TotalCompletions: 1 } },
+      TaskTemplate: { RestartPolicy: { Condition: 'none' } },
+    },
+  }
+  const Status = {
+    State: 'failed',
+    Err: 'task: non-zero exit (7)',
+    ContainerStatus: { ContainerID: 'c', ExitCode: 7 },
+  }
+  const web = {
+    ...job,
+    ID: 'id-web',
+    Spec: { ...job.Spec, Name: 'web', Mode: { Replicated: { Replicas: 1 } } },
+  }
+  const tasks: object[] = [{ ID: 't', ServiceID: 'id-job', Status }]
+  const standIn = await standInEngine(({ method, path, body }) => {
+    if (method === 'POST') return { body: { ID: `id-${String(at(body, 'Name'))}` } }
+    if (path === '/services') return { body: [job, web] }
+    if (path === '/tasks') return { body: tasks }
+    return { body: Buffer.from('2001-01-01T00:00:00.000000000Z  no table\n') }
+  })
+  open.push(standIn)
+  const tools = { engine: async () => standIn.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const deps = { logins: async () => null, nodeHost: async () => expect.fail('no node is asked') }
+  const plan = held([wanted('job', null), wanted('web', null)])
+  let last: StepSighting | undefined
+  for await (last of deploying(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))
+    if (/job: .*code 7.*web: /.test(last.detail))
+      tasks[1] = { ID: 'w', ServiceID: 'id-web', Status: { State: 'complete' } }
+  expect(last).toMatchObject({
+    state: 'failed',
+    exitCode: 7,
+    steps: [{ state: 'failed' }, { state: 'done' }],
+  })
+}, 20_000)

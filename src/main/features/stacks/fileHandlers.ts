@@ -1,0 +1,36 @@
+// Files of stacks: brought in from a folder or from Git, and made fit for a swarm.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { adaptStack } from '../../core/compose/adapt/adaptStack.ts'
+import type { GitDeps } from '../../core/git/cloneGit.ts'
+import { readRepository } from './files/readRepository.ts'
+import { readStackFolder } from './files/readStackFolder.ts'
+import { withEarlierVariables, type KeptDeploys } from './earlierVariables.ts'
+import type { ShareProfiles } from '../storage/shareProfiles.ts'
+
+export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>
+
+export function stackFileHandlers(
+  git: GitDeps,
+  stacks: KeptDeploys,
+  shares: Pick<ShareProfiles, 'list'>,
+): StackFileHandlers {
+  return {
+    adapt: async ({ source, stack, choices, nodes, managers }) => {
+      const env = shownEnv(withEarlierVariables(source, stacks).source.env, source.env)
+      return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
+    },
+    readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
+    readGit: async (place, { signal }) => (await readRepository(place, git, signal)).source,
+  }
+}
+
+/** What may be a secret stays in main, unless the page itself has sent it: there its name stands for it. */
+const shownEnv = (whole: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
+  Object.fromEntries(
+    Object.entries(whole).map(([name, value]) => [
+      name,
+      Object.hasOwn(sent, name) || !mayBeSecret(name, value) ? value : `\${${name}}`,
+    ]),
+  )

@@ -1,0 +1,104 @@
+// The newest files of the repository that a stack came from, with what was changed of them here: a new name, an adapted key.
+import { join } from 'node:path'
+import { readFile, writeFile } from 'node:fs/promises'
+import { stable } from '../../../../shared/util/json.ts'
+import type { GitLocation, GitOrigin, StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import { normalizeLineEndings } from '../../../core/platform/textFiles.ts'
+import type { Git, GitDeps } from '../../../core/git/cloneGit.ts'
+import {
+  digestComposeFiles,
+  readEarlierCommit,
+  withRepositoryStack,
+  type GitSource,
+} from './readRepository.ts'
+
+export interface NewestFiles {
+  readonly source: GitSource
+  /** The Compose files were edited in Swarmdeck, but their commit is gone, so the edits could not be merged. */
+  readonly dropsEdits: boolean
+}
+
+/**
+ * If both changed a line, the repository wins.
+ * @param before the last deploy's files. Errors: as `withRepositoryStack`
+ */
+export function newestFiles(
+  before: GitSource,
+  location: GitLocation,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<NewestFiles> {
+  return withRepositoryStack(location, deps, signal, async ({ source: fetched }, root, git) => {
+    const isSameCommit = fetched.git.commit === before.git.commit && location.path === before.git.path
+    const base = isSameCommit ? fetched : await readBase(before.git, location.url, deps, signal)
+    const paths = new Set(fetched.files.map((file) => file.path))
+    const added = before.files.filter(
+      (file) => !paths.has(file.path) && base?.files.every((each) => each.path !== file.path),
+    )
+    // The main Compose file may have been renamed.
+    const [oldMain = '', newMain = ''] = [before.compose[0], fetched.compose[0]]
+    const earlierPath = (path: string): string => (path === newMain && !paths.has(oldMain) ? oldMain : path)
+    const files: StackFile[] = []
+    for (const theirs of fetched.files) {
+      const [ours, then] = [before, base].map((source) =>
+        source?.files.find((each) => each.path === earlierPath(theirs.path)),
+      )
+      // Of .env, only names are kept where values may be secret.
+      const isChanged =
+        ours !== undefined && then !== undefined && ours.text !== then.text && theirs.path !== '.env'
+      const isText = [ours, then, theirs].every((each) => each?.encoding === 'utf8')
+      files.push(
+        isChanged && isText
+          ? { ...theirs, text: await merged(ours, then, theirs, join(root, '.git'), git) }
+          : theirs,
+      )
+    }
+    const keepsOwnList =
+      stable(before.compose) !== stable(base?.compose ?? null) &&
+      before.compose.every((each) => paths.has(each))
+    const { composeDigest } = before.git
+    return {
+      source: {
+        ...before,
+        files: [...files, ...added],
+        compose: keepsOwnList ? before.compose : fetched.compose,
+        kept: (before.kept ?? []).filter((each) => !paths.has(each)),
+        git: fetched.git,
+      },
+      dropsEdits:
+        base === null && composeDigest !== undefined && composeDigest !== digestComposeFiles(before),
+    }
+  })
+}
+
+/** The deployed commit's files. A repository that has moved usually still has the commit, and its old address may be dead. */
+async function readBase(
+  deployed: GitOrigin,
+  url: string,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<StackSource | null> {
+  const found = await readEarlierCommit({ ...deployed, url }, deps, signal)
+  if (found !== null || url === deployed.url) return found?.source ?? null
+  const old = await readEarlierCommit(deployed, deps, signal).catch(() => null)
+  signal.throwIfAborted()
+  return old?.source ?? null
+}
+
+/** Three versions of a file as one; where both changed a line, the newest counts. @param folder where git works on them */
+export async function merged(
+  ours: Pick<StackFile, 'text'>,
+  base: Pick<StackFile, 'text'>,
+  theirs: Pick<StackFile, 'text'>,
+  folder: string,
+  git: Git,
+): Promise<string> {
+  const paths = ['ours', 'base', 'theirs'].map((name) => join(folder, `swarmdeck-${name}`))
+  const [into = '', ...others] = paths
+  // Earlier versions cloned with CRLF on Windows. That is not a change to keep.
+  const ourText = base.text.includes('\r') ? ours.text : normalizeLineEndings(ours.text)
+  for (const [index, text] of [ourText, base.text, theirs.text].entries())
+    await writeFile(paths[index] ?? '', text)
+  await git(['merge-file', '-q', '--theirs', into, ...others])
+  return readFile(into, 'utf8')
+}

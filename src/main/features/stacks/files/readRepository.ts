@@ -1,0 +1,78 @@
+// Reads a stack's files from a Git repository, and records where and when they were read.
+import { createHash } from 'node:crypto'
+import { dirname, join } from 'node:path'
+import { stat } from 'node:fs/promises'
+import { AppError } from '../../../../shared/errors.ts'
+import type { RepositoryCommit } from '../../../../shared/model/app.ts'
+import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/stack.ts'
+import { relativePosixPath } from '../../../core/platform/paths.ts'
+import { commitIn, refsOf, withClone, type Git, type GitDeps } from '../../../core/git/cloneGit.ts'
+import { resolveLinks } from '../../../core/git/gitIndex.ts'
+import { readStackFolder } from './readStackFolder.ts'
+
+export type GitSource = StackSource & { readonly git: GitOrigin }
+
+export interface RepositoryStack {
+  readonly source: GitSource
+  readonly commit: RepositoryCommit
+  /** The files' paths from the repository's root, with symbolic links resolved. */
+  readonly paths: readonly string[]
+}
+
+/** `use` runs while the clone exists. Errors: `git.*`, and `input.invalid` if the location holds no stack. */
+export function withRepositoryStack<T>(
+  { url, ref, path }: GitLocation,
+  deps: GitDeps,
+  signal: AbortSignal,
+  use: (stack: RepositoryStack, root: string, git: Git) => T | Promise<T>,
+): Promise<T> {
+  const readAt = new Date().toISOString()
+  return withClone({ url, ref, path }, deps, signal, async (target, root, git, index) => {
+    const files = await readStackFolder(target, signal, root, index)
+    const commit = await commitIn(root, deps, signal)
+    const folder = (await stat(target)).isFile() ? dirname(target) : target
+    const resolved = await Promise.all(
+      files.files.map((file) => resolveLinks(join(folder, file.path), index)),
+    )
+    const origin = {
+      // Credentials in the address are used once and never stored.
+      url: url.replace(/^(https?:\/\/)[^/@]*@/i, '$1'),
+      ref,
+      path,
+      commit: commit.commit,
+      readAt,
+      composeDigest: digestComposeFiles(files),
+    }
+    const paths = resolved.flatMap((each) => (each === null ? [] : relativePosixPath(root, each)))
+    return use({ source: { ...files, git: origin }, commit, paths }, root, git)
+  })
+}
+
+export const readRepository = (
+  location: GitLocation,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryStack> => withRepositoryStack(location, deps, signal, (stack) => stack)
+
+/** Returns null if the repository no longer has the commit, as after a forced push. Errors: `git.*` if it is unreachable. */
+export async function readEarlierCommit(
+  { url, path, commit }: GitOrigin,
+  deps: GitDeps,
+  signal: AbortSignal,
+): Promise<RepositoryStack | null> {
+  // The second attempt keeps a brief outage from looking like a missing commit.
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    try {
+      return await readRepository({ url, path, ref: commit }, deps, signal)
+    } catch (error) {
+      if (!(error instanceof AppError) || signal.aborted) throw error
+      // Each server words a missing commit differently, so check whether the repository responds at all.
+      await refsOf(url, deps, signal)
+    }
+  return null
+}
+
+export function digestComposeFiles({ compose, files }: StackSource): string {
+  const texts = compose.map((path) => files.find((file) => file.path === path)?.text)
+  return createHash('sha256').update(JSON.stringify(texts)).digest('hex')
+}

@@ -1,0 +1,68 @@
+// Which files beside a Compose file it refers to, by their paths as written: what an import has to bring along.
+import { parseDocument } from 'yaml'
+import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+
+export interface Referred {
+  /** Files that loading needs or may need: env_file, configs, secrets, label files, files of `extends`. */
+  readonly files: readonly string[]
+  /** More Compose files: `include` and `extends`. They refer to others in turn. */
+  readonly compose: readonly string[]
+  /** Relative sources of bind mounts; files or folders that may become configs. */
+  readonly mounts: readonly string[]
+}
+
+/** Paths with variables in them cannot be known and are left out, as is what is absolute. Never throws. */
+export function referredFiles(text: string): Referred {
+  const files = new Set<string>()
+  const compose = new Set<string>()
+  const mounts = new Set<string>()
+  const top = topOf(text)
+  const add = (to: Set<string>, value: unknown): void => {
+    if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
+    if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
+    to.add(value)
+  }
+  const addPaths = (to: Set<string>, value: unknown): void => {
+    for (const each of listed(value)) add(to, isRecord(each) ? each['path'] : each)
+  }
+  for (const kind of ['configs', 'secrets'])
+    for (const each of values(top[kind])) if (isRecord(each)) add(files, each['file'])
+  for (const each of listed(top['include'])) {
+    addPaths(compose, isRecord(each) ? each['path'] : each)
+    if (!isRecord(each)) continue
+    addPaths(files, each['env_file'])
+    if (typeof each['project_directory'] === 'string') add(files, `${each['project_directory']}/.env`)
+  }
+  const services = isRecord(top['services']) ? top['services'] : top
+  for (const service of values(services)) {
+    if (!isRecord(service)) continue
+    addPaths(files, service['env_file'])
+    addPaths(files, service['label_file'])
+    if (isRecord(service['extends'])) add(compose, service['extends']['file'])
+    if (isRecord(service['credential_spec'])) add(files, service['credential_spec']['file'])
+    for (const mount of listed(service['volumes'])) {
+      if (typeof mount === 'string') {
+        const source = mount.split(':', 1)[0] ?? ''
+        if (mount.includes(':') && source.startsWith('.')) add(mounts, source)
+      } else if (isRecord(mount) && mount['type'] === 'bind') add(mounts, mount['source'])
+    }
+  }
+  return { files: [...files], compose: [...compose], mounts: [...mounts] }
+}
+
+/** A Compose file as plain data, aliases and merge keys spelled out; empty where it is no mapping. Never throws. */
+export function topOf(text: string): Record<string, unknown> {
+  try {
+    const document = parseDocument(text, { merge: true, logLevel: 'silent', uniqueKeys: false })
+    const value: unknown = document.toJS({ maxAliasCount: 1000 })
+    return isRecord(value) ? value : {}
+  } catch {
+    return {}
+  }
+}
+
+const listed = (value: unknown): readonly unknown[] =>
+  Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
+const values = (value: unknown): readonly unknown[] => (isRecord(value) ? Object.values(value) : [])
+const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,0 +1,363 @@
+// Importing stack files: what is brought along, what is refused, and that a clone leaves nothing behind.
+import { execFileSync } from 'node:child_process'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import { isWindows } from '../../../../testing/platform/platformFixture.ts'
+import { commitIn, newestCommit, newestCommits, refsOf, withClone } from '../../../core/git/cloneGit.ts'
+import { readStackFolder } from './readStackFolder.ts'
+
+/** Others clone at the same time: what they leave there is not ours. */
+const temporary = mkdtempSync(join(tmpdir(), 'stack-files-'))
+beforeEach(() => void vi.stubEnv('TMPDIR', temporary))
+afterAll(() => {
+  vi.unstubAllEnvs()
+  rmSync(temporary, { recursive: true, force: true })
+})
+
+const made: string[] = []
+afterEach(() => made.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
+const { signal } = new AbortController()
+
+function folderWith(files: Readonly<Record<string, string | Buffer>>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'stack-files-'))
+  made.push(folder)
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), content)
+  }
+  return folder
+}
+const shop = {
+  'docker-compose.yml': `services:
+  web:
+    image: nginx
+    env_file: [web.env, \${MISSING}/x.env]
+    volumes: ["./conf:/etc/conf:ro", "/etc/passwd:/x", "./big.bin:/big"]
+    build: ./app
+    extends: { file: common/base.yml, service: base }
+configs:
+  a: { file: ./a.conf }
+secrets:
+  s: { file: secret.bin }
+`,
+  'docker-compose.override.yml': 'services: {}\n',
+  'common/base.yml': 'services:\n  base:\n    image: x\n    env_file: base.env\n',
+  'common/base.env': 'B=1\n',
+  'web.env': 'A=1\n',
+  'a.conf': 'a',
+  'secret.bin': Buffer.from([0, 255, 1]),
+  'conf/nested/x.conf': 'x',
+  'big.bin': Buffer.alloc(2 * 1024 * 1024),
+  'app/Dockerfile': 'FROM x',
+  '.env': 'C=1\n',
+  id_rsa: 'private',
+}
+const paths = (source: { files: readonly { path: string }[] }): string[] =>
+  source.files.map(({ path }) => path).sort()
+
+describe('a folder', () => {
+  it('brings the Compose files, what they name, and nothing else', async () => {
+    const source = await readStackFolder(folderWith(shop), signal)
+    expect(source.compose).toEqual(['docker-compose.yml', 'docker-compose.override.yml'])
+    expect(paths(source)).toEqual([
+      '.env',
+      'a.conf',
+      'common/base.env',
+      'common/base.yml',
+      'conf/nested/x.conf',
+      'docker-compose.override.yml',
+      'docker-compose.yml',
+      'secret.bin',
+      'web.env',
+    ])
+    expect(source.files.find(({ path }) => path === 'secret.bin')).toEqual({
+      path: 'secret.bin',
+      encoding: 'base64',
+      text: 'AP8B',
+    })
+  })
+
+  it('that a service mounts itself brings what lies in it, once and without its history', async () => {
+    const text = 'services: {web: {image: nginx, volumes: [".:/srv:ro"]}}\n'
+    const files = { 'compose.yaml': text, 'index.html': 'hello', '.git/HEAD': 'x' }
+    expect(paths(await readStackFolder(folderWith(files), signal))).toEqual(['compose.yaml', 'index.html'])
+  })
+
+  it('may be one file of several, under any name that ends like YAML', async () => {
+    const folder = folderWith({ 'one.yml': 'services: {}', 'two.yaml': 'services: {}' })
+    expect(await readStackFolder(join(folder, 'two.yaml'), signal)).toMatchObject({ compose: ['two.yaml'] })
+    await expect(readStackFolder(folder, signal)).rejects.toThrow('There are 2: one.yml, two.yaml.')
+  })
+
+  it.each([
+    ['a file that is no YAML', { id_rsa: 'x' }, 'id_rsa', 'id_rsa is no Compose file.'],
+    ['a folder without a Compose file', { 'a.txt': 'x' }, '', 'There is no Compose file in'],
+    ['what is not there', {}, 'gone', 'There is no'],
+  ])('refuses %s', async (_, files, path, words) => {
+    await expect(readStackFolder(join(folderWith(files), path), signal)).rejects.toMatchObject({
+      code: 'input.invalid',
+      message: expect.stringContaining(words),
+    })
+  })
+
+  it('follows no path and no link that leads out of it', async () => {
+    const folder = folderWith({
+      'in/compose.yaml': `services: { web: { image: x, env_file: ../.env } }
+secrets: { s: { file: ./link } }
+`,
+      '.env': 'A=1\n',
+      stolen: 'x',
+    })
+    symlinkSync(join(folder, 'stolen'), join(folder, 'in/link'))
+    const source = await readStackFolder(join(folder, 'in'), signal)
+    expect(paths(source)).toEqual(['compose.yaml'])
+    expect(loadStack(source).problems).toMatchObject([
+      {
+        message: 'The file ../.env is not here.',
+        hint: 'It lies outside of the stack’s folder: add it beside the stack file and change its path here, or remove it from env_file.',
+        place: { file: 'compose.yaml', line: 1 },
+      },
+      { message: 'The file ./link is not here.', place: { file: 'compose.yaml', line: 2 } },
+    ])
+  })
+
+  it.each([
+    ['a Compose file', 'compose.yaml', {}],
+    ['one that it includes', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
+    ['its .env', '.env', { 'compose.yaml': 'services: {}\n' }],
+  ])('refuses %s that is a link to another place', async (_, name, files) => {
+    const folder = folderWith(files)
+    symlinkSync('/etc/hostname', join(folder, name))
+    await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} leads out of`)
+  })
+
+  it('refuses what is huge', async () => {
+    const folder = folderWith({
+      'compose.yaml': 'configs: {c: {file: ./c}}\n',
+      c: Buffer.alloc(6 * 1024 * 1024),
+    })
+    await expect(readStackFolder(folder, signal)).rejects.toThrow('c is larger than 5 MiB.')
+  })
+})
+
+describe('a Git repository', () => {
+  const git = (folder: string, ...words: string[]): string =>
+    execFileSync(
+      'git',
+      ['-C', folder, '-c', 'user.name=t', '-c', 'user.email=t@t', '-c', 'init.defaultBranch=main', ...words],
+      { encoding: 'utf8' },
+    ).trim()
+  const repository = (): string => {
+    const folder = folderWith({ ...shop, 'deep/compose.yaml': 'services: {d: {image: x}}\n' })
+    git(folder, 'init', '-q')
+    git(folder, 'add', '.')
+    git(folder, 'commit', '-qm', 'one')
+    return folder
+  }
+  const clones = (): string[] => readdirSync(tmpdir()).filter((name) => name.startsWith('swarmdeck-git-'))
+  const env = { PATH: process.env['PATH'], HOME: '/nonexistent' }
+  const read = (url: string, ref = '', path = '') =>
+    withClone({ url, ref, path }, { env }, signal, (at, root) => readStackFolder(at, signal, root))
+
+  it('is cloned, read and removed; a branch, a tag, a commit and a folder may be named', async () => {
+    const before = clones()
+    const folder = repository()
+    const commit = git(folder, 'rev-parse', 'HEAD')
+    git(folder, 'tag', 'v1')
+    git(folder, 'checkout', '-qb', 'next')
+    writeFileSync(join(folder, 'web.env'), 'A=2\n')
+    git(folder, 'commit', '-qam', 'two')
+    const envOf = async (ref: string) =>
+      (await read(folder, ref)).files.find(({ path }) => path === 'web.env')?.text
+    const refs = ['', 'v1', 'next', commit, commit.slice(0, 7)]
+    expect(await Promise.all(refs.map(envOf))).toEqual(['A=2\n', 'A=1\n', 'A=2\n', 'A=1\n', 'A=1\n'])
+    await expect(envOf('0000000')).rejects.toThrow('0000000')
+    expect((await read(folder, 'v1', 'deep')).compose).toEqual(['compose.yaml'])
+    expect(clones()).toEqual(before)
+  })
+
+  it('may be a folder without Git: the same files are the same commit', async () => {
+    const folder = folderWith({ 'compose.yaml': 'services: {a: {image: x}}\n', 'node_modules/big.js': '' })
+    const look = () =>
+      withClone({ url: folder, ref: '', path: '' }, { env }, signal, async (at, root) => ({
+        names: readdirSync(at),
+        ...(await commitIn(root, { env }, signal)),
+      }))
+    const first = await look()
+    expect(first.names.toSorted()).toEqual(['.git', 'compose.yaml'])
+    expect((await look()).commit).toBe(first.commit)
+    writeFileSync(join(folder, 'compose.yaml'), 'services: {a: {image: y}}\n')
+    expect((await look()).commit).not.toBe(first.commit)
+    expect(readdirSync(folder).toSorted()).toEqual(['compose.yaml', 'node_modules'])
+    await expect(newestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
+  })
+
+  it('tells its newest commit without a clone: of the default branch, a branch, or an annotated tag', async () => {
+    const folder = repository()
+    const first = git(folder, 'rev-parse', 'HEAD')
+    git(folder, 'tag', '-a', 'v1', '-m', 'one')
+    git(folder, 'checkout', '-qb', 'next')
+    git(folder, 'commit', '-q', '--allow-empty', '-m', 'two')
+    const second = git(folder, 'rev-parse', 'HEAD')
+    const of = (ref: string): Promise<string> => newestCommit({ url: folder, ref }, { env }, signal)
+    expect(await Promise.all(['', 'next', 'v1'].map(of))).toEqual([second, second, first])
+    await expect(of('gone')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
+    const history = await newestCommits({ url: folder, ref: 'next' }, { env }, signal)
+    expect(history.map(({ commit, subject }) => [commit, subject])).toEqual([
+      [second, 'two'],
+      [first, 'one'],
+    ])
+    expect(await refsOf(folder, { env }, signal)).toMatchObject({
+      head: 'next',
+      branches: ['main', 'next'],
+      tags: ['v1'],
+    })
+  })
+
+  it('is read with the login that is kept for its server', async () => {
+    const commit = 'a'.repeat(40)
+    const server = createServer(({ headers, url }, response) => {
+      const isKnown = headers.authorization === `Basic ${Buffer.from('mia:token').toString('base64')}`
+      if (!isKnown) response.writeHead(401, { 'WWW-Authenticate': 'Basic realm="git"' })
+      response.end(isKnown ? (url?.endsWith('/HEAD') ? commit : `${commit}\trefs/heads/main\n`) : '')
+    })
+    await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
+    const address = server.address()
+    const origin = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`
+    const readWith = (login: string | null): Promise<string> =>
+      newestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
+    try {
+      await expect(readWith(null)).rejects.toMatchObject({ code: 'git.loginNeeded', field: 'url' })
+      await expect(readWith('mia:old')).rejects.toThrow('refuses the login')
+      expect(await readWith('mia:token')).toBe(commit)
+    } finally {
+      server.close()
+    }
+  })
+
+  describe.skipIf(isWindows)('over SSH', () => {
+    /** git's configuration names an ssh that does what `script` says. */
+    const home = (script: string): string => {
+      const folder = folderWith({ ssh: `#!/bin/sh\n${script}\n` })
+      chmodSync(join(folder, 'ssh'), 0o755)
+      writeFileSync(
+        join(folder, '.gitconfig'),
+        `[core]\n\tsshCommand = ${join(folder, 'ssh')} -i deploy_key\n`,
+      )
+      return folder
+    }
+    const newest = (HOME: string, path = '/shop.git'): Promise<string> =>
+      newestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
+
+    it('takes the command that git is set to use, which asks nothing', async () => {
+      const folder = repository()
+      const asked = join(folder, 'asked')
+      const ssh = home(`echo "$*" > ${asked}\nfor last; do :; done\neval "$last"`)
+      expect(await newest(ssh, folder)).toBe(git(folder, 'rev-parse', 'HEAD'))
+      expect(readFileSync(asked, 'utf8')).toMatch(/^-i deploy_key -o BatchMode=yes .*git@git.lab/)
+    })
+
+    it.each([
+      [
+        'Host key verification failed.',
+        'Host key verification failed',
+        'git ls-remote git@git.lab:/shop.git',
+      ],
+      [
+        'Host key for [git.lab]:2222 has changed and you have requested strict checking.\nHost key verification failed.',
+        'Host key verification failed',
+        "ssh-keygen -R '[git.lab]:2222'",
+      ],
+      [
+        'git@git.lab: Permission denied (publickey).',
+        'git@git.lab: Permission denied (publickey)',
+        'ssh-add',
+      ],
+      ['remote: ERROR: No such project.\nremote:', 'No such project', 'may read the repository'],
+    ])('says what ssh says, and what helps: %s', async (said, message, hint) => {
+      const refused = newest(home(`cat >&2 <<'END'\n${said}\nEND\nexit 255`))
+      await expect(refused).rejects.toMatchObject({
+        message: `git@git.lab:/shop.git could not be read: ${message}.`,
+        hint: expect.stringContaining(hint),
+      })
+    })
+  })
+
+  it('leaves nothing where it fails, and says why without the password in its address', async () => {
+    const before = clones()
+    await expect(read('/nowhere/at/all')).rejects.toMatchObject({
+      code: 'git.failed',
+      message: expect.stringContaining('does not exist'),
+    })
+    await expect(read(repository(), 'no-such-branch')).rejects.toMatchObject({
+      code: 'git.failed',
+      message: expect.stringMatching(/no-such-branch/),
+    })
+    await expect(read(repository(), '', '../..')).rejects.toMatchObject({ code: 'input.invalid' })
+    const wrong = await read('https://me:hunter2@127.0.0.1:1/x.git').catch((error: unknown) => error)
+    expect(wrong).toMatchObject({ code: 'git.failed' })
+    expect(JSON.stringify(wrong) + String(wrong)).not.toContain('hunter2')
+    expect(clones()).toEqual(before)
+  })
+
+  it.each([
+    'ext::sh -c touch% /tmp/x',
+    '--upload-pack=touch /tmp/x',
+    'file:///etc',
+    'relative/path',
+    '-oProxyCommand=x:y',
+    'ssh://-oProxyCommand=x/y',
+    'git@-oProxyCommand=x:y',
+  ])('refuses the address %s', async (url) => {
+    await expect(read(url)).rejects.toMatchObject({ code: 'git.failed', field: 'url' })
+  })
+
+  it('refuses a branch that is an option', async () => {
+    await expect(read('/x', '--upload-pack=x')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
+  })
+
+  it('says so where there is no git', async () => {
+    await expect(
+      withClone({ url: '/x', ref: '', path: '' }, { env: { PATH: '/nowhere' } }, signal, async () => null),
+    ).rejects.toMatchObject({ code: 'git.missing' })
+  })
+
+  it('without a Compose file at its root names those that it has', async () => {
+    const folder = folderWith({
+      'deploy/compose.yml': 'services: {a: {image: x}}\n',
+      'deploy/values.yml': 'image: x\n',
+      'compose.test.yaml': 'services: {b: {image: x}}\n',
+      'other.yaml': 'services: {c: {image: x}}\n',
+    })
+    git(folder, 'init', '-q')
+    git(folder, 'add', '.')
+    git(folder, 'commit', '-qm', 'one')
+    const choices = ['compose.test.yaml', 'other.yaml', 'deploy/compose.yml']
+    await expect(read(folder)).rejects.toMatchObject({
+      message: `Which Compose file is meant? There is no single one at the root of the repository, but: ${choices.join(', ')}.`,
+      details: { choices },
+    })
+  })
+
+  it('a link in the repository leads nowhere', async () => {
+    const folder = folderWith({ 'compose.yaml': 'secrets: {s: {file: link}}\n' })
+    symlinkSync('/etc/passwd', join(folder, 'link'))
+    git(folder, 'init', '-q')
+    git(folder, 'add', '.')
+    git(folder, 'commit', '-qm', 'one')
+    expect(paths(await read(folder))).toEqual(['compose.yaml'])
+  })
+})

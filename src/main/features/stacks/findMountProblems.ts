@@ -1,0 +1,73 @@
+// Mounts that Docker accepts but that do not do what the file means.
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { at, listOf, recordOf, textOf, withAt, type Json } from '../../../shared/util/json.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import { escapePassword, unescapedPasswordComma } from '../../../shared/storage/volumeOptions.ts'
+import type { StackRequests } from '../../core/compose/stackRequests.ts'
+
+const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
+const OPTIONS = ['VolumeOptions', 'DriverConfig', 'Options']
+
+/** Databases whose volume is mounted above the data folder, where the image's anonymous volume hides it. */
+export function findHiddenDatabaseMounts(
+  services: ReadonlyArray<{ readonly name: string; readonly spec: Json; readonly live: unknown }>,
+): PlanFinding[] {
+  return services.flatMap(({ name, spec, live }) => {
+    const storage = databaseStorage(spec)
+    if (!storage?.hiddenMount) return []
+    return {
+      severity: 'warning',
+      code: 'plan.databaseMount',
+      message: `${name} loses its data whenever its task is replaced: ${storage.hiddenMount.source} is mounted at ${storage.hiddenMount.target}, which does not hold the data folder.`,
+      hint: `Mount it at ${storage.mountAt}.${live === null ? '' : ' Back up the running database first, and restore it after that deploy.'}`,
+      item: name,
+      place: null,
+    }
+  })
+}
+
+/**
+ * The kernel ends a CIFS password at a single comma.
+ * @returns a finding for each such volume, and requests in which the commas are doubled, so that the plan masks all of the password
+ */
+export function checkSharePasswords(
+  requests: StackRequests,
+  variables: Readonly<Record<string, string>>,
+): { readonly requests: StackRequests; readonly findings: PlanFinding[] } {
+  const withComma = Object.entries(variables).filter(([, value]) => value.replaceAll(',,', '').includes(','))
+  const findings = new Map<string, PlanFinding>()
+  const checkMount = (mount: unknown): unknown => {
+    if (!/^(?:cifs|smb3?)$/.test(textOf(at(mount, ...OPTIONS, 'type')))) return mount
+    const options = textOf(at(mount, ...OPTIONS, 'o'))
+    const starts = [...options.matchAll(/\bpass(?:word|wd)?\d*=/gi)].map((key) => key.index + key[0].length)
+    const variable = withComma.find(([, value]) => starts.some((start) => options.startsWith(value, start)))
+    if (variable === undefined && !unescapedPasswordComma(options)) return mount
+    const volume = textOf(at(mount, 'Source'))
+    const finding = { code: 'plan.passwordComma', item: volume, kind: 'volume', place: null } as const
+    if (variable === undefined) {
+      // The text after the comma may be a valid option that Swarmdeck does not know.
+      findings.set(volume, {
+        ...finding,
+        severity: 'warning',
+        message: `The password of the volume ${volume} may contain a comma, which would make the mount fail.`,
+        hint: 'Write each comma in the password twice (,,). If it has none, make the password the last option.',
+      })
+      return mount
+    }
+    findings.set(volume, {
+      ...finding,
+      severity: 'error',
+      message: `The password of the volume ${volume} contains a comma, so the mount would fail.`,
+      hint: `Write each comma twice (,,) in the variable ${variable[0]}.`,
+    })
+    const escaped = options.replaceAll(variable[1], () => escapePassword(variable[1]))
+    return withAt(recordOf(mount), [...OPTIONS, 'o'], escaped)
+  }
+  const services = requests.services.map((service) => {
+    const mounts = listOf(at(service.spec, ...MOUNTS))
+    const checked = mounts.map(checkMount)
+    const isSame = checked.every((mount, index) => mount === mounts[index])
+    return isSame ? service : { ...service, spec: withAt(service.spec, MOUNTS, checked) }
+  })
+  return { requests: { ...requests, services }, findings: [...findings.values()] }
+}

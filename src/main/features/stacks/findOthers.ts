@@ -1,0 +1,275 @@
+// Names that the engine refuses, modes that cannot change, paths of nodes, images nobody could look up, what was changed by hand.
+import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
+import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { StackRequests } from '../../core/compose/stackRequests.ts'
+import type { ResolvedImage } from '../images/resolveImage.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
+import { type NamedService, sharedNames } from '../../../shared/network/sharedNames.ts'
+import { formatDuration } from '../../../shared/text/units.ts'
+import { nodesFor } from '../services/findPlaces.ts'
+import { type LiveSwarm, networkNames } from './liveStack.ts'
+import { meshCause, meshRemedy, withoutMesh } from '../../core/state/health/routingMesh.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { PublishedPort } from '../services/findPorts.ts'
+import type { WantedService } from './heldPlans.ts'
+import { at, listOf, numberOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
+import { ownLoginOf } from './keepsLogin.ts'
+import type { StandingDeploys } from './standingDeploys.ts'
+
+const finding = (
+  severity: PlanFinding['severity'],
+  code: string,
+  item: string | null,
+  message: string,
+  hint: string,
+): PlanFinding => ({ severity, code, message, hint, item, place: null })
+
+/** A service's name is a DNS label, those of secrets and configs may be one longer. */
+export function findNames(requests: StackRequests): PlanFinding[] {
+  const long = (kind: string, name: string, most: number): PlanFinding[] =>
+    name.length <= most
+      ? []
+      : [
+          finding(
+            'error',
+            'plan.nameTooLong',
+            name,
+            `The ${kind} would be called ${name}: that is ${name.length} characters long, and ${most} is the most.`,
+            'Shorten its name, or that of the stack.',
+          ),
+        ]
+  return [
+    ...requests.services.flatMap(({ name }) => long('service', name, 63)),
+    ...requests.secrets.flatMap(({ name }) => long('secret', name, 64)),
+    ...requests.configs.flatMap(({ name }) => long('config', name, 64)),
+  ]
+}
+
+/** Ports of the routing mesh on nodes that are known not to do it. */
+export function findMesh(wanted: readonly PublishedPort[], state: ClusterState): PlanFinding[] {
+  const nodes = withoutMesh(state)
+  const meshed = wanted.filter(({ host }) => !host)
+  if (nodes.length === 0) return []
+  return [...Map.groupBy(meshed, ({ service }) => service)].map(([service, ports]) =>
+    finding(
+      'warning',
+      'plan.noMesh',
+      service,
+      `Port ${listed(ports.map(({ port }) => port))} of ${service} will not answer on ${listed(nodes)}: ${meshCause}.`,
+      `${meshRemedy}.`,
+    ),
+  )
+}
+
+export function findModes(services: readonly WantedService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec, live }) => {
+    if (live === null) return []
+    const mode = (of: unknown): string => Object.keys(recordOf(at(of, 'Mode')))[0] ?? 'Replicated'
+    const [now, after] = [mode(live.spec), mode(spec)]
+    if (now === after) return []
+    return [
+      finding(
+        'error',
+        'plan.modeChanged',
+        name,
+        `${name} runs as ${now.toLowerCase()} and the file says ${after.toLowerCase()}: Swarm cannot change that.`,
+        'Remove the service first, then deploy again.',
+      ),
+    ]
+  })
+}
+
+export function findForeign(services: readonly WantedService[], stack: string): PlanFinding[] {
+  return services.flatMap(({ name, live }) =>
+    live === null || live.stack === stack
+      ? []
+      : [
+          finding(
+            'error',
+            'plan.nameTaken',
+            name,
+            `There is a service ${name} already that is not of this stack.`,
+            'Give the stack or the service another name.',
+          ),
+        ],
+  )
+}
+
+export function findBinds(services: readonly WantedService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const paths = listOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
+      .filter((mount) => at(mount, 'Type') === 'bind')
+      .map((mount) => textOf(at(mount, 'Source')))
+    if (paths.length === 0) return []
+    return [
+      finding(
+        'note',
+        'plan.bindMount',
+        name,
+        `${name} mounts ${listed(paths)} of whichever node it runs on.`,
+        'The path must be there on every node that may run it, with the same content where that matters.',
+      ),
+    ]
+  })
+}
+
+export function findImages(
+  services: readonly WantedService[],
+  lookedUp: ReadonlyMap<string, ResolvedImage>,
+): PlanFinding[] {
+  return services.flatMap(({ name, image, live, changes }) => {
+    const { warning = null, isLoginRefused = false, missing } = lookedUp.get(image) ?? {}
+    if (warning === null) return []
+    if (isLoginRefused) {
+      const what =
+        live === null || ownLoginOf(live, image) === null
+          ? 'The service is not given it.'
+          : 'The service keeps the login it has.'
+      const next = `${what} Log in again under Settings ▸ Registries.`
+      return [finding('warning', 'plan.imageUnresolved', name, warning, next)]
+    }
+    if (missing !== undefined && (live === null || ownLoginOf(live, image) === null)) {
+      const what = `The tasks of ${name} cannot start: ${missing}.`
+      const next =
+        'Check its name and tag, push it first, or log in under Settings ▸ Registries. Only nodes that have the image already can run it.'
+      return [finding('warning', 'plan.imageMissing', name, what, next)]
+    }
+    const restarts = live !== null && changes
+    return [
+      finding(
+        'warning',
+        'plan.imageUnresolved',
+        name,
+        warning,
+        restarts
+          ? 'Its tasks restart for that, as with docker stack deploy. Resolve images only when they change to keep the digest that is live.'
+          : 'Check the name, the registry, and that you are logged in there.',
+      ),
+    ]
+  })
+}
+
+/** Engines before 25 take a start interval and ignore it: the first check comes after a whole interval. */
+export function findLateChecks(
+  services: readonly WantedService[],
+  nodes: readonly SwarmNode[],
+): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const check = at(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
+    const [early, usual] = [numberOf(at(check, 'StartInterval')), numberOf(at(check, 'Interval')) || 30e9]
+    const old = nodesFor(name, spec, nodes).filter(ignoresStartInterval)
+    const [first] = old
+    if (early === 0 || early >= usual || first === undefined) return []
+    const where = old.length === 1 ? first.hostname : `${first.hostname} and ${old.length - 1} more`
+    return [
+      finding(
+        'warning',
+        'plan.startInterval',
+        name,
+        `${where} ${old.length === 1 ? 'runs' : 'run'} Docker ${first.engineVersion}, which does not know start_interval: there ${name} is checked for the first time after ${formatDuration(usual)}, and counts as starting until then.`,
+        'Set a shorter healthcheck.interval, or update Docker to 25 or later.',
+      ),
+    ]
+  })
+}
+
+/** Names that a service has in a network which a service of another stack has there, too. */
+export function findSharedNames(
+  wanted: readonly WantedService[],
+  stack: string,
+  live: Pick<LiveSwarm, 'services' | 'networks'>,
+): PlanFinding[] {
+  const names = networkNames(live.networks)
+  const idOf = (network: string): string => names.get(network) ?? network
+  const own = new Set(wanted.map(({ name }) => name))
+  const named = (name: string, owner: string | null, spec: unknown): NamedService => ({
+    name,
+    stack: owner,
+    aliases: Object.fromEntries(
+      listOf(at(spec, 'TaskTemplate', 'Networks')).map((each) => [
+        textOf(at(each, 'Target')),
+        listOf(at(each, 'Aliases')).map(textOf),
+      ]),
+    ),
+  })
+  const shared = sharedNames(
+    [
+      ...wanted.map(({ name, spec }) => named(name, stack, spec)),
+      ...live.services.flatMap((each) =>
+        own.has(each.name) ? [] : [named(each.name, each.stack, each.spec)],
+      ),
+    ],
+    idOf,
+  )
+  return shared.flatMap(({ network, name, services }) => {
+    const mine = services.find((each) => own.has(each))
+    const others = services.filter((each) => !own.has(each))
+    if (mine === undefined || others.length === 0) return []
+    return [
+      finding(
+        'warning',
+        'plan.sharedName',
+        mine,
+        `In the network ${network}, ${name} also stands for ${listed(others)}: requests reach either.`,
+        `Use ${mine} as the address instead, or take one of them off ${network}.`,
+      ),
+    ]
+  })
+}
+
+/** @param changed by service: the fields that are no longer as they were deployed */
+export function findDrift({ services }: StandingDeploys): PlanFinding[] {
+  return [...services].flatMap(([name, { by, drift }]) =>
+    drift.length === 0
+      ? []
+      : [
+          finding(
+            'warning',
+            'plan.drift',
+            name,
+            `${name} was changed since revision ${by.revision.number} was deployed from here: ${listed(drift)}.`,
+            'Deploying puts back what the file says; take over into the file what should stay.',
+          ),
+        ],
+  )
+}
+
+/** @param stays of the stack, but not in the file */
+export function findLeftOver(stays: readonly string[], prune: boolean): PlanFinding[] {
+  if (stays.length === 0 || prune) return []
+  return [
+    finding(
+      'note',
+      'plan.notInFile',
+      null,
+      `${listed(stays)} ${stays.length === 1 ? 'is' : 'are'} of this stack and not in the file; ${stays.length === 1 ? 'it stays' : 'they stay'}.`,
+      'Prune to remove what the file no longer names.',
+    ),
+  ]
+}
+
+/** The labels of swarm-cronjob schedule nothing unless it runs or is part of the stack. */
+export function findCronjobLabels(
+  wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  { services }: Pick<ClusterState, 'services'>,
+): PlanFinding[] {
+  const jobs = wanted.filter(({ spec }) => isTrueLabel(textOf(at(spec, 'Labels', 'swarm.cronjob.enable'))))
+  const [first] = jobs
+  if (first === undefined) return []
+  const added = wanted.map(({ spec }) => ({
+    image: textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    desired: 1,
+  }))
+  if (findSchedulers([...services.values(), ...added]).length > 0) return []
+  return [
+    {
+      severity: 'note',
+      code: 'plan.cronjobLabels',
+      message: `swarm-cronjob does not run in this cluster, so the swarm.cronjob labels of ${listed(jobs.map(({ name }) => name))} schedule nothing without a rule.`,
+      hint: 'After the deploy, create rules from the labels on the Automation page.',
+      item: first.name,
+      place: null,
+    },
+  ]
+}

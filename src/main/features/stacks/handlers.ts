@@ -1,0 +1,31 @@
+// Stacks, out of the live picture's services and the networks.
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Network } from '../../../shared/model/network.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import { exportLive } from '../../core/compose/export/readLive.ts'
+import { listNetworks } from '../../core/state/read/networks.ts'
+import { servicesByName } from '../../core/state/read/services.ts'
+import { getStack, listStacks } from '../../core/state/stacks.ts'
+import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { StackFileHandlers } from './fileHandlers.ts'
+import type { StackPlanHandlers } from './planHandlers.ts'
+
+export function stacksHandlers(
+  clusters: ReadClusters,
+  files: StackFileHandlers,
+): Omit<Handlers['stacks'], keyof StackPlanHandlers> {
+  const parts = async (connectionId: string, signal: AbortSignal): Promise<[Service[], Network[]]> => {
+    const engine = await clusters.engine(connectionId, signal)
+    const { feed } = clusters.get(connectionId)
+    const [state, networks] = await Promise.all([feed.current(signal), listNetworks(engine, signal)])
+    return [servicesByName(state), networks]
+  }
+  return {
+    list: async ({ connectionId }, { signal }) => listStacks(...(await parts(connectionId, signal))),
+    get: async ({ connectionId, stack }, { signal }) =>
+      getStack(stack, ...(await parts(connectionId, signal))),
+    export: async ({ connectionId, stack, service }, { signal }) =>
+      exportLive(await clusters.engine(connectionId, signal), { stack, service }, signal),
+    ...files,
+  }
+}

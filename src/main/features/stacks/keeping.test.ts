@@ -1,0 +1,172 @@
+// What is kept of plans and deploys, how long, and what never is.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import { openDatabase } from '../../core/store/database.ts'
+import { HeldPlans, type HeldPlan } from './heldPlans.ts'
+import { revisionTable, type RevisionDocument } from './revisionTable.ts'
+import { withoutSecrets } from './secretFiles.ts'
+import { keptVariables } from './stackTools.ts'
+
+const held = (id: string): HeldPlan => ({
+  plan: {
+    id,
+    connectionId: 'c1',
+    stack: 'shop',
+    items: [],
+    findings: [],
+    blocked: false,
+    prune: false,
+    resolveImage: 'always',
+    commands: [],
+    revision: null,
+    asOf: '2026-01-01T00:00:00.000Z',
+  },
+  swarmId: 'w1',
+  source: {
+    files: [{ path: 'a.yml', text: '', encoding: 'utf8' }],
+    compose: ['a.yml'],
+    env: {},
+    profiles: [],
+  },
+  secretFiles: [],
+  networks: [],
+  listedNetworks: [],
+  objects: [],
+  services: [],
+  removed: [],
+  removedFirst: new Set(),
+  digests: {},
+})
+
+describe('plans', () => {
+  it('are held for an hour, for their own connection and stack', () => {
+    const clock = { now: 0 }
+    const plans = new HeldPlans(() => clock.now)
+    plans.hold(held('p1'))
+    expect(plans.get('p1', 'c1', 'shop').plan.id).toBe('p1')
+    for (const [connection, stack] of [
+      ['c2', 'shop'],
+      ['c1', 'blog'],
+    ] as const) {
+      expect(() => plans.get('p1', connection, stack)).toThrow(/no longer held/)
+    }
+    clock.now = 60 * 60_000
+    expect(() => plans.get('p1', 'c1', 'shop')).toThrow(/no longer held/)
+  })
+
+  it('are at most 50, the oldest go', () => {
+    const plans = new HeldPlans()
+    for (let index = 0; index < 51; index += 1) plans.hold(held(`p${index}`))
+    expect(() => plans.get('p0', 'c1', 'shop')).toThrow(/no longer held/)
+    expect(plans.get('p1', 'c1', 'shop').plan.id).toBe('p1')
+  })
+})
+
+describe('revisions', () => {
+  const folders: string[] = []
+  afterEach(() => {
+    for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true })
+  })
+  const database = () => {
+    const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revisions-'))
+    folders.push(folder)
+    return openDatabase(folder)
+  }
+  const document: RevisionDocument = {
+    source: {
+      files: [{ path: 'a.yml', text: 'x', encoding: 'utf8' }],
+      compose: ['a.yml'],
+      env: {},
+      profiles: [],
+    },
+    secretFiles: ['key.txt'],
+    variables: ['TAG'],
+    plan: null,
+    digests: {},
+    images: {},
+    created: 1,
+    updated: 2,
+    removed: 3,
+  }
+  const one = { stack: 'shop', who: 'ada', via: 'rest', document } as const
+
+  it('are numbered a stack and swarm, newest first, with their outcome', () => {
+    const table = revisionTable(database())
+    const first = table.add('w1', one)
+    const second = table.add('w1', one)
+    expect(table.add('w2', one).number).toBe(1)
+    expect(table.add('w1', { ...one, stack: 'blog' }).number).toBe(1)
+    table.settle(first.id, 'converged', 'All is well')
+    expect(table.list('w1', 'shop').map(({ revision }) => revision)).toMatchObject([
+      { id: second.id, number: 2, outcome: 'running', created: 1, updated: 2, removed: 3 },
+      { id: first.id, number: 1, outcome: 'converged', detail: 'All is well', who: 'ada', via: 'rest' },
+    ])
+    expect(table.get(first.id)?.document).toEqual(document)
+    expect(table.get('nothing')).toBeNull()
+  })
+
+  it('are at most 50 a stack, and their numbers go on', () => {
+    const table = revisionTable(database())
+    for (let index = 0; index < 52; index += 1) table.add('w1', one)
+    const numbers = table.list('w1', 'shop').map(({ revision }) => revision.number)
+    expect(numbers).toHaveLength(50)
+    expect([numbers[0], numbers.at(-1)]).toEqual([52, 3])
+  })
+
+  it('that a program left running become detached once it is gone, and no sooner', () => {
+    const kept = database()
+    const { id } = revisionTable(kept).add('w1', one)
+    expect(revisionTable(kept).get(id)?.revision).toMatchObject({ outcome: 'detached' })
+
+    // The desktop app and the browser host may run side by side.
+    const first = revisionTable(kept)
+    const { id: other } = first.add('w1', one)
+    kept.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)
+    const outcome = (lives: boolean) => revisionTable(kept, () => lives).get(other)?.revision.outcome
+    expect([outcome(true), outcome(false)]).toEqual(['running', 'detached'])
+    first.settle(other, 'converged', 'All is well')
+    expect(outcome(false)).toBe('converged')
+  })
+
+  it('that an older release left running become detached, though it wrote down no program', () => {
+    const kept = database()
+    const { id } = revisionTable(kept).add('w1', one)
+    kept.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
+    expect(revisionTable(kept, () => true).get(id)?.revision.outcome).toBe('detached')
+  })
+
+  it('hold neither files of secrets nor variables given beside the files', () => {
+    const source = {
+      files: [
+        { path: 'a.yml', text: 'x', encoding: 'utf8' as const },
+        { path: 'key.txt', text: 'hush', encoding: 'utf8' as const },
+      ],
+      compose: ['a.yml'],
+      env: { TOKEN: 'hush' },
+      profiles: [],
+    }
+    expect(JSON.stringify(withoutSecrets(source, ['key.txt']))).not.toContain('hush')
+    // What stays as it is live is named by the revision anew, not by what was sent.
+    expect(withoutSecrets({ ...source, kept: ['key.txt'] }, ['key.txt'])).not.toHaveProperty('kept')
+  })
+})
+
+describe('variables given beside the files', () => {
+  it('are sealed as passwords are, asked for by name, and forgotten with their revision', async () => {
+    const sealed = new Map<string, string>()
+    const variables = keptVariables({
+      keep: async (owner, _, text) => void sealed.set(owner, text),
+      one: (owner) => sealed.get(owner) ?? null,
+      forgetAll: (owner) => void sealed.delete(owner),
+    })
+    await variables.keep('r1', { TAG: '2', TOKEN: 'hush' })
+    await variables.keep('r2', {})
+    expect([...sealed.keys()]).toEqual(['revision:r1'])
+    expect(variables.kept('r1', ['TAG', 'TOKEN'])).toEqual({ TAG: '2', TOKEN: 'hush' })
+    expect(variables.kept('r2', [])).toEqual({})
+    variables.forget('r1')
+    expect(variables.kept('r1', ['TAG', 'TOKEN'])).toBeNull()
+  })
+})

@@ -1,0 +1,59 @@
+// Services on `host`: the swarm has a network of that name under an id that GET /networks never lists.
+import { afterEach, expect, it } from 'vitest'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { canonical } from '../services/canonical.ts'
+import { networkNames, readLiveSwarm } from './liveStack.ts'
+
+const { signal } = new AbortController()
+let standIn: EngineStandIn | null = null
+afterEach(() => standIn?.close())
+
+const spec = (target: string) => ({ TaskTemplate: { Networks: [{ Target: target }] } })
+const service = (name: string, target: string) => ({
+  ID: name,
+  Version: { Index: 1 },
+  Spec: { Name: name, ...spec(target) },
+})
+
+/** @param networks what GET /networks/{id} knows besides those listed */
+async function read(networks: Readonly<Record<string, unknown>>) {
+  standIn = await standInEngine(({ path }) => {
+    const lists: Readonly<Record<string, unknown>> = {
+      '/services': [service('one', 'swarm-host'), service('two', 'swarm-host'), service('three', 'front')],
+      '/networks': [
+        { Id: 'local-host', Name: 'host', Scope: 'local', Driver: 'host' },
+        { Id: 'front', Name: 'shop_front', Scope: 'swarm', Driver: 'overlay' },
+      ],
+      '/secrets': [],
+      '/configs': [],
+    }
+    const body = lists[path] ?? networks[path]
+    return body === undefined ? undefined : { body }
+  })
+  const live = await readLiveSwarm(standIn.engine, signal)
+  const looked = standIn.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
+  return { live, looked }
+}
+
+it('are on what the file calls host, which is asked for once', async () => {
+  const { live, looked } = await read({
+    '/networks/swarm-host': {
+      Id: 'swarm-host',
+      Name: 'host',
+      Scope: 'swarm',
+      Driver: '',
+      Options: null,
+      IPAM: { Driver: '', Options: null, Config: null },
+      Labels: { 'com.docker.swarm.predefined': 'true' },
+    },
+  })
+  const names = networkNames(live.networks)
+  const [one] = live.services
+  expect(canonical(one?.spec ?? {}, names)).toMatchObject(canonical(spec('host'), names))
+  expect(looked).toEqual(['/networks/swarm-host'])
+})
+
+it('are read all the same where the engine does not tell its name', async () => {
+  const { live } = await read({})
+  expect([live.services.length, live.networks.length]).toEqual([3, 2])
+})

@@ -1,0 +1,58 @@
+// What a plan learns from the nodes themselves, and that none of them can hold it up.
+import { afterEach, expect, it } from 'vitest'
+import { sampleNode } from '../../../testing/shared/samples.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { lookAtNodes, type NodeWish } from './lookAtNodes.ts'
+
+let standIn: EngineStandIn
+afterEach(() => standIn.close())
+
+const published = (port: number) => ({ PrivatePort: 80, PublicPort: port, Type: 'tcp' })
+const containers = [
+  { Id: 'a', Names: ['/nginx'], State: 'running', Ports: [published(80), published(80), published(81)] },
+  { Id: 'b', Names: ['/old'], State: 'exited', Ports: [published(80)] },
+  { Id: 'c', Names: ['/inner'], State: 'running', Ports: [{ PrivatePort: 80, Type: 'tcp' }] },
+]
+
+/** Of the nodes only node1 answers; the others stay silent. */
+async function look(volumes: readonly string[], ports: readonly string[], ...others: readonly string[]) {
+  standIn = await standInEngine(({ path }) => ({
+    body: path === '/volumes' ? { Volumes: [{ Name: 'shop_data' }, { Name: 'other' }] } : containers,
+  }))
+  const host: Host = {
+    address: 'node1',
+    shell: () => Promise.reject(new Error('there is no shell')),
+    engine: async () => standIn.engine,
+    close: async () => {},
+  }
+  const nodes = ['node1', ...others].map((id) => [id, sampleNode({ id })] as const)
+  const wish: NodeWish = { volumes: new Set(volumes), ports: new Set(ports) }
+  const begun = performance.now()
+  const seen = await lookAtNodes(
+    { ...emptyClusterState({ state: 'idle' }), nodes: new Map(nodes) },
+    'shop',
+    wish,
+    (id) => (id === 'node1' ? Promise.resolve(host) : new Promise(() => {})),
+    new AbortController().signal,
+  )
+  return { ...seen, took: performance.now() - begun, asked: standIn.requests.map(({ path }) => path) }
+}
+
+it('is from one list of containers a node, for volumes and ports alike', async () => {
+  const { volumes, holders, asked } = await look(['shop_data'], ['80/tcp'])
+  expect(asked.toSorted()).toEqual(['/containers/json', '/volumes'])
+  expect([...volumes.keys()]).toEqual(['node1'])
+  expect(volumes.get('node1')).toMatchObject([{ name: 'shop_data' }])
+  expect(holders.get('node1')).toEqual([{ container: 'nginx', service: null, port: '80/tcp' }])
+})
+
+it('is waited for a moment only where no volume is asked for, and not at all where nothing is', async () => {
+  const { volumes, holders, took, asked } = await look([], ['80/tcp'], 'node2')
+  expect(asked).toEqual(['/containers/json'])
+  expect([volumes.size, holders.size]).toEqual([0, 1])
+  expect(took).toBeLessThan(3000)
+  await standIn.close()
+  expect((await look([], [])).asked).toEqual([])
+})

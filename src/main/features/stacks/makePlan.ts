@@ -1,0 +1,389 @@
+// Makes a plan: what files want against what is live, and what stands in the way. Changes nothing.
+import { randomUUID } from 'node:crypto'
+import { z } from 'zod'
+import type { PlanFinding, PlanItem, StackPlan, StackSource } from '../../../shared/model/stack.ts'
+import { versionOf } from '../../../shared/swarm/objectVersion.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { ComposeFile } from '../../core/compose/composeFile.ts'
+import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
+import { looksUpImage } from '../../core/compose/convert/updateSpec.ts'
+import { type StackRequests, stackRequests } from '../../core/compose/stackRequests.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { listOf, parseRecord } from '../../core/docker/fields.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { ImageUse } from '../../core/store/imageUses.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { keyIn } from './declaredPlaces.ts'
+import { findHeldPorts } from './findHeldPorts.ts'
+import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
+import {
+  findCronjobLabels,
+  findBinds,
+  findDrift,
+  findForeign,
+  findImages,
+  findLateChecks,
+  findLeftOver,
+  findMesh,
+  findModes,
+  findNames,
+  findSharedNames,
+} from './findOthers.ts'
+import { assessData, mayAffectData, type AssessmentDeps } from '../services/assessData.ts'
+import { findPlaces, findStartFirst } from '../services/findPlaces.ts'
+import { chosenPorts, findPorts, publishedPorts } from '../services/findPorts.ts'
+import type { HeldPlan } from './heldPlans.ts'
+import { findMovedTags, imagesThen, withImages } from './imagesThen.ts'
+import { at, textOf } from '../../../shared/util/json.ts'
+import { type LiveSwarm, readLiveSwarm } from './liveStack.ts'
+import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
+import { lookUpImages } from './lookUpImages.ts'
+import { planNetworks } from './networkItems.ts'
+import { planObjects } from './objectItems.ts'
+import { engineForm, goneItem, planServices, specChanges } from './planServices.ts'
+import { findPortCircles } from './portHandover.ts'
+import { withPresentReplicas, type ScaledByLoad } from './presentReplicas.ts'
+import type { KeptRevision } from './revisionTable.ts'
+import { secretFilesOf } from './secretFiles.ts'
+import { digestsStanding, standingDeploys } from './standingDeploys.ts'
+import { planFiles } from './volumeFiles.ts'
+import { planVolumes } from './volumeItems.ts'
+import { wantedVolumes } from './wantedVolumes.ts'
+
+export interface PlanWish {
+  readonly connectionId: string
+  readonly stack: string
+  /** As it will be written down. */
+  readonly source: StackSource
+  /** All that are at hand, those of volumes too. */
+  readonly files: StackSource['files']
+  readonly file: ComposeFile
+  readonly prune: boolean
+  readonly resolveImage: StackPlan['resolveImage']
+  /** Whether the value of this secret is there; on going back to a revision it is not. */
+  readonly secretGiven: (name: string) => boolean
+  /**
+   * Whether a live secret, by its id, was deployed from here with this data, or a service with this registry login; null where
+   * that is not known.
+   */
+  readonly isSameSecret: (id: string, data: string) => boolean | null
+  /** The revision whose images are to run again. */
+  readonly goesBackTo?: KeptRevision
+  readonly isUnattended?: boolean
+  /** Besides what planning finds: warnings of loading, an older file. */
+  readonly findings: readonly PlanFinding[]
+}
+
+export interface PlanParts {
+  readonly engine: Engine
+  readonly state: ClusterState
+  readonly logins: RegistryLogins
+  /** What was deployed from here, newest first. */
+  readonly history: readonly KeptRevision[]
+  /** Images that services are known to have used. */
+  readonly uses: () => readonly ImageUse[]
+  /** What only the nodes know; see `lookAtNodes`. */
+  readonly nodes: (wish: NodeWish) => Promise<SeenNodes>
+  readonly scaledByLoad: ScaledByLoad
+  readonly lastLocation: AssessmentDeps['lastLocation']
+}
+
+/** Errors: `compose.invalid` for what only converting finds, those of the engine. */
+export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSignal): Promise<HeldPlan> {
+  const { engine, state, logins, history } = parts
+  const { stack, file, source, prune, resolveImage, connectionId, goesBackTo } = wish
+  const asWritten = stackRequests(file, stack, engine.apiVersion)
+  const live = await withTasksUnderWay(engine, await readLiveSwarm(engine, signal), stack, signal)
+  const then = goesBackTo === undefined ? new Map() : imagesThen(goesBackTo, live, parts.uses())
+  const scaled = withPresentReplicas(withImages(asWritten, then), live.services, parts.scaledByLoad)
+  const passwords = checkSharePasswords(scaled.requests, source.env)
+  const { requests } = passwords
+  const resolves = (name: string) => (then.has(name) ? 'always' : resolveImage)
+  const standing = standingDeploys(history, live, stack, parts.scaledByLoad)
+  const liveByName = new Map(live.services.map((each) => [each.name, each]))
+  const own = live.services.filter((each) => each.stack === stack)
+  const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
+  const imageIn = (spec: unknown): string => textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
+  const asked = requests.services
+    .filter(({ name, spec }) => looksUpImage(engineForm(liveByName.get(name)), spec, resolves(name)))
+    .map(({ spec }) => imageIn(spec))
+  const [lookedUp, seen] = await Promise.all([
+    lookUpImages(engine, asked, logins, signal),
+    parts.nodes({
+      volumes: new Set(wantedVolumes([...requests.services, ...own]).map(({ name }) => name)),
+      ports: new Set(ports.map(({ port }) => port)),
+    }),
+  ])
+
+  const networks = planNetworks(requests.networks, live.networks, stack, {
+    manager: state.info?.nodeName ?? 'the connected manager',
+    nodes: [...state.nodes.values()],
+  })
+  const facts = {
+    isSame: wish.isSameSecret,
+    keyOf: (kind: 'secret' | 'config', name: string) => keyIn(file, stack, kind, name) ?? name,
+  }
+  const secrets = planObjects('secret', requests.secrets, live, { ...facts, given: wish.secretGiven })
+  const configs = planObjects('config', requests.configs, live, { ...facts, given: () => true })
+  const services = planServices(
+    requests,
+    live,
+    lookedUp,
+    digestsStanding(standing),
+    resolves,
+    state,
+    wish.isSameSecret,
+    wish.isUnattended,
+  )
+  const { wanted } = services
+
+  const names = new Set(requests.services.map(({ name }) => name))
+  const gone = own.filter((each) => !names.has(each.name))
+  const removed = prune ? gone : []
+  const nodes = [...state.nodes.values()]
+  const mounted = planVolumes({
+    stack,
+    wanted,
+    staying: prune ? [] : gone,
+    live: own,
+    seen: seen.volumes,
+    nodes,
+  })
+  const volumes = planFiles(mounted.items, wanted, { ...source, files: wish.files }, nodes, seen.volumes)
+  const staying = live.services.filter(
+    ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
+  )
+  const clashes = removed.filter((each) =>
+    findPorts(ports, publishedPorts(each.name, each.spec)).some(({ message }) => message.includes(each.name)),
+  )
+  const findings: PlanFinding[] = [
+    ...findExternals(requests, live),
+    ...findNames(requests),
+    ...findForeign(wanted, stack),
+    ...findModes(wanted),
+    ...networks.findings,
+    ...secrets.findings,
+    ...configs.findings,
+    ...findPorts(ports, [
+      ...staying.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+      ...staying.flatMap(({ name, spec, endpointPorts }) => chosenPorts(name, spec, endpointPorts)),
+      ...wanted.flatMap(({ name, spec, live: there }) => chosenPorts(name, spec, there?.endpointPorts)),
+    ]),
+    ...findPortCircles(wanted),
+    ...findMesh(ports, state),
+    ...findHeldPorts({
+      wanted,
+      own: new Set(own.map(({ name }) => name)),
+      nodes,
+      holders: seen.holders,
+    }),
+    ...findPlaces(wanted, nodes),
+    ...findStartFirst(wanted, services.items, state),
+    ...findImages(wanted, lookedUp),
+    ...findLateChecks(wanted, nodes),
+    ...findSharedNames(wanted, stack, live),
+    ...passwords.findings,
+    ...findHiddenDatabaseMounts(wanted),
+    ...findCronjobLabels(wanted, state),
+    ...mounted.findings,
+    ...(goesBackTo === undefined ? [] : findMovedTags(goesBackTo, requests.services, services.digests)),
+    ...volumes.findings,
+    ...findOlderObjects(services.items, live, stack),
+    ...findDrift(standing),
+    ...scaled.findings,
+    ...wish.findings,
+    ...findBinds(wanted),
+    ...findLeftOver(
+      gone.map(({ name }) => name),
+      prune,
+    ),
+  ]
+  const assessed = await assessData(
+    specChanges(wanted, services.items).filter(mayAffectData),
+    { engine, nodes: state.nodes, lastLocation: parts.lastLocation, readVolumes: async () => seen.volumes },
+    signal,
+  )
+  // The constraint belongs in the file: this deploy would remove one that was added to the running service.
+  const dataRisks = assessed.flatMap(({ risks }) => risks).map((risk) => ({ ...risk, pin: undefined }))
+  const items = [
+    ...networks.items,
+    ...secrets.items,
+    ...configs.items,
+    ...volumes.items,
+    ...services.items,
+    ...gone.map((each) => goneItem(each, prune, state)),
+  ]
+  return {
+    plan: {
+      id: randomUUID(),
+      connectionId,
+      stack,
+      items,
+      findings: bySeverity(findings),
+      blocked: findings.some(({ severity }) => severity === 'error'),
+      ...(dataRisks.length > 0 && { dataRisks }),
+      prune,
+      resolveImage,
+      commands: [commandOf(wish)],
+      revision: standing.newest?.revision.number ?? null,
+      asOf: new Date().toISOString(),
+    },
+    swarmId: state.info?.swarmId ?? '',
+    source,
+    secretFiles: secretFilesOf(file, source),
+    networks: networks.wanted,
+    listedNetworks: requests.networks.filter((each) => !networks.wanted.includes(each)),
+    objects: [...secrets.wanted, ...configs.wanted],
+    services: wanted,
+    fills: volumes.fills,
+    removed,
+    removedFirst: new Set(clashes.map(({ name }) => name)),
+    digests: services.digests,
+  }
+}
+
+const order = ['error', 'warning', 'note'] as const
+const bySeverity = (findings: readonly PlanFinding[]): PlanFinding[] =>
+  order.flatMap((severity) => findings.filter((each) => each.severity === severity))
+
+const commandOf = ({ source, stack, prune, resolveImage }: PlanWish): string =>
+  shellLine([
+    'docker',
+    'stack',
+    'deploy',
+    ...source.compose.flatMap((path) => ['-c', path]),
+    ...(prune ? ['--prune'] : []),
+    ...(resolveImage === 'always' ? [] : ['--resolve-image', resolveImage]),
+    stack,
+  ])
+
+// Tells tasks that are about to run from those that ended for good, which GET /services counts alike as not running.
+
+const taskRecord = z.looseObject({ ServiceID: z.string() })
+
+/** The same with `standing.running` counting what is to run, too: GET /tasks, asked only where a service of `stack` lacks tasks. */
+async function withTasksUnderWay(
+  engine: Engine,
+  live: LiveSwarm,
+  stack: string,
+  signal: AbortSignal,
+): Promise<LiveSwarm> {
+  const lacking = live.services.filter(
+    ({ stack: owner, standing }) => owner === stack && standing.running < standing.desired,
+  )
+  if (lacking.length === 0) return live
+  const filters = { service: lacking.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
+  const about = `the tasks of ${stack}`
+  const tasks = listOf(await askJson(engine, { path: '/tasks', query: { filters }, about }, signal), about)
+  const counts = new Map<string, number>()
+  for (const task of tasks) {
+    const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')
+    counts.set(id, (counts.get(id) ?? 0) + 1)
+  }
+  return {
+    ...live,
+    services: live.services.map((service) =>
+      lacking.includes(service)
+        ? { ...service, standing: { ...service.standing, running: counts.get(service.id) ?? 0 } }
+        : service,
+    ),
+  }
+}
+
+// Services that the files lead from a rotated secret or config back to an older version of it, with what that holds. Pure.
+
+export function findOlderObjects(
+  items: readonly PlanItem[],
+  live: Pick<LiveSwarm, 'secrets' | 'configs'>,
+  stack: string,
+): PlanFinding[] {
+  return items.flatMap(({ name: service, fields }) => {
+    const uses = fields.flatMap(({ name, now, after }) => {
+      const [, kind, object] = /^(secret|config)s\.(.+)$/.exec(name) ?? []
+      return kind === undefined || object === undefined ? [] : [{ kind, object, now, after }]
+    })
+    const left = uses.filter(({ after }) => after === null)
+    return uses
+      .filter(({ now }) => now === null)
+      .flatMap(({ kind, object }): PlanFinding[] => {
+        const { base, version } = versionOf(object)
+        const newer = left.find((each) => {
+          const was = versionOf(each.object)
+          return each.kind === kind && was.base === base && was.version > version
+        })
+        if (newer === undefined) return []
+        // One that the stack made is removed with it: called external, it would be missing then.
+        const isOwn = (kind === 'secret' ? live.secrets : live.configs).some(
+          (each) => each.name === newer.object && each.stack === stack,
+        )
+        return [
+          {
+            severity: 'warning',
+            code: 'plan.olderObject',
+            message: `${service} goes back from ${kind} ${newer.object} to ${object}, with what that holds.`,
+            hint: `To stay with ${newer.object}, set ${isOwn ? '' : 'external: true and '}name: ${newer.object} at this ${kind} in the file.`,
+            item: service,
+            place: null,
+          },
+        ]
+      })
+  })
+}
+
+// What a stack needs and does not make itself: networks, secrets and configs that must be there before.
+
+/** These are of every engine, and no network of the swarm. */
+const builtIn = new Set(['host', 'bridge', 'none', 'default', ''])
+
+const missing = (code: string, message: string, hint: string, item: string): PlanFinding => ({
+  severity: 'error',
+  code,
+  message,
+  hint,
+  item,
+  place: null,
+})
+
+export function findExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
+  const networks = requests.externalNetworks.flatMap((name) => {
+    if (builtIn.has(name)) return []
+    const found = live.networks.filter((each) => each.name === name || each.id === name)
+    if (found.some(({ scope }) => scope === 'swarm')) return []
+    const [local] = found
+    return [
+      local === undefined
+        ? missing(
+            'plan.networkMissing',
+            `The external network ${name} is not there.`,
+            `Create it first: docker network create -d overlay ${name}`,
+            name,
+          )
+        : missing(
+            'plan.networkScope',
+            `The external network ${name} is one of a single machine (${local.driver}), and a service needs one of the swarm.`,
+            'Create an overlay network and name that one.',
+            name,
+          ),
+    ]
+  })
+  // What is declared and used by no service is not asked for, as with networks and with the docker CLI.
+  const used = requests.services.map(({ spec }) => usedObjects(spec))
+  const objects = (['secret', 'config'] as const).flatMap((kind) => {
+    const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
+    const declared = kind === 'secret' ? requests.externalSecrets : requests.externalConfigs
+    const names = declared.filter((name) => needed.has(name))
+    const there = new Set((kind === 'secret' ? live.secrets : live.configs).map(({ name }) => name))
+    return names
+      .filter((name) => !there.has(name))
+      .map((name) =>
+        missing(
+          `plan.${kind}Missing`,
+          `The external ${kind} ${name} is not there.`,
+          `Create the ${kind} first.`,
+          name,
+        ),
+      )
+  })
+  return [...networks, ...objects]
+}

@@ -1,0 +1,100 @@
+// Stacks: their files, plans and revisions.
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Core } from '../../core/core.ts'
+import { pinStore } from '../storage/pinStore.ts'
+import type { ShareProfiles } from '../storage/shareProfiles.ts'
+import { imageUses } from '../../core/store/imageUses.ts'
+import { owners } from '../../core/store/secrets.ts'
+import { BranchChanges, type StackNews } from './branchChanges.ts'
+import { stackFileHandlers } from './fileHandlers.ts'
+import type { GitDeps } from '../../core/git/cloneGit.ts'
+import { stacksHandlers } from './handlers.ts'
+import { HeldPlans } from './heldPlans.ts'
+import { lookAtNodes } from './lookAtNodes.ts'
+import { stackFile } from './stackFile.ts'
+import { stackPlanHandlers } from './planHandlers.ts'
+import { isRunning } from './planNewest.ts'
+import { revisionTable } from './revisionTable.ts'
+import { Catalogues } from './templates/catalogues.ts'
+import { templatesHandlers } from './templates/handlers.ts'
+import { openShelf } from './templates/shelf.ts'
+import { keptMarks, keptVariables, type StackTools } from './stackTools.ts'
+import { lastReadFromGit } from '../../../shared/model/stack.ts'
+import { parts } from '../../../shared/access/stackParts.ts'
+
+declare module '../../core/actions/accepted.ts' {
+  interface ActionTools {
+    readonly stacks: StackTools
+    /** Keeps the file of a service's stack as its service is. */
+    readonly stackFile: typeof stackFile
+  }
+}
+
+export function openStacks(
+  { deps, store, clusters, nodeLinks }: Core,
+  {
+    logins,
+    profiles,
+    scaledByLoad,
+  }: Pick<ActionTools, 'logins'> & Pick<StackTools, 'scaledByLoad'> & { readonly profiles: ShareProfiles },
+) {
+  const git: GitDeps = {
+    env: deps.env,
+    fetch: deps.fetch,
+    gitLogin: (server) => store.secrets.one(owners.gitServer(server)),
+  }
+  const stacks: StackTools = {
+    plans: new HeldPlans(),
+    revisions: revisionTable(store.database),
+    variables: keptVariables(store.secrets),
+    marks: keptMarks(store.secrets),
+    images: imageUses(store.database),
+    scaledByLoad,
+    lastLocation: pinStore(store.database).location,
+    git,
+    nodes: (id, stack, wish, signal) =>
+      lookAtNodes(
+        clusters.get(id).feed.state,
+        stack,
+        wish,
+        (nodeId, each) => nodeLinks.hostUnlessRefused(id, nodeId, each),
+        signal,
+      ),
+  }
+  const branches = new BranchChanges(git)
+  const catalogues = new Catalogues({ dataDir: deps.dataDir, git, log: deps.log })
+  const shelfDeps = { clusters, nodeLinks, catalogues, revisions: stacks.revisions }
+  const shelf = openShelf(shelfDeps)
+  return {
+    git,
+    /** Null if the stack was removed, or was deployed meanwhile. */
+    news: async (connectionId: string, stack: string, signal: AbortSignal): Promise<StackNews | null> => {
+      const { feed } = clusters.get(connectionId)
+      const state = await feed.synced(signal)
+      if (!isRunning(state, stack)) return null
+      const readHistory = () => stacks.revisions.list(state.info?.swarmId ?? '', stack)
+      const history = readHistory()
+      const news = await branches.news(history, stack, () => feed.state, signal)
+      // A deploy or rollback during the clone makes the comparison stale.
+      return readHistory()[0]?.revision.id === history[0]?.revision.id ? news : null
+    },
+    /** Undefined where it was not deployed from one. */
+    repositoryOf: (connectionId: string, stack: string) => {
+      const history = stacks.revisions.list(clusters.picture(connectionId)?.info?.swarmId ?? '', stack)
+      const url = lastReadFromGit(history.map(({ revision }) => revision))?.url
+      return url === undefined ? undefined : { connectionId, url, follower: `stack ${stack}` }
+    },
+    findRevision: (id: string) => {
+      const found = stacks.revisions.get(id)
+      return found && { parts: parts('stack', found.revision.stack) }
+    },
+    tools: { stacks, stackFile },
+    handlers: {
+      stacks: {
+        ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),
+        ...stackPlanHandlers({ clusters, logins, stacks, branches, shelf }),
+      },
+      templates: templatesHandlers(shelf, catalogues),
+    },
+  }
+}

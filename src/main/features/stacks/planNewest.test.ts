@@ -1,0 +1,102 @@
+// A stack from Git: what was changed of its files here holds for the next commits, also a config's new name.
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { HeldPlans } from './heldPlans.ts'
+import { revisionTable } from './revisionTable.ts'
+import { keptMarks, keptVariables } from './stackTools.ts'
+import { openDatabase } from '../../core/store/database.ts'
+import { newestSource } from './planNewest.ts'
+
+const closing: Array<() => unknown> = []
+afterEach(async () => {
+  for (const close of closing.splice(0).toReversed()) await close()
+})
+const folder = (): string => {
+  const path = mkdtempSync(join(tmpdir(), 'swarmdeck-git-stack-'))
+  closing.push(() => rmSync(path, { recursive: true, force: true }))
+  return path
+}
+
+const file = (image: string, page: string): string =>
+  `services:\n  web:\n    image: ${image}\n    configs: [page]\n\n\nconfigs:\n  page:\n${page}    file: ./page.txt\n`
+
+it('a config keeps the name that it was given here, until it holds something else', async () => {
+  const repository = folder()
+  const commit = (files: Readonly<Record<string, string>>): string => {
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(repository, path), text)
+    const git = (...words: string[]): string =>
+      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', repository, ...words], {
+        encoding: 'utf8',
+      }).trim()
+    git('init', '-q')
+    git('add', '.')
+    git('commit', '-qm', 'next')
+    return git('rev-parse', 'HEAD')
+  }
+  const deployed = commit({ 'compose.yml': file('web:1', ''), 'page.txt': 'two' })
+
+  const config = { ID: 'c2', Version: { Index: 1 }, Spec: { Name: 'shop_page_v2', Data: btoa('two') } }
+  const standIn = await standInEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
+  closing.push(() => standIn.close())
+  const revisions = revisionTable(openDatabase(folder()))
+  const secrets = { keep: async () => {}, one: () => null, forgetAll: () => {} }
+  const named = file('web:1', '    name: shop_page_v2\n')
+  revisions.add('', {
+    stack: 'shop',
+    who: 'ada',
+    via: 'browser',
+    document: {
+      source: {
+        files: [
+          { path: 'compose.yml', text: named, encoding: 'utf8' },
+          { path: 'page.txt', text: 'two', encoding: 'utf8' },
+        ],
+        compose: ['compose.yml'],
+        env: {},
+        profiles: [],
+        git: { url: repository, ref: '', path: '', commit: deployed },
+      },
+      secretFiles: [],
+      variables: [],
+      plan: null,
+      digests: {},
+      images: {},
+      created: 1,
+      updated: 0,
+      removed: 0,
+    },
+  })
+  const around = {
+    engine: standIn.engine,
+    state: emptyClusterState({ state: 'idle' }),
+    logins: async () => null,
+    stacks: {
+      plans: new HeldPlans(),
+      revisions,
+      variables: keptVariables(secrets),
+      marks: keptMarks(secrets),
+      images: { of: () => [] },
+      nodes: async () => ({ volumes: new Map(), holders: new Map() }),
+      lastLocation: () => null,
+      scaledByLoad: () => new Set<string>(),
+      git: { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } },
+    },
+  }
+  const newest = async () => {
+    const { signal } = new AbortController()
+    const source = await newestSource(around, { connectionId: 'c', stack: 'shop' }, signal)
+    return [source.files.map(({ text }) => text), source.git?.commit]
+  }
+
+  const second = commit({ 'compose.yml': file('web:2', '') })
+  expect(await newest()).toEqual([[named.replace('web:1', 'web:2'), 'two'], second])
+
+  const third = commit({ 'page.txt': 'three' })
+  const renamed = named.replace('web:1', 'web:2').replace('page_v2', 'page_v3')
+  expect(await newest()).toEqual([[renamed, 'three'], third])
+})

@@ -1,0 +1,35 @@
+// In which order services are sent whose published ports change hands.
+import { expect, it } from 'vitest'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import type { WantedService } from './heldPlans.ts'
+import { liveService } from './liveStack.ts'
+import { findPortCircles, inPortOrder } from './portHandover.ts'
+
+const spec = (name: string, port: number): Json => ({
+  Name: name,
+  EndpointSpec: { Ports: [{ Protocol: 'tcp', TargetPort: 80, PublishedPort: port }] },
+})
+const service = (name: string, port: number, before: number | null): WantedService => ({
+  key: name,
+  name,
+  spec: spec(name, port),
+  live: before === null ? null : liveService({ ID: name, Version: { Index: 1 }, Spec: spec(name, before) }),
+  changes: true,
+  image: 'nginx',
+})
+const ordered = (services: readonly WantedService[]): string[][] =>
+  inPortOrder(services).map((group) => group.map(({ name }) => name))
+
+it('whoever gives up a port goes before whoever takes it, over any number of hands', () => {
+  const chain = [service('new', 80, null), service('a', 81, 80), service('b', 82, 81), service('c', 90, 90)]
+  expect(ordered(chain)).toEqual([['b', 'c'], ['a'], ['new']])
+  expect(findPortCircles(chain)).toEqual([])
+})
+
+it('ports that are exchanged are named before anything is sent, without those who only wait for them', () => {
+  const circle = [service('a', 81, 80), service('b', 80, 81), service('c', 90, null)]
+  const [found] = findPortCircles(circle)
+  expect(found).toMatchObject({ severity: 'error', code: 'plan.portTaken', item: 'a' })
+  expect(found?.message).toMatch(/^a and b exchange published ports/)
+  expect(ordered(circle)).toEqual([['c'], ['a', 'b']])
+})

@@ -1,0 +1,153 @@
+// Removing a stack of which others use a part: all else goes, and what stays is named before and after.
+import { afterEach, expect, it } from 'vitest'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { removeStack, type RemoveStackAction } from './removeStack.ts'
+import { removeStackPreview } from './removeStackPreview.ts'
+
+const { signal } = new AbortController()
+const action: RemoveStackAction = {
+  kind: 'stack.remove',
+  stack: 'shop',
+  volumes: [{ node: 'n1', name: 'shop_data' }],
+}
+const state = async () => emptyClusterState({ state: 'idle' })
+let stand: EngineStandIn | undefined
+afterEach(() => stand?.close())
+
+const own = { 'com.docker.stack.namespace': 'shop' }
+const listedAs = (name: string, more = {}) => ({
+  ID: `id-${name}`,
+  Version: { Index: 1 },
+  Spec: { Name: `shop_${name}`, Labels: own, ...more },
+})
+
+/** A swarm with the stack `shop`, and beside it `users`, which use its secret `key` and its network `front`. */
+async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs = ['motd']) {
+  const uses = {
+    Networks: [{ Target: 'id-front' }],
+    ContainerSpec: { Secrets: [{ SecretID: 'id-key' }], Mounts: [{ Type: 'volume', Source: 'media' }] },
+  }
+  const there: Record<string, unknown[]> = {
+    '/services': [
+      listedAs('web', { TaskTemplate: uses }),
+      ...users.map((Name) => ({ ...listedAs(Name), Spec: { Name, TaskTemplate: uses } })),
+    ],
+    '/secrets': secrets.map((name) => listedAs(name)),
+    '/configs': configs.map((name) => listedAs(name)),
+    '/networks': ['front', 'back'].map((name) => ({ Id: `id-${name}`, Name: `shop_${name}`, Labels: own })),
+    '/tasks': [],
+  }
+  let hasRemoved = false
+  stand = await standInEngine(({ method, path, query }) => {
+    // Networks are asked for by their ids once they were removed.
+    if (method === 'GET' && query.has('filters') && hasRemoved) return { body: [] }
+    if (method === 'GET') return { body: there[path] ?? [] }
+    if (users.length > 0 && /id-(?:key|front)$/.test(path)) {
+      return {
+        status: 500,
+        body: { message: `rpc error: code = FailedPrecondition desc = ${path} is in use` },
+      }
+    }
+    hasRemoved = true
+    return { status: 204, body: null }
+  })
+  return stand
+}
+
+async function remove({ engine }: EngineStandIn) {
+  const tools = toolsWith({
+    picture: state,
+    nodeHost: async () => ({
+      address: 'root@n1',
+      shell: () => Promise.reject(new Error('no shell here')),
+      engine: async () => engine,
+      close: async () => {},
+    }),
+  })
+  const { follow } = await removeStack(engine, action, tools, signal)
+  if (follow.kind !== 'steps') throw new Error('not in steps')
+  const seen: StepSighting[] = []
+  let error: unknown = null
+  try {
+    const steps = { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) }
+    for await (const each of follow.run(steps, signal)) seen.push(each)
+  } catch (thrown) {
+    error = thrown
+  }
+  return { error, last: seen.at(-1) }
+}
+
+it('goes on past what others use, and ends with what stays and who uses it', async () => {
+  const engine = await swarm(['mail_web', 'cron'])
+  const { error, last } = await remove(engine)
+  expect(error).toMatchObject({ code: 'engine.conflict' })
+  expect(String(error)).toContain(
+    'Others still use a part of this stack. Removed: 1 service, 1 secret, 1 config, network shop_back and volume shop_data on n1; ' +
+      'the rest is still there. In use: secret shop_key, which mail_web and cron use; network shop_front, which mail_web and cron use.',
+  )
+  expect(last?.steps.map((step) => [step.title, step.state])).toEqual([
+    ['Remove 1 service', 'done'],
+    ['Remove 2 secrets', 'failed'],
+    ['Remove 1 config', 'done'],
+    ['Wait until its tasks are gone', 'done'],
+    ['Remove 2 networks', 'failed'],
+    ['Remove volume shop_data on n1', 'done'],
+  ])
+})
+
+it('is done once nobody uses anything of it', async () => {
+  const { error, last } = await remove(await swarm([]))
+  expect(error).toBeNull()
+  expect(last).toMatchObject({ state: 'converged', detail: 'shop is removed' })
+})
+
+const preview = async ({ engine }: EngineStandIn, { volumes } = action) => {
+  const told = await removeStackPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
+  return { note: told.note, texts: told.consequences.map(({ text }) => text) }
+}
+
+it('says beforehand what stays, and counts it among nothing that goes', async () => {
+  const { texts } = await preview(await swarm(['mail_web']))
+  expect(texts).toEqual(
+    expect.arrayContaining([
+      '1 secret, 1 config and 1 network of the stack are removed too.',
+      'The value of 1 secret is lost.',
+      'Secret shop_key stays: mail_web uses it.',
+      'Network shop_front stays: mail_web uses it.',
+    ]),
+  )
+})
+
+it('uses the singular if only one network is removed with the services', async () => {
+  const { texts } = await preview(await swarm(['mail_web'], ['key'], []))
+  expect(texts).toContain('1 network of the stack is removed too.')
+})
+
+it('names who else mounts a volume that was chosen, and counts it among nothing that goes', async () => {
+  const volumes = [...action.volumes, { node: 'n1', name: 'media' }]
+  const { texts } = await preview(await swarm(['mail_web']), { ...action, volumes })
+  expect(texts).toContain('Volume media stays: mail_web uses it.')
+  expect(texts).toContain('1 volume is removed with the data.')
+})
+
+it('says that the volumes stay that were not chosen, without a count that only their nodes know', async () => {
+  const engine = await swarm([])
+  const none = await preview(engine, { ...action, volumes: [] })
+  expect(none.texts).toContain('Volumes stay on the nodes, with the data.')
+  const { texts } = await preview(engine)
+  expect(texts).toContain('1 volume is removed with the data.')
+  expect(texts).toContain('All other volumes stay on the nodes, with the data.')
+})
+
+it('promises the way back only where no secret is lost', async () => {
+  const lost = await preview(await swarm([]))
+  expect(lost.texts).toContain('The values of 2 secrets are lost.')
+  expect(lost.note).toContain('edit its files and add those of the secrets')
+  await stand?.close()
+  const kept = await preview(await swarm([], []))
+  expect(kept.texts.join()).not.toContain('lost')
+  expect(kept.note).toContain('going back to one deploys it again')
+})

@@ -1,0 +1,117 @@
+// The volumes of a stack that is removed, each on its own node.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { takeSteps } from '../../core/actions/steps.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
+
+/** Of another stack, and scaled to none: no container of it holds the volume. */
+const wiki = {
+  ID: 'w',
+  Spec: {
+    Name: 'wiki_app',
+    Mode: { Replicated: { Replicas: 0 } },
+    TaskTemplate: { ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'uploads', Target: '/data' }] } },
+  },
+}
+let stand: EngineStandIn
+beforeEach(async () => {
+  stand = await standInEngine(({ path }) => {
+    if (path === '/services') return { body: [wiki] }
+    if (path === '/volumes/gone') return undefined
+    return path === '/volumes/stuck'
+      ? { status: 500, body: { message: 'unlinkat /var/lib/docker/volumes/stuck: device or resource busy' } }
+      : { status: 204, body: null }
+  })
+})
+afterEach(() => stand.close())
+
+const host = {
+  address: 'root@node',
+  shell: () => Promise.reject(new Error('no shell here')),
+  engine: async () => stand.engine,
+  close: async () => {},
+}
+
+/** @param volumes their names, each with the node it is on */
+async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
+  const gone: Gone = { said: [], stays: [] }
+  const step = removingVolumes(
+    volumes.map(([name, node]) => ({ name, node, hostname: node })),
+    {
+      nodeHost: async (node) => {
+        if (node === 'node3') throw new AppError('nodeLink.none', 'No way to node3 is known.')
+        return host
+      },
+    },
+    gone,
+  )
+  const closing = { done: () => 'shop is removed', standing: () => `Removed: ${gone.said.join(', ')}` }
+  const tools = { engine: async () => stand.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const seen: StepSighting[] = []
+  let error: unknown = null
+  try {
+    for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
+  } catch (thrown) {
+    error = thrown
+  }
+  return { error, last: seen.at(-1), log: seen.flatMap((each) => each.log) }
+}
+
+it('a volume that cannot be removed keeps no other one, and the error says which went', async () => {
+  const { error, log } = await remove([
+    ['away', 'node3'],
+    ['stuck', 'node1'],
+    ['data', 'node1'],
+    ['data', 'node2'],
+  ])
+  expect(String(error)).toMatch(/No way to node3 is known\. .*resource busy\. Removed 2 of 4 volumes\./)
+  expect(String(error)).toContain('Removed: volume data on node1, volume data on node2')
+  expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
+})
+
+it('volumes that are gone already are as good as removed', async () => {
+  const { error, last } = await remove([
+    ['gone', 'node1'],
+    ['data', 'node2'],
+  ])
+  expect(error).toBeNull()
+  expect(last).toMatchObject({
+    state: 'converged',
+    steps: [{ title: 'Remove 2 volumes', state: 'done', detail: 'Removed 2 of 2 volumes' }],
+  })
+})
+
+it('a volume that a service of another stack mounts stays, even while nothing of that runs', async () => {
+  const { error, last } = await remove([
+    ['uploads', 'node1'],
+    ['data', 'node1'],
+  ])
+  expect(error).toMatchObject({ code: 'volume.inUse' })
+  expect(String(error)).toContain('uploads stays: wiki_app mounts it. Removed 1 of 2 volumes.')
+  expect(last?.steps).toMatchObject([{ state: 'failed' }])
+  const removed = stand.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
+  expect(removed).toEqual(['/volumes/data'])
+})
+
+it('one that cannot be removed is named by the step', async () => {
+  const { last } = await remove([['stuck', 'node1']])
+  expect(last?.steps).toMatchObject([{ title: 'Remove volume stuck on node1', state: 'failed' }])
+})
+
+it('a network has gone once the connected engine has let go of it, too: only then may its name be used again', async () => {
+  const left = [[{ Id: 'n1' }], [{ Id: 'n1' }], []]
+  const engine = await standInEngine(({ method }) =>
+    method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },
+  )
+  const step = removingNetworks([{ id: 'n1', name: 'shop_default' }], [], { said: [], stays: [] })
+  const tools = { engine: async () => engine.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const closing = { done: () => 'removed', standing: () => '' }
+  const seen: StepSighting[] = []
+  for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
+  expect(seen.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })
+  expect(left).toEqual([])
+  await engine.close()
+})

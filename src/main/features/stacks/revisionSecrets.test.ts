@@ -1,0 +1,407 @@
+// What a deploy leaves in the database, whatever the files hold, and how one goes back to it: the whole way from files over the
+// plan to the revision.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import type { Json } from '../../core/compose/stackRequests.ts'
+import { openDatabase } from '../../core/store/database.ts'
+import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { refuseIfChanged } from './applyService.ts'
+import { HeldPlans, type HeldPlan } from './heldPlans.ts'
+import { liveService, readLiveSwarm } from './liveStack.ts'
+import { planRevision } from './planRevision.ts'
+import { planSource, type PlanSurroundings } from './planSource.ts'
+import { recorded } from './recorded.ts'
+import { revisionTable } from './revisionTable.ts'
+import { isAsMarked } from './secretMarks.ts'
+import { keptMarks, keptVariables } from './stackTools.ts'
+
+const { signal } = new AbortController()
+const closing: Array<() => unknown> = []
+afterEach(async () => {
+  for (const close of closing.splice(0).toReversed()) await close()
+})
+
+interface Live {
+  services?: Json[]
+  secrets?: Json[]
+  networks?: Json[]
+  /** What the tag web:1 names; images are looked up where it names any. */
+  digest?: string
+  /** Images that tasks of shop_web were seen with. */
+  used?: string[]
+}
+
+/** A swarm that has `live`, and the stack `shop` in it. */
+async function stackOn(live: Live = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revision-'))
+  closing.push(() => rmSync(folder, { recursive: true, force: true }))
+  const database = openDatabase(folder)
+  const standIn = await standInEngine(({ path }) => ({
+    body: path.startsWith('/distribution/')
+      ? { Descriptor: { digest: live.digest } }
+      : ({ '/services': live.services, '/secrets': live.secrets, '/networks': live.networks }[path] ?? []),
+  }))
+  const { engine } = standIn
+  closing.push(() => standIn.close())
+  const sealed = new Map<string, string>()
+  const secrets = {
+    keep: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
+    one: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
+    forgetAll: (owner: string) => void [0, 1].map((hop) => sealed.delete(`${owner} ${hop}`)),
+  }
+  const stacks = {
+    plans: new HeldPlans(),
+    revisions: revisionTable(database),
+    variables: keptVariables(secrets),
+    marks: keptMarks(secrets),
+    images: {
+      of: () =>
+        (live.used ?? []).map((image) => ({ service: 'shop_web', image, seenAt: '2026-01-01T00:00:00Z' })),
+    },
+    nodes: async () => ({ volumes: new Map(), holders: new Map() }),
+    lastLocation: () => null,
+    scaledByLoad: () => new Set<string>(),
+    git: { env: {} },
+  }
+  const around: PlanSurroundings = {
+    engine,
+    state: emptyClusterState({ state: 'idle' }),
+    logins: async () => null,
+    stacks,
+  }
+  const resolves = () => (live.digest === undefined ? 'never' : 'always')
+  const plan = (source: StackSource): Promise<HeldPlan> =>
+    planSource(
+      around,
+      { connectionId: 'c', stack: 'shop', source, prune: false, resolveImage: resolves() },
+      signal,
+    )
+  return {
+    plan,
+    stacks,
+    /** As releases wrote revisions that kept no images. */
+    loseImages: () =>
+      database.exec("UPDATE stack_revisions SET document = json_remove(document, '$.images')"),
+    /** As a host that cannot seal anything loses them with its program. */
+    loseVariables: () => sealed.clear(),
+    back: async (revision: string, prune?: boolean) =>
+      (
+        await planRevision(
+          around,
+          { connectionId: 'c', stack: 'shop', revision, prune, resolveImage: resolves() },
+          signal,
+        )
+      ).held,
+    /** Writes a deploy down as one that converged. @param sent logins, by the service's id @returns the revision's id, and all that is written of revisions */
+    deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
+      const held = await plan(source)
+      expect(held.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+      const { settle, onObject, onLogin } = await recorded(
+        held,
+        { stacks, caller: { via: 'rest', user: 'ada' } },
+        await readLiveSwarm(engine, signal),
+      )
+      for (const object of held.objects) onObject(object, `id of ${object.name}`)
+      for (const [id, login] of Object.entries(sent)) onLogin(id, login)
+      for await (const _ of settle(ended())) continue
+      const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
+      const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
+      return { id, written }
+    },
+  }
+}
+
+async function* ended() {
+  yield { state: 'converged' as const, progress: null, detail: '', log: [], steps: [] }
+}
+
+const source = (files: Readonly<Record<string, string>>, more: Partial<StackSource> = {}): StackSource => ({
+  files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  compose: [Object.keys(files)[0] ?? ''],
+  env: {},
+  profiles: [],
+  ...more,
+})
+const web = (lines = ''): string => `version: '3.8'\nservices:\n  web:\n    image: web:1\n${lines}`
+const secret = (path: string): string => `secrets:\n  db:\n    file: ${path}\n`
+const live = (name: string, more: Json = {}, spec: Json = {}): Json => ({
+  ID: `id of ${name}`,
+  Version: { Index: 1 },
+  Spec: { Name: name, Labels: { 'com.docker.stack.namespace': 'shop' }, ...spec },
+  ...more,
+})
+
+it('Variables that were lost, given again for a deploy that changes nothing, are kept with the revision that stands', async () => {
+  const swarm: Live = {}
+  const { deploy, plan, loseVariables, stacks } = await stackOn(swarm)
+  const files = source({ 'stack.yml': web().replace(':1', ':${TAG}') }, { env: { TAG: '2.14' } })
+  const { id } = await deploy(files)
+  const [wanted] = (await plan(files)).services
+  swarm.services = [live('shop_web', {}, wanted?.spec)]
+  swarm.networks = [
+    {
+      Id: 'n1',
+      Name: 'shop_default',
+      Driver: 'overlay',
+      Scope: 'swarm',
+      Labels: { 'com.docker.stack.namespace': 'shop' },
+    },
+  ]
+  loseVariables()
+  expect(stacks.variables.kept(id, ['TAG'])).toBeNull()
+  expect((await deploy(files)).id).toBe(id)
+  expect(stacks.variables.kept(id, ['TAG'])).toEqual({ TAG: '2.14' })
+})
+
+describe('going back after a tag has moved', () => {
+  const [old, young] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
+  const files = source({ 'stack.yml': web() })
+  /** Revision 1 ran `old`, revision 2 runs `young`. */
+  const moved = async () => {
+    const swarm: Live = { digest: old }
+    const stack = await stackOn(swarm)
+    const { id } = await stack.deploy(files)
+    swarm.digest = young
+    swarm.services = [live('shop_web', {}, (await stack.plan(files)).services[0]?.spec)]
+    await stack.deploy(files)
+    return { ...stack, swarm, id }
+  }
+  const running = (image: string) => ({
+    plan: { findings: [], items: [expect.anything(), { name: 'shop_web', verb: 'update' }] },
+    services: [{ spec: { TaskTemplate: { ContainerSpec: { Image: image } } } }],
+  })
+
+  it('runs the image of then', async () => {
+    const { back, id } = await moved()
+    expect(await back(id)).toMatchObject(running(`web:1@${old}`))
+  })
+
+  it('finds the image of then for a revision that did not keep it, or says that the tag may have moved', async () => {
+    const { back, id, swarm, loseImages } = await moved()
+    loseImages()
+    expect((await back(id)).plan.findings).toMatchObject([{ code: 'plan.tagMoved', item: 'shop_web' }])
+    swarm.used = [`web:1@${young}`, `web:1@${old}`]
+    expect(await back(id)).toMatchObject(running(`web:1@${old}`))
+  })
+
+  it('says nothing where the tag is still the one of then', async () => {
+    const { back, id, swarm, loseImages } = await moved()
+    loseImages()
+    swarm.digest = old
+    expect((await back(id)).plan.findings).toEqual([])
+  })
+})
+
+describe('a secret that was deployed from here', () => {
+  const files = (value: string) => source({ 'stack.yml': `${web()}${secret('./db.txt')}`, 'db.txt': value })
+
+  it('is known to have another value in the files, which needs a new name', async () => {
+    const swarm: Live = {}
+    const { deploy, plan } = await stackOn(swarm)
+    const { written } = await deploy(files('hush'))
+    expect(written).not.toMatch(/hush|aHVzaA/)
+    swarm.secrets = [live('shop_db'), live('shop_db_v2')]
+
+    const same = await plan(files('hush'))
+    expect(same.plan).toMatchObject({ blocked: false, findings: [] })
+    expect(same.plan.items.find(({ kind }) => kind === 'secret')?.note).toContain('deployed from here')
+
+    const other = await plan(files('quiet'))
+    expect(other.plan).toMatchObject({
+      blocked: true,
+      findings: [
+        {
+          code: 'plan.dataChanged',
+          item: 'shop_db',
+          place: { file: 'stack.yml', line: 6 },
+          newName: { kind: 'secret', key: 'db', name: 'shop_db_v3' },
+        },
+      ],
+    })
+  })
+
+  it('is not known where somebody made it anew since, or what tells it was lost', async () => {
+    const swarm: Live = {}
+    const { deploy, plan, loseVariables } = await stackOn(swarm)
+    await deploy(files('hush'))
+    swarm.secrets = [live('shop_db', { ID: 'another' })]
+    const unread = { blocked: false, findings: [{ severity: 'note', code: 'plan.secretUnread' }] }
+    expect((await plan(files('quiet'))).plan).toMatchObject(unread)
+    swarm.secrets = [live('shop_db')]
+    loseVariables()
+    expect((await plan(files('quiet'))).plan).toMatchObject(unread)
+  })
+})
+
+it('The login that a service was last sent with goes on to revisions that leave it alone, as old ones are forgotten', async () => {
+  const swarm: Live = { services: [live('shop_web'), live('shop_old')] }
+  const { deploy, stacks } = await stackOn(swarm)
+  await deploy(source({ 'stack.yml': web() }), { 'id of shop_web': 'login', 'id of shop_old': 'login' })
+  swarm.services = [live('shop_web')]
+  const { id } = await deploy(source({ 'stack.yml': web('    command: serve\n') }))
+  const marks = stacks.marks.kept(id)
+  expect(isAsMarked(marks, 'id of shop_web', 'login')).toBe(true)
+  expect(isAsMarked(marks, 'id of shop_old', 'login')).toBeNull()
+})
+
+describe('the database never holds', () => {
+  it('the file of a secret that has become external and is sent all the same', async () => {
+    const { deploy } = await stackOn({ secrets: [live('db')] })
+    const { written } = await deploy(
+      source({ 'stack.yml': `${web()}secrets:\n  db:\n    external: true\n`, 'db.txt': 'hush' }),
+    )
+    expect(written).not.toContain('hush')
+  })
+
+  it('files of a chosen folder that nothing names, but those of env_file and configs', async () => {
+    const { deploy } = await stackOn()
+    const { written } = await deploy(
+      source({
+        'stack.yml': `${web('    env_file: ./web.env\n')}configs:\n  motd:\n    file: ./motd.txt\n`,
+        'web.env': 'MODE=calm',
+        'motd.txt': 'hello',
+        id_rsa: 'hush',
+      }),
+    )
+    expect(written).not.toContain('hush')
+    expect(written).toContain('MODE=calm')
+    expect(written).toContain('hello')
+  })
+
+  it('the file of a secret that a later compose file defines anew', async () => {
+    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { id, written } = await deploy(
+      source(
+        {
+          'a.yml': `${web()}${secret('./first.txt')}`,
+          'b.yml': `version: '3.8'\n${secret('./second.txt')}`,
+          'first.txt': 'hush',
+          'second.txt': 'quiet',
+        },
+        { compose: ['a.yml', 'b.yml'] },
+      ),
+    )
+    expect(written).not.toMatch(/hush|quiet/)
+    expect((await back(id)).plan.blocked).toBe(false)
+  })
+
+  it('the value of a secret in .env, which is sealed where the files are filled in from it', async () => {
+    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { id, written } = await deploy(
+      source({
+        'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
+        '.env': 'MODE=calm\nDB_LOGIN="hush"\nUNUSED=hush # the same\n',
+        db: 'hush\n',
+      }),
+    )
+    expect(written).not.toContain('hush')
+    expect(written).toContain('MODE=calm\\\\nDB_LOGIN\\\\nUNUSED\\\\n')
+    const { plan, services, source: then } = await back(id)
+    expect(JSON.stringify(plan)).not.toContain('hush')
+    expect(JSON.stringify(services)).toContain('URL=db?hush')
+    expect(then.env).toEqual({ DB_LOGIN: 'hush' })
+  })
+
+  it('the value of a secret over several lines in .env, too', async () => {
+    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { id, written } = await deploy(
+      source({
+        'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
+        '.env': 'DB_LOGIN="hush\nquiet"\nMODE=calm\n',
+        db: 'hush\nquiet\n',
+      }),
+    )
+    expect(written).not.toMatch(/hush|quiet/)
+    expect(written).toContain('DB_LOGIN\\\\nMODE=calm\\\\n')
+    expect((await back(id)).source.env).toEqual({ DB_LOGIN: 'hush\nquiet' })
+  })
+
+  it('what a variable that may be a password fills into a command line, now or before', async () => {
+    const command = (password: string): Json => ({
+      TaskTemplate: { ContainerSpec: { Image: 'web:1', Args: ['serve', `-p${password}`] } },
+    })
+    const { deploy, plan } = await stackOn({ services: [live('shop_web', {}, command('former'))] })
+    const files = {
+      'stack.yml': web(
+        '    command: [serve, "-p${DB_PW}"]\n    healthcheck: { test: "ping --pass ${OTHER_PASSWORD}" }\n',
+      ),
+      '.env': 'MODE=calm\n',
+    }
+    const env = { DB_PW: "hu'sh", OTHER_PASSWORD: 'quiet' }
+    const { written } = await deploy(source(files, { env }))
+    expect(written).not.toMatch(/hu'|quiet|former/)
+    const next = await plan(source(files, { env: { ...env, DB_PW: 'louder' } }))
+    expect(next.plan.items.find(({ name }) => name === 'shop_web')?.fields).toContainEqual({
+      name: 'command',
+      now: '••••••',
+      after: 'serve -p••••••',
+      drift: true,
+    })
+    expect(JSON.stringify(next.services)).toContain('-plouder')
+  })
+
+  it('a value of a service in the refusal to overwrite it, which goes to the audit log', () => {
+    const [seen, now] = ['hush', 'quiet'].map((password) =>
+      liveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
+    )
+    if (seen === undefined || now === undefined) throw new Error('there are two')
+    expect(() => refuseIfChanged(seen, now, new Map())).toThrow(
+      expect.objectContaining({
+        message: 'shop_web changed since the plan was made: command.',
+        details: { service: 'shop_web', changes: ['command'] },
+      }),
+    )
+  })
+})
+
+describe('going back', () => {
+  const labelled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
+
+  it.each([
+    ['stack.yml', './a/../db.txt', 'db.txt'],
+    ['deploy/stack.yml', '../secrets/db.txt', 'secrets/db.txt'],
+  ])(
+    'from %s with the secret %s sends no value in place of the one that is not kept',
+    async (yml, file, path) => {
+      const swarm: Live = { secrets: [live('shop_db')] }
+      const { deploy, back } = await stackOn(swarm)
+      const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
+
+      swarm.secrets = [live('shop_db', {}, labelled)]
+      const relabels = await back(id)
+      expect(relabels.plan.blocked).toBe(false)
+      expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
+      expect(relabels.objects[0]?.body).not.toHaveProperty('Data')
+
+      swarm.secrets = []
+      const gone = await back(id)
+      expect(gone.plan.findings).toMatchObject([
+        { severity: 'error', code: 'plan.secretGone', item: 'shop_db' },
+      ])
+    },
+  )
+
+  it('removes what later revisions added, and nothing that others put into the stack', async () => {
+    const swarm: Live = { services: [live('shop_left')] }
+    const { deploy, back } = await stackOn(swarm)
+    const { id } = await deploy(source({ 'stack.yml': web() }))
+    await deploy(source({ 'stack.yml': `${web()}  extra:\n    image: extra:1\n` }))
+    const verbs = ({ plan }: HeldPlan) =>
+      Object.fromEntries(
+        plan.items.flatMap(({ kind, name, verb }) => (kind === 'service' ? [[name, verb]] : [])),
+      )
+
+    swarm.services = [live('shop_web'), live('shop_extra')]
+    expect(verbs(await back(id))).toMatchObject({ shop_extra: 'remove' })
+    expect(verbs(await back(id, false))).toMatchObject({ shop_extra: 'leave' })
+
+    swarm.services = [live('shop_web'), live('shop_extra'), live('shop_left')]
+    const careful = await back(id)
+    expect(verbs(careful)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
+    expect(careful.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
+  })
+})

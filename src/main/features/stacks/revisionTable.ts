@@ -1,0 +1,150 @@
+// The table `stack_revisions`: what was deployed from here, by swarm and stack.
+import { randomUUID } from 'node:crypto'
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { stackPlan, stackRevision, stackSource, type StackRevision } from '../../../shared/model/stack.ts'
+import { isGone, thisProgram } from '../../core/store/program.ts'
+import { inStore } from '../../core/store/database.ts'
+
+export const revisionDocument = z.object({
+  /** Without files that a secret reads or nothing does, and without variables that were given beside the files. */
+  source: stackSource,
+  /** Files that were left out, since a secret reads them. */
+  secretFiles: z.array(z.string()),
+  /** Names of variables that were given beside the files. */
+  variables: z.array(z.string()),
+  plan: stackPlan.nullable(),
+  digests: z.record(z.string(), z.record(z.string(), z.string())),
+  /** By service, as it was sent: with its digest. Empty where an older release wrote it. */
+  images: z.record(z.string(), z.string()).default({}),
+  created: z.number().int(),
+  updated: z.number().int(),
+  removed: z.number().int(),
+})
+export type RevisionDocument = z.infer<typeof revisionDocument>
+/** With the run of the program that deploys it; empty where an older release wrote it. */
+const written = revisionDocument.extend({ program: z.string().default('') })
+export type KeptRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
+export type Outcome = StackRevision['outcome']
+
+/** Every function throws `store.failed` where SQLite does. */
+export interface RevisionTable {
+  /** Newest first. */
+  list(swarmId: string, stack: string): KeptRevision[]
+  /** The newest revision of each stack. */
+  newest(swarmId: string): NewestRevision[]
+  get(id: string): KeptRevision | null
+  /** @returns with its number, one more than the latest */
+  add(swarmId: string, given: NewRevision): StackRevision
+  /**
+   * One of another Swarmdeck, with its id. The first of a stack keeps its number, others get the next.
+   * @returns ids of those that made room for it; null where the stack has a newer one: nothing is added then
+   */
+  adopt(swarmId: string, given: KeptRevision): string[] | null
+  settle(id: string, outcome: Outcome, detail: string): void
+}
+
+export type NewRevision = Pick<StackRevision, 'stack' | 'who' | 'via'> & {
+  readonly document: RevisionDocument
+}
+
+const newestRow = stackRevision.pick({ stack: true, number: true, at: true, who: true })
+export type NewestRevision = z.infer<typeof newestRow>
+
+const mostOfAStack = 50
+
+const row = z.object({
+  id: z.string(),
+  stack: z.string(),
+  number: z.number(),
+  at: z.string(),
+  who: z.string(),
+  via: z.string(),
+  outcome: z.string(),
+  detail: z.string(),
+  document: z.string(),
+})
+const columns = 'id, stack, number, at, who, via, outcome, detail, document'
+
+/** What a program that is gone left running: nobody follows it any more. */
+const left = { outcome: 'detached', detail: 'Swarmdeck ended in the middle of it' } as const
+
+/** @param lives whether a process of that number runs: another program may use the same database at this moment */
+export function revisionTable(database: DatabaseSync, lives?: (pid: number) => boolean): RevisionTable {
+  const own = thisProgram()
+  const read = (given: unknown): KeptRevision => {
+    const { document: text, ...rest } = row.parse(given)
+    const { program, ...kept } = written.parse(JSON.parse(text))
+    const { created, updated, removed, source } = kept
+    const isLeft =
+      rest.outcome === 'running' && (program === '' || isGone({ program, at: rest.at }, own, lives))
+    const revision = { ...rest, ...(isLeft ? left : {}), created, updated, removed, git: source.git }
+    return { revision: stackRevision.parse(revision), document: kept }
+  }
+  /** @returns ids of those that went */
+  const dropOldest = (swarmId: string, stack: string): string[] =>
+    database
+      .prepare(
+        `DELETE FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2 AND number <=
+         (SELECT MAX(number) FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2) - ?3 RETURNING id`,
+      )
+      .all(swarmId, stack, mostOfAStack)
+      .map(({ id }) => String(id))
+  return {
+    list: (swarmId, stack) =>
+      inStore('read the revisions', () =>
+        database
+          .prepare(
+            `SELECT ${columns} FROM stack_revisions WHERE swarm_id = ? AND stack = ? ORDER BY number DESC`,
+          )
+          .all(swarmId, stack)
+          .map(read),
+      ),
+    newest: (swarmId) =>
+      inStore('read the revisions', () =>
+        database
+          // With MAX, SQLite takes the other columns from the same row.
+          .prepare(
+            'SELECT stack, MAX(number) AS number, at, who FROM stack_revisions WHERE swarm_id = ? GROUP BY stack',
+          )
+          .all(swarmId)
+          .map((each) => newestRow.parse(each)),
+      ),
+    get: (id) =>
+      inStore('read the revision', () => {
+        const found = database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)
+        return found === undefined ? null : read(found)
+      }),
+    add: (swarmId, { stack, who, via, document: kept }) =>
+      inStore('save the revision', () => {
+        const id = randomUUID()
+        const text = JSON.stringify({ ...kept, program: own })
+        database
+          .prepare(
+            `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
+             SELECT ?, ?, ?, COALESCE(MAX(number), 0) + 1, ?, ?, ?, 'running', '', ?
+             FROM stack_revisions WHERE swarm_id = ? AND stack = ?`,
+          )
+          .run(id, swarmId, stack, new Date().toISOString(), who, via, text, swarmId, stack)
+        dropOldest(swarmId, stack)
+        return read(database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)).revision
+      }),
+    adopt: (swarmId, { revision: { id, stack, number, at, who, via, outcome, detail }, document }) =>
+      inStore('save the revision', () => {
+        const { changes } = database
+          .prepare(
+            `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
+             SELECT ?1, ?2, ?3, COALESCE(MAX(number) + 1, ?4), ?5, ?6, ?7, ?8, ?9, ?10
+             FROM stack_revisions WHERE swarm_id = ?2 AND stack = ?3 HAVING COALESCE(MAX(at), '') <= ?5`,
+          )
+          .run(id, swarmId, stack, number, at, who, via, outcome, detail, JSON.stringify(document))
+        return changes === 0 ? null : dropOldest(swarmId, stack)
+      }),
+    settle: (id, outcome, detail) =>
+      inStore('save the revision', () => {
+        database
+          .prepare('UPDATE stack_revisions SET outcome = ?, detail = ? WHERE id = ?')
+          .run(outcome, detail, id)
+      }),
+  }
+}

@@ -1,0 +1,194 @@
+// A changed file, deployed over the one before: by this app and by the docker CLI, on the same swarm one after the other. Both
+// must leave the same specs and have started the same tasks again.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
+
+const stack = 'twice'
+const before = `version: "3.8"
+services:
+  same:
+    image: registry.lab:5000/chatty:1.0
+    deploy: { replicas: 2, restart_policy: { condition: any, delay: 5s } }
+  image:
+    image: registry.lab:5000/web:1.0
+  policies:
+    image: registry.lab:5000/chatty:1.0
+    stop_grace_period: 10s
+    healthcheck: { test: [CMD, ls], interval: 5s }
+    deploy:
+      restart_policy: { condition: any, delay: 5s }
+      update_config: { parallelism: 1, monitor: 1s }
+  settings:
+    image: registry.lab:5000/chatty:1.0
+    hostname: talker
+    environment: { RATE: "1", OLD: here }
+    command: [sh, -c, sleep 100000]
+    networks: { front: { aliases: [gossip] } }
+    configs: [{ source: first, target: /etc/motd }]
+    secrets: [key]
+    volumes: [data:/data]
+    deploy: { labels: { tier: front }, resources: { limits: { memory: 64M } }, placement: { constraints: ["node.role == manager"] } }
+  many:
+    image: registry.lab:5000/chatty:1.0
+    ports: [{ target: 80, published: 18091, mode: host }]
+    deploy: { replicas: 1, endpoint_mode: dnsrr }
+  gone:
+    image: registry.lab:5000/chatty:1.0
+networks: { front: {}, back: {} }
+volumes: { data: {} }
+configs: { first: { file: ./motd.txt } }
+secrets: { key: { file: ./key.txt } }
+`
+const after = `version: "3.8"
+services:
+  same:
+    image: registry.lab:5000/chatty:1.0
+    deploy: { replicas: 2, restart_policy: { condition: any, delay: 5s } }
+  image:
+    image: registry.lab:5000/web:2.0
+  policies:
+    image: registry.lab:5000/chatty:1.0
+  settings:
+    image: registry.lab:5000/chatty:1.0
+    environment: { RATE: "2" }
+    networks: [front, back]
+    configs: [{ source: second, target: /etc/motd }]
+    volumes: [data:/data:ro]
+    init: true
+    deploy: { labels: { tier: back, more: "" }, resources: { reservations: { memory: 8M } } }
+  many:
+    image: registry.lab:5000/chatty:1.0
+    deploy: { replicas: 3, endpoint_mode: dnsrr }
+  new:
+    image: registry.lab:5000/chatty:1.0
+    networks: [back]
+networks: { front: {}, back: {} }
+volumes: { data: {} }
+configs: { second: { file: ./motd.txt } }
+`
+
+const docker = (...words: string[]): string => dockerOn(1, ...words)
+const listedService = z.looseObject({
+  ID: z.string(),
+  Spec: z.looseObject({
+    Name: z.string(),
+    Mode: z.looseObject({ Replicated: z.looseObject({ Replicas: z.number() }).optional() }),
+  }),
+  UpdateStatus: z.looseObject({ State: z.string().optional() }).optional(),
+})
+type Listed = z.output<typeof listedService>
+
+/** As the engine has them: `docker service inspect` would fill in what was never said. Not every base system has curl. */
+function services(): Listed[] {
+  const request = String.raw`GET /v1.41/services HTTP/1.0\r\nHost: engine\r\n\r\n`
+  const answer = labScript('exec', 'node1', 'sh', '-c', `printf '${request}' | docker system dial-stdio`)
+  return z
+    .array(listedService)
+    .parse(JSON.parse(answer.slice(answer.indexOf('\r\n\r\n'))))
+    .toSorted((one, other) => one.Spec.Name.localeCompare(other.Spec.Name))
+}
+
+/** Ids of networks, configs and secrets are new each time; their names are not. */
+function specs(): unknown {
+  const ids = ['network', 'config', 'secret'].flatMap((kind) =>
+    docker(kind, 'ls', ...(kind === 'network' ? ['--no-trunc'] : []), '--format', '{{.ID}} {{.Name}}')
+      .split('\n')
+      .filter((line) => line !== '')
+      .map((line) => line.split(' ')),
+  )
+  const text = JSON.stringify(services().map(({ Spec }) => Spec))
+  return JSON.parse(ids.reduce((said, [id = '-', name = '']) => said.replaceAll(id, `id of ${name}`), text))
+}
+
+const running = (service: string): string[] =>
+  docker(
+    'service',
+    'ps',
+    '--filter',
+    'desired-state=running',
+    '--format',
+    '{{.ID}} {{.CurrentState}}',
+    service,
+  )
+    .split('\n')
+    .filter((line) => /^\S+ Running/.test(line))
+    .map((line) => line.split(' ')[0] ?? '')
+    .toSorted()
+
+/** The tasks of each service once all has come to rest. */
+async function tasks(): Promise<Map<string, string[]>> {
+  let seen = new Map<string, string[]>()
+  await eventually(() => {
+    seen = new Map()
+    for (const { Spec, UpdateStatus } of services()) {
+      const here = running(Spec.Name)
+      expect(here, Spec.Name).toHaveLength(Spec.Mode.Replicated?.Replicas ?? 1)
+      expect(UpdateStatus?.State ?? 'completed', Spec.Name).toBe('completed')
+      seen.set(Spec.Name, here)
+    }
+  })
+  return seen
+}
+
+const restarted = (was: Map<string, string[]>, is: Map<string, string[]>): string[] =>
+  [...is]
+    .filter(([name, ids]) => was.get(name)?.some((id) => !ids.includes(id)) === true)
+    .map(([name]) => name)
+
+describe.skipIf(!hasLab)('a changed file over the one before, on the lab', { timeout: 420_000 }, () => {
+  let lab: LabApp
+  const byApp = async (text: string): Promise<void> => {
+    const plan = await lab.app.handlers.stacks.plan(
+      {
+        connectionId: lab.connectionId,
+        stack,
+        prune: true,
+        resolveImage: 'always',
+        source: {
+          files: [
+            { path: 'stack.yml', text, encoding: 'utf8' },
+            { path: 'key.txt', text: 'hush', encoding: 'utf8' },
+            { path: 'motd.txt', text: 'hello', encoding: 'utf8' },
+          ],
+          compose: ['stack.yml'],
+          env: {},
+          profiles: [],
+        },
+      },
+      lab.context,
+    )
+    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: plan.id }, 180_000)
+    expect(done.state, told(done)).toBe('converged')
+  }
+  const byCli = async (text: string): Promise<void> =>
+    void deployByCli(stack, { 'stack.yml': text, 'key.txt': 'hush', 'motd.txt': 'hello' }, '--prune')
+  async function twice(
+    deploy: (text: string) => Promise<void>,
+  ): Promise<{ specs: unknown; restarted: string[] }> {
+    await removeStack(stack)
+    await deploy(before)
+    const first = await tasks()
+    await deploy(after)
+    const second = await tasks()
+    return { specs: specs(), restarted: restarted(first, second) }
+  }
+
+  beforeAll(async () => {
+    lab = await labApp()
+  })
+  afterAll(async () => {
+    await removeStack(stack)
+    await lab.close()
+  })
+
+  it('leaves what the docker CLI leaves, and starts the same tasks again', async () => {
+    const cli = await twice(byCli)
+    const app = await twice(byApp)
+    expect(cli.restarted).toEqual(['twice_image', 'twice_many', 'twice_policies', 'twice_settings'])
+    expect(app).toEqual(cli)
+  })
+})

@@ -1,0 +1,485 @@
+// Stacks on a real swarm: planned, deployed and removed through the application, and looked at with the docker CLI there.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import type { StackPlan, StackSourceInput } from '../../../shared/model/stack.ts'
+import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
+
+const docker = (...words: string[]): string => dockerOn(1, ...words)
+const stack = 'labst'
+const record = z.record(z.string(), z.unknown())
+const inspect = (service: string): { version: unknown; spec: Record<string, unknown> } => {
+  const said = docker('service', 'inspect', '--format', '{{json .}}', `${stack}_${service}`)
+  const whole = record.parse(JSON.parse(said))
+  return { version: whole['Version'], spec: record.parse(whole['Spec']) }
+}
+const names = (...kind: string[]): string[] =>
+  docker(...kind, '--filter', `label=com.docker.stack.namespace=${stack}`, '--format', '{{.Name}}')
+    .split('\n')
+    .filter((each) => each !== '')
+    .toSorted()
+
+const usual = (
+  more: { version?: string; replicas?: number; extra?: string; motd?: string; port?: number } = {},
+): string => `
+version: '3.8'
+services:
+  web:
+    image: registry.lab:5000/web:${more.version ?? '1.0'}
+    environment:
+      MODE: ${more.motd ?? 'calm'}
+      NOTHING: ''
+    networks: [front]
+${more.port === undefined ? '' : `    ports: [{ target: 80, published: ${more.port}, mode: host }]`}
+    secrets: [{ source: key, target: key, uid: '0', gid: '0', mode: 292 }]
+    configs: [{ source: motd, target: /etc/motd }]
+    volumes:
+      - { type: volume, source: data, target: /data, read_only: true }
+    healthcheck:
+      test: [CMD, ls]
+      interval: 5s
+    deploy:
+      replicas: ${more.replicas ?? 2}
+      labels: { tier: front }
+      update_config: { parallelism: 0, monitor: 2s, order: stop-first, failure_action: rollback }
+      restart_policy: { condition: any, delay: 1s, max_attempts: 3 }
+      resources: { limits: { cpus: '0.5', memory: 64M }, reservations: { memory: 8M } }
+      placement: { constraints: ['node.platform.os == linux'], preferences: [{ spread: node.role }] }
+  talk:
+    image: registry.lab:5000/chatty:1.0
+    command: ['sh', '-c', 'sleep 100000']
+    stop_grace_period: 1s
+    networks: { front: { aliases: [gossip] } }
+    deploy: { replicas: 1 }
+${more.extra ?? ''}
+networks:
+  front: { driver: overlay, attachable: true }
+volumes:
+  data: {}
+secrets:
+  key: { file: ./key.txt }
+configs:
+  motd: { file: ./motd.txt }
+`
+
+const source = (text: string, files: Readonly<Record<string, string>> = {}): StackSourceInput => ({
+  files: [
+    { path: 'stack.yml', text },
+    ...Object.entries({ 'key.txt': 'hush', 'motd.txt': 'hello', ...files }).map(([path, content]) => ({
+      path,
+      text: content,
+    })),
+  ],
+  compose: ['stack.yml'],
+})
+
+describe.skipIf(!hasLab)('stacks, on the lab', () => {
+  let lab: LabApp
+  const plan = (
+    text: string,
+    more: {
+      prune?: boolean
+      resolveImage?: 'always' | 'changed' | 'never'
+      files?: Record<string, string>
+    } = {},
+  ): Promise<StackPlan> => {
+    const { files, ...wish } = more
+    const { connectionId } = lab
+    return lab.app.handlers.stacks.plan(
+      {
+        connectionId,
+        stack,
+        prune: false,
+        resolveImage: 'always',
+        ...wish,
+        source: parsed(source(text, files)),
+      },
+      lab.context,
+    )
+  }
+  const deploy = async (text: string, more: Parameters<typeof plan>[1] = {}) => {
+    const made = await plan(text, more)
+    return lab.ended({ kind: 'stack.deploy', stack, plan: made.id })
+  }
+  const revisions = () =>
+    lab.app.handlers.stacks.revisions({ connectionId: lab.connectionId, stack }, lab.context)
+  const verbs = (of: StackPlan): Record<string, string> =>
+    Object.fromEntries(of.items.map((item) => [`${item.kind} ${item.name}`, item.verb]))
+  const clean = (): Promise<void> => removeStack(stack)
+
+  beforeAll(async () => {
+    await clean()
+    lab = await labApp()
+  })
+  afterAll(async () => {
+    await clean()
+    await lab.close()
+  })
+  afterEach(clean)
+
+  it('deploys what the plan says, and then leaves everything as it is', { tags: 'core' }, async () => {
+    const wish = usual({ port: 18080 })
+    const first = await plan(wish)
+    expect(first.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
+      { code: 'plan.dataStays', item: 'labst_web' },
+    ])
+    expect(verbs(first)).toEqual({
+      'network labst_front': 'create',
+      'secret labst_key': 'create',
+      'config labst_motd': 'create',
+      'volume labst_data': 'create',
+      'service labst_web': 'create',
+      'service labst_talk': 'create',
+    })
+    expect(JSON.stringify(first)).not.toContain('hush')
+    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: first.id })
+    expect(done.state, told(done)).toBe('converged')
+    expect(done.steps.map(({ state }) => state)).toEqual(['done', 'done', 'done', 'done', 'done'])
+    expect(done.undo).toEqual({ kind: 'stack.remove', stack, volumes: [] })
+    expect(names('secret', 'ls')).toEqual(['labst_key'])
+
+    const again = await plan(wish)
+    expect(again.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual(
+      again.items.map(({ name }) => [name, 'leave', []]),
+    )
+    expect(again.findings.filter(({ code }) => code === 'plan.drift')).toEqual([])
+    expect(await revisions()).toMatchObject([{ number: 1, outcome: 'converged', created: 6, via: 'rest' }])
+    const [newest] = await revisions()
+    const kept = await lab.app.handlers.stacks.revision(
+      { connectionId: lab.connectionId, stack, revision: newest?.id ?? '' },
+      lab.context,
+    )
+    expect(kept.source.files.map(({ path }) => path)).toEqual(['stack.yml', 'motd.txt'])
+    expect(JSON.stringify(kept)).not.toContain('hush')
+
+    const version = inspect('web').version
+    const idle = await lab.ended({ kind: 'stack.deploy', stack, plan: again.id })
+    expect(idle).toMatchObject({ state: 'converged', detail: 'Nothing differs; everything stays as it is' })
+    expect(inspect('web').version).toEqual(version)
+    expect(await revisions()).toHaveLength(1)
+  })
+
+  it('updates what differs, prunes what went, and goes back to the revision before', async () => {
+    const extra = `
+  gone:
+    image: registry.lab:5000/chatty:1.0
+    networks: [front]
+    deploy: { replicas: 1 }`
+    expect((await deploy(usual({ extra }))).state).toBe('converged')
+    const talk = inspect('talk').version
+
+    const next = await plan(usual({ version: '2.0', replicas: 3, motd: 'wild' }), { prune: true })
+    const web = next.items.find(({ name }) => name === 'labst_web')
+    expect(web).toMatchObject({ verb: 'update', restarts: true, tasks: 3 })
+    expect(web?.fields.map(({ name }) => name).toSorted()).toEqual(['environment.MODE', 'image', 'replicas'])
+    expect(verbs(next)).toMatchObject({ 'service labst_talk': 'leave', 'service labst_gone': 'remove' })
+    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: next.id })
+    expect(done.state, told(done)).toBe('converged')
+    expect(inspect('talk').version).toEqual(talk)
+    expect(docker('service', 'ls', '--format', '{{.Name}}')).not.toContain('labst_gone')
+    expect(JSON.stringify(inspect('web').spec)).toContain('web:2.0@sha256')
+
+    if (done.undo === null) throw new Error('no way back')
+    const back = await lab.ended(done.undo)
+    expect(back.state, told(back)).toBe('converged')
+    expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
+    expect(docker('service', 'ls', '--format', '{{.Name}}')).toContain('labst_gone')
+    const kept = (await revisions()).slice(0, 3)
+    expect(kept.map(({ outcome }) => outcome)).toEqual(['converged', 'converged', 'converged'])
+    const [third, second, first] = kept
+    expect([third?.number, second?.number]).toEqual([(first?.number ?? 0) + 2, (first?.number ?? 0) + 1])
+  })
+
+  it('goes back to the image of then, whatever its tag names by now', async () => {
+    const tool = 'registry.lab:5000/tool:stable'
+    const push = (version: string): void => {
+      docker('pull', '--quiet', `registry.lab:5000/web:${version}`)
+      docker('tag', `registry.lab:5000/web:${version}`, tool)
+      docker('push', '--quiet', tool)
+    }
+    const text = `services:\n  tool: { image: '${tool}', stop_grace_period: 1s }\n`
+    const image = (): unknown =>
+      docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'labst_tool')
+    push('1.0')
+    expect((await deploy(text)).state).toBe('converged')
+    const [then, first] = [image(), (await revisions())[0]?.id ?? '']
+    push('2.0')
+    expect((await deploy(text)).state).toBe('converged')
+    expect(image()).not.toBe(then)
+
+    const { connectionId } = lab
+    const wish = { connectionId, stack, revision: first }
+    const back = await lab.app.handlers.stacks.planRevision(wish, lab.context)
+    expect(verbs(back)).toMatchObject({ 'service labst_tool': 'update' })
+    const done = await lab.ended({ kind: 'stack.restore', stack, revision: first, plan: back.id })
+    expect(done.state, told(done)).toBe('converged')
+    expect(image()).toBe(then)
+  })
+
+  it('tells a service that the engine rolls back, and keeps the others', async () => {
+    expect((await deploy(usual())).state).toBe('converged')
+    const done = await deploy(
+      usual().replace('web:1.0', 'crash:1.0').replace('test: [CMD, ls]', 'test: [CMD, ls, /]'),
+    )
+    expect(done.state, told(done)).toBe('rolledBack')
+    expect(done.detail).toMatch(/^labst_web: exits with code 3/)
+    expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
+    expect((await revisions())[0]).toMatchObject({ outcome: 'rolledBack' })
+  })
+
+  it('sees what was changed by hand, and refuses to overwrite what changed after the plan', async () => {
+    expect((await deploy(usual())).state).toBe('converged')
+    docker('service', 'scale', '--detach', 'labst_web=1')
+    const seen = await plan(usual())
+    expect(seen.items.find(({ name }) => name === 'labst_web')?.fields).toEqual([
+      { name: 'replicas', now: '1', after: '2', drift: true },
+    ])
+    expect(seen.findings.find(({ code }) => code === 'plan.drift')?.message).toContain('replicas')
+
+    docker('service', 'update', '--detach', '--env-add', 'BY=hand', 'labst_web')
+    const refused = lab.run({ kind: 'stack.deploy', stack, plan: seen.id })
+    await expect(refused).rejects.toMatchObject({
+      code: 'engine.conflict',
+      message: 'labst_web changed since the plan was made: environment.BY.',
+    })
+    // The refused plan is still good once the change is undone, though the version is another by then.
+    docker('service', 'update', '--detach', '--env-rm', 'BY', 'labst_web')
+    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: seen.id })
+    expect(done.state, told(done)).toBe('converged')
+    await expect(lab.run({ kind: 'stack.deploy', stack, plan: seen.id })).rejects.toMatchObject({
+      code: 'stack.planGone',
+    })
+  })
+
+  it('refuses what cannot be: ports, externals, another secret or config under the same name', async () => {
+    expect((await deploy(usual())).state).toBe('converged')
+    const config = await plan(usual(), { files: { 'motd.txt': 'goodbye' } })
+    expect(config).toMatchObject({ blocked: true })
+    expect(config.findings[0]).toMatchObject({
+      severity: 'error',
+      code: 'plan.dataChanged',
+      item: 'labst_motd',
+    })
+    await expect(lab.run({ kind: 'stack.deploy', stack, plan: config.id })).rejects.toMatchObject({
+      code: 'stack.blocked',
+    })
+
+    // No engine gives a secret back; what was deployed from here is known all the same.
+    const known = await plan(usual(), { files: { 'key.txt': 'another' } })
+    expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
+
+    // Of one that was made elsewhere it is the engine that says so, before any service is touched.
+    await clean()
+    deployByCli(stack, { 'stack.yml': usual(), 'key.txt': 'hush', 'motd.txt': 'hello' })
+    const secret = await deploy(usual({ version: '2.0' }), { files: { 'key.txt': 'another' } })
+    expect(secret).toMatchObject({
+      state: 'failed',
+      error: { code: 'engine.conflict', details: { newName: { key: 'key', name: 'labst_key_v2' } } },
+    })
+    expect(secret.error?.message).toContain('Not begun: update labst_web')
+    expect(JSON.stringify(secret)).not.toContain('another"')
+    expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
+
+    const wishes = await plan(
+      usual()
+        .replace('replicas: 2', 'replicas: 1')
+        .replace('node.platform.os == linux', 'node.labels.disk == ssd')
+        .replace('front: { driver: overlay, attachable: true }', 'front: { external: true, name: nowhere }'),
+    )
+    expect(wishes.findings.map(({ severity, code }) => `${severity} ${code}`)).toEqual(
+      expect.arrayContaining(['error plan.networkMissing', 'warning plan.noNodeFits']),
+    )
+  })
+
+  it('goes on after the cable was cut in the middle of a deploy', async () => {
+    const many = Array.from(
+      { length: 12 },
+      (_, index) => `
+  more${index}:
+    image: registry.lab:5000/chatty:1.0
+    networks: [front]
+    deploy: { replicas: 1 }`,
+    ).join('')
+    const made = await plan(usual({ extra: many }))
+    const begun = await lab.run({ kind: 'stack.deploy', stack, plan: made.id })
+    await lab.until(begun, ({ steps }) =>
+      steps.some(({ title, state }) => title === 'Create labst_web' && state !== 'waiting'),
+    )
+    labScript('cut', 'node1')
+    try {
+      await lab.until(
+        begun,
+        ({ detail, state }) => state !== 'running' || detail.startsWith('Waiting'),
+        120_000,
+      )
+    } finally {
+      labScript('heal', 'node1')
+    }
+    const done = await lab.until(begun, ({ state }) => state !== 'running', 240_000)
+    expect(done.state, told(done)).toBe('converged')
+    expect(docker('stack', 'services', stack, '--format', '{{.Name}}').split('\n')).toHaveLength(14)
+  }, 420_000)
+
+  it('stops when asked and says what was left out', async () => {
+    const many = Array.from(
+      { length: 30 },
+      (_, index) => `
+  more${index}:
+    image: registry.lab:5000/chatty:1.0
+    networks: [front]
+    deploy: { replicas: 0 }`,
+    ).join('')
+    const made = await plan(usual({ extra: many }))
+    const stopped = await lab.stop(await lab.run({ kind: 'stack.deploy', stack, plan: made.id }))
+    expect(stopped.state, told(stopped)).toBe('stopped')
+    expect(stopped.steps.some(({ state, detail }) => state === 'skipped' && detail === 'Not begun')).toBe(
+      true,
+    )
+    expect(stopped.detail).toContain('Not begun: ')
+    expect((await revisions())[0]).toMatchObject({ outcome: 'stopped' })
+  })
+
+  it('and the docker CLI leave alone what the other one deployed from the same file', async () => {
+    const text = usual({ port: 18080 })
+    const files = { 'stack.yml': text, 'key.txt': 'hush', 'motd.txt': 'hello' }
+    const byCli = (): string => deployByCli(stack, files)
+    const tasks = (): string => docker('service', 'ps', '-q', 'labst_web')
+
+    expect((await deploy(text)).state).toBe('converged')
+    const [ours, running] = [inspect('web').spec, tasks()]
+    byCli()
+    expect(inspect('web').spec).toEqual(ours)
+    expect(tasks()).toBe(running)
+
+    await clean()
+    await eventually(() => void byCli())
+    // Until its tasks run, the engine itself still writes to a service, whose version is another one then.
+    await eventually(() =>
+      expect(docker('service', 'ls', '--filter', 'name=labst_web', '--format', '{{.Replicas}}')).toBe('2/2'),
+    )
+    const theirs = inspect('web')
+    expect({ ...theirs.spec, TaskTemplate: {} }).toEqual({ ...ours, TaskTemplate: {} })
+    const seen = await plan(text)
+    expect(seen.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual(
+      seen.items.map(({ name }) => [name, 'leave', []]),
+    )
+    expect((await lab.ended({ kind: 'stack.deploy', stack, plan: seen.id })).state).toBe('converged')
+    expect(inspect('web').version).toEqual(theirs.version)
+  })
+
+  it('removes a stack with its volumes, and leaves what it does not own', async () => {
+    expect((await deploy(usual())).state).toBe('converged')
+    const on = [1, 2, 3].filter((node) => dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'))
+    expect(on).not.toEqual([])
+    const volumes = on.map((node) => ({
+      node: dockerOn(node, 'info', '--format', '{{.Swarm.NodeID}}'),
+      name: 'labst_data',
+    }))
+    // The live picture, where the tasks are counted, hears of them a moment later.
+    await eventually(async () => {
+      const seen = await lab.preview({ kind: 'stack.remove', stack, volumes })
+      expect(seen.typedName).toBe(stack)
+      expect(seen.consequences.map(({ text }) => text).join('\n')).toContain(
+        '2 services with 3 running tasks go.',
+      )
+    })
+    const done = await lab.ended({ kind: 'stack.remove', stack, volumes })
+    expect(done.state, told(done)).toBe('converged')
+    expect(names('service', 'ls')).toEqual([])
+    for (const kind of ['network', 'secret', 'config']) expect(names(kind, 'ls')).toEqual([])
+    for (const node of on) expect(dockerOn(node, 'volume', 'ls', '-q')).not.toContain('labst_data')
+    await expect(lab.run({ kind: 'stack.remove', stack })).rejects.toMatchObject({ code: 'engine.notFound' })
+  })
+
+  it('removes all but what a service of others uses, and the rest once that is gone', async () => {
+    expect((await deploy(usual())).state).toBe('converged')
+    const other = ['--name', 'labother', '--network', 'labst_front', '--secret', 'labst_key']
+    docker('service', 'create', '--detach', ...other, 'registry.lab:5000/chatty:1.0')
+    try {
+      const done = await lab.ended({ kind: 'stack.remove', stack, volumes: [] })
+      expect(done, told(done)).toMatchObject({ state: 'failed', error: { code: 'engine.conflict' } })
+      expect(done.error?.message).toContain(
+        'In use: secret labst_key, which labother uses; network labst_front, which labother uses.',
+      )
+      expect([names('service', 'ls'), names('config', 'ls')]).toEqual([[], []])
+      expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([['labst_key'], ['labst_front']])
+    } finally {
+      docker('service', 'rm', 'labother')
+    }
+    const rest = await lab.ended({ kind: 'stack.remove', stack, volumes: [] })
+    expect(rest.state, told(rest)).toBe('converged')
+    // A node lets go of the network once the other one's task has ended.
+    await eventually(() => expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([[], []]))
+  })
+
+  it('leaves a service on the network host as it is, and its exported file does, too', async () => {
+    const text = `
+version: '3.8'
+services:
+  exporter:
+    image: registry.lab:5000/chatty:1.0
+    command: ['sh', '-c', 'sleep 100000']
+    stop_grace_period: 1s
+    networks: [hostnet]
+    deploy: { replicas: 1 }
+networks:
+  hostnet: { external: true, name: host }
+`
+    deployByCli(stack, { 'stack.yml': text })
+    await eventually(() =>
+      expect(docker('service', 'ls', '--filter', 'name=labst_exporter', '--format', '{{.Replicas}}')).toBe(
+        '1/1',
+      ),
+    )
+    const { source: written } = await lab.app.handlers.stacks.export(
+      { connectionId: lab.connectionId, stack },
+      lab.context,
+    )
+    for (const wish of [text, written.files[0]?.text ?? '']) {
+      const seen = await plan(wish)
+      expect(seen.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
+      expect(seen.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual([
+        ['labst_exporter', 'leave', []],
+      ])
+    }
+  })
+
+  it('renews a registry login that changed since, and no task restarts for it', async () => {
+    const server = 'registry.lab:5000'
+    const logIn = (password: string) =>
+      lab.app.handlers.registries.logIn(
+        { connectionId: lab.connectionId, server, username: 'ada', password },
+        lab.context,
+      )
+    await logIn('hush-one')
+    try {
+      expect((await deploy(usual())).state).toBe('converged')
+      expect(Object.values(verbs(await plan(usual())))).not.toContain('update')
+      const running = docker('stack', 'ps', '-q', stack)
+
+      await logIn('hush-two')
+      const renewing = await plan(usual())
+      expect(renewing.items.filter(({ verb }) => verb === 'update')).toMatchObject([
+        { name: 'labst_web', restarts: false, fields: [], note: expect.stringContaining('login') },
+        { name: 'labst_talk', restarts: false, fields: [], note: expect.stringContaining('login') },
+      ])
+      const done = await lab.ended({ kind: 'stack.deploy', stack, plan: renewing.id })
+      expect(done.state, told(done)).toBe('converged')
+      expect(docker('stack', 'ps', '-q', stack)).toBe(running)
+      expect(Object.values(verbs(await plan(usual())))).not.toContain('update')
+      expect(lab.wroteDown('hush-two')).toBe(false)
+    } finally {
+      await lab.app.handlers.registries.logOut({ server }, lab.context)
+    }
+  })
+})
+
+/** As the contract's schema would. */
+const parsed = (given: StackSourceInput) => ({
+  env: {},
+  profiles: [],
+  ...given,
+  files: given.files.map((file) => ({ encoding: 'utf8' as const, ...file })),
+})

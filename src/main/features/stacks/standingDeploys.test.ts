@@ -1,0 +1,87 @@
+// What a live stack stands by, after deploys that ended well and others.
+import { expect, it } from 'vitest'
+import type { StackRevision } from '../../../shared/model/stack.ts'
+import { canonical } from '../services/canonical.ts'
+import { digestsOf } from '../services/fieldDiff.ts'
+import type { LiveSwarm } from './liveStack.ts'
+import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
+import { serviceFields } from '../services/serviceFields.ts'
+import { standingDeploys } from './standingDeploys.ts'
+
+type Images = Readonly<Record<string, string>>
+const specOf = (image: string, replicas = 1) => ({
+  Name: 'x',
+  Labels: {},
+  TaskTemplate: { ContainerSpec: { Image: image } },
+  Mode: { Replicated: { Replicas: replicas } },
+})
+const deploy = (number: number, images: Images, outcome?: StackRevision['outcome']) => {
+  const digests = Object.fromEntries(
+    Object.entries(images).map(([name, image]) => [
+      `shop_${name}`,
+      digestsOf(serviceFields(canonical(specOf(image), new Map()))),
+    ]),
+  )
+  return revisionFixture(number, { digests }, outcome)
+}
+const live = (images: Images, replicas = 1): LiveSwarm => ({
+  services: Object.entries(images).map(([name, image]) => ({
+    id: name,
+    version: 1,
+    name: `shop_${name}`,
+    stack: 'shop',
+    labels: {},
+    spec: specOf(image, replicas),
+    standing: { runs: null, running: 1, desired: 1, paused: false },
+  })),
+  networks: [],
+  secrets: [],
+  configs: [],
+})
+const seen = (history: Parameters<typeof standingDeploys>[0], now: LiveSwarm) => {
+  const { services, newest, whole } = standingDeploys(history, now, 'shop')
+  return {
+    newest: newest?.revision.number ?? null,
+    whole: whole?.revision.number ?? null,
+    services: [...services].map(([name, { by, drift }]) => `${name} ${by.revision.number} ${drift.join()}`),
+  }
+}
+const first = deploy(1, { web: 'web:1', api: 'api:1' })
+
+it('a deploy that nobody followed to its end is live all the same, not a change by hand', () => {
+  const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'detached')
+  expect(seen([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
+    newest: 2,
+    whole: 2,
+    services: ['shop_web 2 ', 'shop_api 2 '],
+  })
+})
+
+it('after a deploy that got half way each service stands by another one, and the way back is the one before', () => {
+  const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'failed')
+  expect(seen([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
+    newest: 2,
+    whole: 1,
+    services: ['shop_web 2 ', 'shop_api 1 '],
+  })
+})
+
+it('what was rolled back stands by the deploy before', () => {
+  const second = deploy(2, { web: 'web:2', api: 'api:1' }, 'rolledBack')
+  expect(seen([second, first], live({ web: 'web:1' }))).toMatchObject({
+    newest: 1,
+    whole: 1,
+    services: ['shop_web 1 '],
+  })
+})
+
+it('a change by hand is one against the nearest deploy, and older ones than the last that converged do not count', () => {
+  const second = deploy(2, { web: 'web:2' }, 'failed')
+  const third = deploy(3, { web: 'web:3' })
+  expect(seen([second, first], live({ web: 'web:2' }, 5)).services).toEqual(['shop_web 2 replicas'])
+  expect(seen([third, first], live({ web: 'web:1' })).services).toEqual(['shop_web 3 image'])
+})
+
+it('a stack that is gone stands by none', () => {
+  expect(seen([first], live({}))).toEqual({ newest: null, whole: null, services: [] })
+})

@@ -1,0 +1,69 @@
+// Swarmdeck's own templates on a real swarm, with images that the lab has in place of theirs: the engine takes each service as
+// it is.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { hasLab } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { removeStack } from '../../../testing/lab/labStack.ts'
+import { tryTemplate } from '../../../testing/stacks/trialFixture.ts'
+import { ownTemplates } from './templates/own/index.ts'
+
+const stack = 'tmpl'
+const image = 'registry.lab:5000/chatty:1.0'
+
+describe.skipIf(!hasLab)('templates, on the lab', () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await labApp()
+  })
+  afterAll(async () => {
+    await removeStack(stack)
+    await lab.close()
+  })
+
+  it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))('%s', async (_, { id, fields }) => {
+    await removeStack(stack)
+    const { connectionId, context } = lab
+    const values = fields.map(({ name, of, value }) => [
+      name,
+      of === 'port' ? '18096' : value || 'a@example.com',
+    ])
+    const answers = { node: 'node1', domain: '', port: 18_095, values: Object.fromEntries(values) }
+    const source = await lab.app.handlers.templates.files(
+      { connectionId, catalogue: '', id, stack, answers },
+      context,
+    )
+    const files = source.files.map((each) => ({
+      ...each,
+      text: each.text.replaceAll(/^( +image:) .*$/gm, `$1 ${image}`),
+    }))
+    const plan = await lab.app.handlers.stacks.plan(
+      { connectionId, stack, prune: false, resolveImage: 'always', source: { ...source, files } },
+      context,
+    )
+    expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+    const begun = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
+    const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
+    expect(wanted).not.toEqual([])
+    // Accepted is what is asked here: these images do not do what the template's own do.
+    await eventually(async () => {
+      const now = await lab.get(begun)
+      const there = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
+      expect(there.toSorted(), told(now)).toEqual(wanted.toSorted())
+    })
+    await lab.stop(begun)
+  })
+
+  // This image serves / on port 80. Audiobookshelf's check needs /healthcheck, and Uptime Kuma's page is on port 3001.
+  it.each([
+    ['vaultwarden', 'works', 120_000],
+    ['audiobookshelf', 'notHealthy', 15_000],
+    ['uptime-kuma', 'noResponse', 45_000],
+  ])('the trial of %s with a plain web server ends as %s', async (id, outcome, timeoutMs) => {
+    await removeStack(stack)
+    const template = ownTemplates.find(({ entry }) => entry.id === id)
+    const options = { image: 'registry.lab:5000/web:1.0', timeoutMs, stableMs: 1000 }
+    expect(template && (await tryTemplate(lab, template, options))).toMatchObject({ outcome })
+    expect(dockerOn(1, 'volume', 'ls', '-q', '--filter', 'name=trial_')).toBe('')
+  })
+})

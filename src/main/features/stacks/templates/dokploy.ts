@@ -1,0 +1,300 @@
+// Templates in Dokploy's form: a folder each, with a compose file for one machine and `template.toml`, which names variables,
+// domains, the environment and files.
+import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
+import { z } from 'zod'
+import type { StackFile } from '../../../../shared/model/stack.ts'
+import {
+  templateField,
+  UNCHECKED_FIRST_VISIT,
+  type TemplateField,
+} from '../../../../shared/model/template.ts'
+import { doubled } from '../../../core/compose/load/envStatement.ts'
+import { generate } from './generate.ts'
+import { lenientToml } from './lenientToml.ts'
+import { digestOf, toldBy, type Made, type Template, type Wish } from './template.ts'
+
+/** The files of its folder; `meta` may be missing. */
+export interface DokployFolder {
+  readonly id: string
+  readonly compose: string
+  readonly toml: string
+  readonly meta: string | undefined
+}
+
+const value = z.union([z.string(), z.number(), z.boolean()]).transform(String)
+const scalars = z.record(z.string(), z.unknown()).transform((given) =>
+  Object.entries(given).flatMap(([name, each]): [string, string][] => {
+    const { data } = value.safeParse(each)
+    return data === undefined ? [] : [[name, data]]
+  }),
+)
+const assignments = z.union([
+  z.array(z.union([value.transform((line) => [assignment(line)]), scalars])).transform((each) => each.flat()),
+  scalars,
+])
+const config = z.object({
+  domains: z
+    .array(
+      z.object({
+        serviceName: z.string().optional(),
+        port: z.coerce.number().int().optional(),
+        host: z.string().default('${domain}'),
+        path: z.string().default(''),
+      }),
+    )
+    .default([]),
+  env: assignments.default([]),
+  mounts: z.array(z.object({ filePath: z.string().optional(), content: z.string().default('') })).default([]),
+})
+const template = z.object({ variables: z.record(z.string(), value).default({}), config: config.optional() })
+const metaFile = z.object({
+  name: z.string().optional(),
+  version: value.optional(),
+  description: z.string().optional(),
+  tags: z.array(z.string()).optional(),
+})
+
+/** As in a file of variables: quotes around the whole value are not part of it. */
+function assignment(line: string): [string, string] {
+  const at = line.indexOf('=')
+  return at === -1
+    ? [line.trim(), '']
+    : [line.slice(0, at).trim(), line.slice(at + 1).replace(/^(["'])(.*)\1$/s, '$2')]
+}
+
+const inFiles = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
+const asksDomain = (text: string): boolean => text.includes('${domain}')
+
+/** Throws an Error that says what is wrong with it. */
+export function dokployTemplate(folder: DokployFolder, catalogue: string): Template {
+  const { id } = folder
+  const { variables, config: given } = template.parse(lenientToml(folder.toml))
+  const { domains, env, mounts } = given ?? config.parse({})
+  const meta = metaFile.parse(JSON.parse(folder.meta ?? '{}'))
+  const { place, creates } = toldBy(folder.compose, (source) => {
+    // A folder beside the compose file becomes a volume, unless the template's own files fill it.
+    const path = /^\.{1,2}\/(?:files\/?)?(.*?)\/?$/.exec(source)?.[1]
+    const isGiven = ({ filePath = '' }) => `${inFiles(filePath)}/`.startsWith(`${path}/`)
+    return path !== undefined && !mounts.some(isGiven)
+  })
+  const routes = domains.flatMap(({ serviceName, port, ...rest }) =>
+    serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
+  )
+  const [first] = routes
+  // The variable whose domain is asked as the domain of the program; others are asked by themselves.
+  const hosts = Object.keys(variables).filter((name) => asksDomain(variables[name] ?? ''))
+  const main = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
+  const others = first === undefined ? [] : hosts.filter((name) => name !== main)
+  const fields = [
+    ...others.map((name) => domainField(name)),
+    ...Object.entries(variables).flatMap(([name, text]) => fieldOf(name, text) ?? []),
+    // Left empty, and the compose file refuses to go without it.
+    ...env
+      .filter(
+        ([name, text]) =>
+          text === '' && !Object.hasOwn(variables, name) && folder.compose.includes(`\${${name}:?`),
+      )
+      .map(([name]) => templateField.parse({ name, label: titled(name.toLowerCase()) })),
+  ]
+  return {
+    entry: {
+      catalogue,
+      id,
+      name: meta.name ?? id,
+      sentence: (meta.description ?? '').trim(),
+      category: titled(meta.tags?.[0] ?? 'other'),
+      version: meta.version ?? '',
+      memory: '',
+      storage: '',
+      site: first === undefined ? null : { port: first.port < 1024 ? 8080 : first.port, domain: 'optional' },
+      place,
+      fields,
+      firstVisit: UNCHECKED_FIRST_VISIT,
+      creates,
+    },
+    digest: digestOf(folder.compose, folder.toml),
+    make: ({ answers, earlier, address, freePort }: Wish): Made => {
+      const { domain, port } = answers
+      const compose = withoutRandomPorts(folder.compose)
+      const ports = routes.map((_, index) => (port === null ? null : index === 0 ? port : freePort(port + 1)))
+      const hostOf = (name: string): string => {
+        if (name === main || domain === '') return host
+        return answers.values[name] || `${partOf(name)}.${domain}`
+      }
+      const known = new Map<string, string>()
+      const resolving = new Set<string>()
+      const resolve = (name: string): string => {
+        const found = known.get(name)
+        if (found !== undefined) return found
+        resolving.add(name)
+        const text = variables[name] ?? ''
+        const fixed = asksDomain(text)
+          ? text.replaceAll('${domain}', () => hostOf(name))
+          : (earlier[name] ?? (answers.values[name] || undefined))
+        // A variable that is just `${password}` gets a new value, even if another variable is named `password`.
+        const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
+        const next =
+          fixed === undefined
+            ? (generate(helper, context) ?? filled(withDefaults(text)))
+            : asksDomain(text)
+              ? filled(fixed)
+              : fixed
+        resolving.delete(name)
+        known.set(name, next)
+        return next
+      }
+      const values = {
+        get: (name: string) =>
+          Object.hasOwn(variables, name) && !resolving.has(name) ? resolve(name) : undefined,
+      }
+      const host = domain || `${address}:${port ?? ''}`
+      const context = { domain: host, freePort, values }
+      /**
+       * One pass, so that a dollar sign in a typed value is never expanded.
+       * @param envSoFar for a line of `.env`, where Compose also expands `$$` and the lines before it
+       */
+      const filled = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
+        const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g
+        const next = text.replaceAll(pattern, (whole) => {
+          if (whole === '$$') return '$'
+          if (!whole.startsWith('${')) return envSoFar?.get(whole.slice(1)) ?? whole
+          const name = whole.slice(2, -1)
+          // A variable wins over the helper of the same name: `${email}` is the address that was typed.
+          const variable = name === 'domain' ? undefined : values.get(name)
+          return variable ?? generate(name, context) ?? envSoFar?.get(name) ?? whole
+        })
+        // Some name the container's port behind the domain; the published one stands there already.
+        const [before = '', ...after] = domain === '' ? next.split(host) : [next]
+        return [before, ...after.map((each) => each.replace(/^:\d+/, ''))].join(host)
+      }
+      const environment = new Map<string, string>()
+      for (const [name, text] of env.filter(([each]) => /^[A-Za-z_]\w*$/.test(each)))
+        environment.set(
+          name,
+          // What is fixed in the template is its newest version's.
+          (text === '' ? answers.values[name] : undefined) ??
+            (text.includes('${') ? earlier[name] : undefined) ??
+            filled(withDefaults(text), environment),
+        )
+      const files: StackFile[] = mounts.flatMap(({ filePath, content }) =>
+        filePath === undefined
+          ? []
+          : [
+              {
+                path: `files/${inFiles(filled(filePath))}`,
+                text: filled(content),
+                encoding: 'utf8' as const,
+              },
+            ],
+      )
+      if (/\.env\b/.test(compose))
+        files.push({
+          path: '.env',
+          text: [...environment].map(([name, text]) => `${name}=${quoteForEnvFile(text)}\n`).join(''),
+          encoding: 'utf8',
+        })
+      const domainOf = (text: string): string => {
+        const named = filled(text)
+        if (named.endsWith(domain) || Object.values(answers.values).includes(named)) return named
+        // The template has an example in its place, such as app.yourdomain.com.
+        return text === first?.host ? domain : `${named.split('.')[0]}.${domain}`
+      }
+      const made = Object.fromEntries(Object.keys(variables).map((name) => [name, resolve(name)]))
+      return {
+        source: {
+          files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }, ...files],
+          compose: ['docker-compose.yml'],
+          // The template's own values stay, so that a newer version of it generates no others.
+          env: { ...made, ...Object.fromEntries(environment) },
+          profiles: [],
+        },
+        sites: routes.map(({ service, port: inside, path, host }, index) => ({
+          service,
+          port: inside,
+          path: path === '/' ? '' : path,
+          domain: domain === '' ? '' : domainOf(host),
+          published: ports[index] ?? null,
+        })),
+      }
+    },
+  }
+}
+
+/** Dokploy writes these values to `.env`, where Compose fills in `${NAME:-default}`. */
+const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}]*)\}/g, '$1')
+
+/** Compose expands variables inside double quotes, so dollar signs are doubled. */
+const quoteForEnvFile = (text: string): string =>
+  /[\s#'"$]/.test(text) ? doubled(JSON.stringify(text)) : text
+
+/** As in `admin_domain`. */
+const partOf = (name: string): string =>
+  name
+    .replaceAll(/_?(?:domain|host)$/gi, '')
+    .replaceAll('_', '-')
+    .toLowerCase() || 'www'
+const titled = (text: string): string => {
+  const words = text.replaceAll(/[_-]+/g, ' ').trim()
+  return words.charAt(0).toUpperCase() + words.slice(1)
+}
+
+const domainField = (name: string): TemplateField => ({
+  name,
+  label: titled(name),
+  description: `Empty: ${partOf(name)} beneath the domain above.`,
+  of: 'domain',
+  value: '',
+  choices: [],
+  required: false,
+})
+
+/** Asked is what its user has to know or to choose. Null: that is none. */
+function fieldOf(name: string, text: string): TemplateField | null {
+  const field = { name, label: titled(name), description: '', choices: [], required: true }
+  const isInner = /db|database|postgres|mysql|maria|mongo|redis|jwt|key/i.test(name)
+  if (text === '') return { ...field, of: 'text', value: '', required: false }
+  if (text === '${email}') return { ...field, of: 'text', value: 'admin@example.com' }
+  if (isInner) return null
+  if (text === '${username}') return { ...field, of: 'text', value: 'admin' }
+  const isLogin = /admin|login|dashboard|superuser|initial/i.test(name)
+  if (isLogin && /^\$\{password(?::\d+)?\}$/.test(text)) return { ...field, of: 'password', value: '' }
+  return isLogin && /user|email|name/i.test(name) && !text.includes('${')
+    ? { ...field, of: 'text', value: text }
+    : null
+}
+
+/**
+ * `ports: [3000]` opens a random port to everybody in a swarm; in this form it only names the container's port. Files of mounts
+ * are beside the compose file here, and the network of Dokploy's own proxy is left out.
+ */
+function withoutRandomPorts(compose: string): string {
+  const document = parseDocument(compose.replaceAll('../files/', './files/'))
+  const services = document.get('services')
+  for (const { key, value: service } of isMap(services) ? services.items : []) {
+    if (!isMap(service)) continue
+    const ports = service.get('ports')
+    if (isSeq(ports)) {
+      ports.items = ports.items.filter(
+        (item) => !isScalar(item) || !/^\d+(?:\/\w+)?$/.test(String(item.value).trim()),
+      )
+      if (ports.items.length === 0) service.delete('ports')
+    }
+    const volumes = service.get('volumes')
+    // Compose takes the same mount twice; a swarm does not.
+    if (isSeq(volumes))
+      volumes.items = volumes.items.filter(
+        (item, index, all) =>
+          !isScalar(item) || all.findIndex((each) => isScalar(each) && each.value === item.value) === index,
+      )
+    const networks = service.get('networks')
+    if (isMap(networks)) networks.delete(proxyNetwork)
+    else if (isSeq(networks))
+      networks.items = networks.items.filter((item) => !isScalar(item) || item.value !== proxyNetwork)
+    if ((isMap(networks) || isSeq(networks)) && networks.items.length === 0)
+      document.deleteIn(['services', key, 'networks'])
+  }
+  const networks = document.get('networks')
+  if (isMap(networks)) networks.delete(proxyNetwork)
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false })
+}
+const proxyNetwork = 'dokploy-network'

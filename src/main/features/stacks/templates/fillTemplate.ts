@@ -1,0 +1,160 @@
+// A template with a user's answers, as files that a swarm takes: volumes on the chosen node, its page at a domain or a port.
+import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
+import { noAddress } from '../../apps/appSpec.ts'
+import { routeLabels, type Proxy } from '../../apps/proxy.ts'
+import { routerOf } from '../../../../shared/apps/appAddress.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { Service } from '../../../../shared/model/service.ts'
+import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { TemplateAnswers } from '../../../../shared/model/template.ts'
+import { adaptStack } from '../../../core/compose/adapt/adaptStack.ts'
+import { digestOf, type Site, type Template } from './template.ts'
+
+export interface Ground {
+  readonly nodes: readonly SwarmNode[]
+  /** Of other stacks. */
+  readonly services: readonly Pick<Service, 'ports'>[]
+  /** The Traefik of the swarm; null where there is none. */
+  readonly proxy: Proxy | null
+}
+
+interface FillWish {
+  readonly stack: string
+  readonly answers: TemplateAnswers
+  /** Values of its last deploy, where it was made of this template before. */
+  readonly earlier: Readonly<Record<string, string>>
+}
+
+/** Errors: `input.invalid` at `node`, `domain` or `port`; those of `template.make`. */
+export async function fillTemplate(
+  template: Template,
+  { stack, answers, earlier }: FillWish,
+  { nodes, services, proxy }: Ground,
+  signal: AbortSignal,
+): Promise<StackSource> {
+  const { entry } = template
+  const node = nodes.find(({ hostname }) => hostname === answers.node)
+  if (entry.place !== null && node === undefined)
+    throw new AppError('input.invalid', 'Choose a node for the data.', { field: 'node' })
+  if (answers.domain !== '' && proxy === null)
+    throw new AppError('input.invalid', `Nothing routes ${answers.domain}: this swarm has no Traefik.`, {
+      field: 'domain',
+      hint: 'Set up Traefik first, or leave the domain empty.',
+    })
+  if (entry.site !== null && answers.domain === '' && answers.port === null)
+    throw new AppError('input.invalid', `Without a domain, ${entry.name} needs a port.`, { field: 'port' })
+  const taken = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
+  if (answers.port !== null) taken.add(answers.port)
+  const freePort = (from: number): number => {
+    let free = from
+    while (taken.has(free)) free += 1
+    taken.add(free)
+    return free
+  }
+  const anyNode = node ?? nodes.find(({ role }) => role === 'manager')
+  const made = await template.make({ answers, earlier, address: anyNode?.address ?? '', freePort }, signal)
+  const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
+  const adapted = adaptStack(made.source, stack, {}, made.source.env, [], [answers.node], managers).source
+  const source = withSites(adapted, stack, made.sites, proxy)
+  const told = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
+  // Newer files of a repository are offered as its new commits.
+  if (source.git !== undefined) return source
+  return {
+    ...source,
+    template: {
+      catalogue: entry.catalogue,
+      id: entry.id,
+      name: entry.name,
+      version: entry.version,
+      digest: template.digest,
+      answers: {
+        ...answers,
+        values: Object.fromEntries(Object.entries(answers.values).filter(([name]) => told.includes(name))),
+      },
+      compose: source.files.find(({ path }) => path === source.compose[0])?.text ?? '',
+      files: Object.fromEntries(source.files.map(({ path, text }) => [path, digestOf(text)])),
+    },
+  }
+}
+
+/** The services that answer, with labels for Traefik and published ports. */
+function withSites(
+  source: StackSource,
+  stack: string,
+  sites: readonly Site[],
+  proxy: Proxy | null,
+): StackSource {
+  if (sites.length === 0) return source
+  const files = source.files.map((file) => {
+    if (!source.compose.includes(file.path)) return file
+    const document = parseDocument(file.text)
+    const own = sites.filter(({ service }) => document.hasIn(['services', service]))
+    if (own.length === 0) return file
+    for (const site of own) {
+      const beside = own.filter(({ service }) => service === site.service)
+      const name = routerName(stack, site, beside.indexOf(site))
+      if (site.domain !== '' && proxy !== null) route(document, site, proxy, name, beside.length > 1)
+      if (site.published !== null) publish(document, site, site.published)
+    }
+    return { ...file, text: document.toString({ lineWidth: 0, flowCollectionPadding: false }) }
+  })
+  return { ...source, files }
+}
+
+const routerName = (stack: string, { service }: Site, index: number): string =>
+  `${stack}-${service}${index === 0 ? '' : `-${index + 1}`}`.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-')
+
+/** @param isOneOfMany a service with several routers has to say which port each leads to */
+function route(
+  document: Document,
+  { service, port, path, domain }: Site,
+  proxy: Proxy,
+  name: string,
+  isOneOfMany: boolean,
+): void {
+  const address = { ...noAddress, domains: [domain], path }
+  const labels = routeLabels(name, { address, login: '', port }, proxy)
+  if (isOneOfMany) {
+    labels[`${routerOf(name)}.service`] = name
+    if (proxy.plainEntryPoint !== null) labels[`${routerOf(name)}-http.service`] = name
+  }
+  const at = ['services', service, 'deploy', 'labels']
+  const present = document.getIn(at)
+  for (const [key, value] of Object.entries(labels)) {
+    // A dollar sign would begin a variable.
+    const text = value.replaceAll('$', '$$$$')
+    if (isSeq(present)) {
+      const isSame = (item: unknown): boolean => isScalar(item) && String(item.value).startsWith(`${key}=`)
+      present.items = present.items.filter((item) => !isSame(item))
+      present.add(document.createNode(`${key}=${text}`))
+    } else document.setIn([...at, key], text)
+  }
+  if (proxy.network === '') return
+  join(document, ['services', service, 'networks'], proxy.network)
+  document.setIn(['networks', proxy.network], document.createNode({ external: true }))
+}
+
+function join(document: Document, at: readonly string[], network: string): void {
+  const present = document.getIn(at)
+  if (isMap(present)) present.set(network, null)
+  else if (isSeq(present)) {
+    if (!present.items.some((item) => isScalar(item) && item.value === network))
+      present.add(document.createNode(network))
+  } else document.setIn(at, document.createNode(['default', network]))
+}
+
+function publish(document: Document, { service, port }: Site, published: number): void {
+  const at = ['services', service, 'ports']
+  const present = document.getIn(at)
+  if (isSeq(present)) {
+    const isSame = (item: unknown): boolean =>
+      isScalar(item) && new RegExp(`(?:^|:)${port}(?:/tcp)?$`).test(String(item.value))
+    present.items = present.items.filter((item) => !isSame(item))
+  }
+  // Quoted: YAML 1.1 reads some such pairs as one number.
+  const pair = new Scalar(`${published}:${port}`)
+  pair.type = 'QUOTE_SINGLE'
+  if (isSeq(present)) present.add(pair)
+  else document.setIn(at, document.createNode([pair]))
+}

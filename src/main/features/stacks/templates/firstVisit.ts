@@ -1,0 +1,69 @@
+// The addresses and the first-visit note of a stack that was created from a template.
+import type { Service } from '../../../../shared/model/service.ts'
+import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
+import { portAddress } from '../../../../shared/network/portAddress.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { KeptRevision } from '../revisionTable.ts'
+import type { Origin, Template } from './template.ts'
+
+/**
+ * The template values that the stack runs with. An update that adds a login protects nothing until it has succeeded.
+ * @param history newest first
+ */
+export function findDeployedOrigin(history: readonly KeptRevision[]): Origin | undefined {
+  const newest = history[0]?.document.source.template
+  const deployed = history.find(({ revision }) => revision.outcome === 'converged')?.document.source.template
+  return newest !== undefined && deployed?.id === newest.id && deployed.catalogue === newest.catalogue
+    ? deployed
+    : newest
+}
+
+/**
+ * The addresses come from the running services, because the domain or port may have been edited since the form.
+ * @param template undefined for a template from a catalog
+ */
+export function describeFirstVisit(
+  stack: string,
+  origin: Origin,
+  template: Template | undefined,
+  state: Pick<ClusterState, 'services' | 'nodes' | 'tasks'>,
+): StackFirstVisit {
+  const services = [...state.services.values()].filter((service) => service.stack === stack)
+  // Other ports of a built-in template, such as SSH or DNS, are not for browsers.
+  const isPage = ({ name }: Service, target: number): boolean =>
+    template === undefined ||
+    (name === `${stack}_${template.site?.service}` && target === template.site?.port)
+  const portUrls = services.flatMap((service) =>
+    service.ports
+      .filter(({ target }) => isPage(service, target))
+      .flatMap((port) => {
+        const runsOn = port.mode === 'host' ? findRunningNodes(service, state) : null
+        return portAddress(port, state.nodes.values(), runsOn)?.url ?? []
+      }),
+  )
+  return {
+    ...(template?.firstVisitOf?.(origin) ?? UNCHECKED_FIRST_VISIT),
+    urls: [...services.flatMap(({ labels }) => findRoutedUrls(labels)), ...portUrls],
+  }
+}
+
+const findRunningNodes = ({ id }: Service, { tasks }: Pick<ClusterState, 'tasks'>): Set<string> =>
+  new Set(
+    [...tasks.values()].flatMap(({ serviceId, phase, nodeId }) =>
+      serviceId === id && phase === 'running' ? (nodeId ?? []) : [],
+    ),
+  )
+
+/** One URL for each host and path in the service's Traefik rules, with HTTPS if any router for it has TLS. */
+function findRoutedUrls(labels: Readonly<Record<string, string>>): string[] {
+  const schemes = new Map<string, 'http' | 'https'>()
+  for (const [key, rule] of Object.entries(labels)) {
+    const router = /^(traefik\.http\.routers\.[^.]+)\.rule$/.exec(key)?.[1]
+    if (router === undefined) continue
+    const hasTls = Object.keys(labels).some((each) => each.startsWith(`${router}.tls`))
+    const path = /PathPrefix\(`(\/[^`]*)`\)/.exec(rule)?.[1] ?? ''
+    for (const [, host] of rule.matchAll(/Host\(`([\w.-]+)`\)/g))
+      if (schemes.get(`${host}${path}`) !== 'https') schemes.set(`${host}${path}`, hasTls ? 'https' : 'http')
+  }
+  return [...schemes].map(([address, scheme]) => `${scheme}://${address}`)
+}

@@ -1,0 +1,34 @@
+// Jellyfin. Films come into its volume, or into a share that takes the place of it.
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { ownTemplate } from '../ownTemplate.ts'
+
+export const jellyfin = ownTemplate({
+  id: 'jellyfin',
+  name: 'Jellyfin',
+  version: pinnedVersion('jellyfin/jellyfin'),
+  sentence: 'Films and music on every screen',
+  category: 'Media',
+  memory: '1 GiB',
+  storage: 'your films',
+  site: { service: 'jellyfin', port: 8096 },
+  checkedAgainst: [{ repository: 'jellyfin/jellyfin-packaging', version: 'v10.11.11-202606061137' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and finish the setup wizard. Then add /media as a library.',
+  },
+  compose: `services:
+  jellyfin:
+    image: ${pinnedImage('jellyfin/jellyfin')}
+    environment:
+      JELLYFIN_PublishedServerUrl: $SITE_URL
+    volumes:
+      - config:/config
+      - cache:/cache
+      - media:/media
+
+volumes:
+  config: {}
+  cache: {}
+  media: {}
+`,
+})

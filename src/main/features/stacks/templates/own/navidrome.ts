@@ -1,0 +1,38 @@
+// Navidrome. Music comes into its volume, or into a share that takes the place of it.
+import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
+import { ownTemplate } from '../ownTemplate.ts'
+
+export const navidrome = ownTemplate({
+  id: 'navidrome',
+  name: 'Navidrome',
+  version: pinnedVersion('deluan/navidrome'),
+  sentence: 'Your music, in the apps of Subsonic',
+  category: 'Media',
+  memory: '256 MiB',
+  storage: 'your music',
+  site: { service: 'navidrome', port: 4533 },
+  checkedAgainst: [{ repository: 'navidrome/navidrome', version: 'v0.63.2' }],
+  firstVisit: {
+    access: 'firstVisitor',
+    note: 'Open it right after the deploy and create the admin user. It reads music from the volume at /music.',
+  },
+  compose: `services:
+  navidrome:
+    image: ${pinnedImage('deluan/navidrome')}
+    environment:
+      ND_BASEURL: $SITE_URL
+    volumes:
+      - data:/data
+      - music:/music
+    healthcheck:
+      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:4533/ping']
+      interval: 30s
+      timeout: 5s
+      retries: 5
+      start_period: 30s
+
+volumes:
+  data: {}
+  music: {}
+`,
+})

@@ -1,0 +1,125 @@
+// The form of Swarmdeck's own templates: a compose file for one machine, with what the program needs and asks. Volumes are
+// placed, and the page gets its address, when the template is filled in.
+import type { z } from 'zod'
+import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
+import { generate } from './generate.ts'
+import { digestOf, toldBy, type Made, type Origin, type Template, type Wish } from './template.ts'
+
+export interface OwnTemplate {
+  readonly id: string
+  readonly name: string
+  /** Of the program. */
+  readonly version: string
+  /** What it is for, in a few words. */
+  readonly sentence: string
+  readonly category:
+    'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
+  readonly memory: string
+  readonly storage?: string
+  /** The service that answers browsers, and its port in the container. `published`: without a domain, where it differs. */
+  readonly site?: {
+    readonly service: string
+    readonly port: number
+    readonly published?: number
+    readonly domain?: 'needed'
+  }
+  /** The upstream sources that the compose file was last compared with: GitHub repository, and tag, commit or package. */
+  readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
+  /** Not listed, because its pinned release could not be checked. Deployed stacks and `test:templates` still use it. */
+  readonly isHidden?: boolean
+  readonly firstVisit: FirstVisit
+  /** Stacks that are open despite `firstVisit`, because of an answer or an older version of the template. */
+  readonly openIf?: { readonly applies: (origin: Origin) => boolean; readonly note: string }
+  readonly asks?: ReadonlyArray<z.input<typeof templateField>>
+  /** Variables and secrets that are made up, other than passwords of 32 characters: see `generate`. */
+  readonly generated?: Readonly<Record<string, string>>
+  /**
+   * Variables that are asked or generated stand in it as `$NAME`. `$SITE_URL`, `$SITE_HOST` and `$SITE_PROTOCOL`: where its
+   * page is reached. A secret whose file is not among `files` gets the answer of its name, else a generated password.
+   */
+  readonly compose: string
+  readonly files?: Readonly<Record<string, string>>
+}
+
+const path = 'docker-compose.yml'
+
+export function ownTemplate(definition: OwnTemplate): Template {
+  // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
+  const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
+  const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
+  const { place, creates, secretFiles } = toldBy(compose)
+  const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
+  return {
+    entry: {
+      catalogue: '',
+      id,
+      name,
+      sentence,
+      category,
+      version,
+      memory,
+      storage,
+      site:
+        site === undefined ? null : { port: site.published ?? site.port, domain: site.domain ?? 'optional' },
+      place,
+      fields,
+      firstVisit,
+      creates,
+    },
+    digest: digestOf(template),
+    isHidden,
+    site,
+    firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
+    make: ({ answers, earlier, address, freePort }: Wish): Made => {
+      const { domain, port } = answers
+      const host = domain || address
+      const known = { domain, freePort, values: { get: (each: string): string => valueOf(each) } }
+      const valueOf = (wanted: string): string => {
+        const asked = fields.find((each) => each.name === wanted)
+        const given = earlier[wanted] ?? (answers.values[wanted] || undefined)
+        return (
+          given ??
+          (asked !== undefined && asked.of !== 'password'
+            ? asked.value
+            : (generate(template.generated?.[wanted] ?? 'password:32', known) ?? ''))
+        )
+      }
+      const reached: Readonly<Record<string, string>> = {
+        SITE_HOST: host,
+        SITE_PROTOCOL: domain === '' ? 'http' : 'https',
+        SITE_URL: domain === '' ? `http://${host}:${port ?? ''}` : `https://${domain}`,
+      }
+      const used = [
+        ...new Set([...compose.matchAll(/(?<!\$)\$([A-Z][A-Z0-9_]*)/g)].map(([, each = '']) => each)),
+      ]
+      return {
+        source: {
+          files: [
+            { path, text: compose, encoding: 'utf8' },
+            ...Object.entries(files).map(([each, text]) => ({ path: each, text, encoding: 'utf8' as const })),
+            ...[...secretFiles]
+              .filter(([, file]) => !Object.hasOwn(files, file))
+              .map(([secret, file]) => ({ path: file, text: valueOf(secret), encoding: 'utf8' as const })),
+          ],
+          compose: [path],
+          env: Object.fromEntries(
+            used.map((each) => [each, earlier[each] ?? reached[each] ?? valueOf(each)]),
+          ),
+          profiles: [],
+        },
+        sites:
+          template.site === undefined
+            ? []
+            : [
+                {
+                  service: template.site.service,
+                  port: template.site.port,
+                  path: '',
+                  domain,
+                  published: port,
+                },
+              ],
+      }
+    },
+  }
+}

@@ -1,0 +1,80 @@
+// A single container of a Portainer catalogue, as a compose file with one service.
+import { stringify } from 'yaml'
+import { z } from 'zod'
+import { templateField, type TemplateField } from '../../../../shared/model/template.ts'
+
+const container = z.object({
+  image: z.string().min(1),
+  registry: z.string().nullish(),
+  command: z.string().nullish(),
+  hostname: z.string().nullish(),
+  network: z.string().nullish(),
+  privileged: z.boolean().nullish(),
+  ports: z.array(z.coerce.string()).nullish(),
+  volumes: z
+    .array(z.object({ container: z.string(), bind: z.string().nullish(), readonly: z.boolean().nullish() }))
+    .nullish(),
+  labels: z.array(z.object({ name: z.string(), value: z.coerce.string() })).nullish(),
+})
+
+/** Every node has these. Other folders become volumes: a swarm does not create a folder that is missing. */
+const isOfSystem = (path: string): boolean =>
+  /^\/(?:$|(?:dev|proc|sys|run|lib|var\/(?:run|log|lib\/docker))(?:\/|$)|etc\/(?:localtime|timezone)$)/.test(
+    path,
+  )
+const literal = (text: string): string => text.replaceAll('$', '$$$$')
+
+/**
+ * @param variables names of those that the container gets
+ * @returns the file, and a field for each published port. Throws an Error that says what is wrong with the entry.
+ */
+export function containerStack(
+  given: unknown,
+  variables: readonly string[],
+): { readonly compose: string; readonly ports: readonly TemplateField[] } {
+  const { image, registry, command, hostname, network, privileged, ...lists } = container.parse(given)
+  const fields = new Map<string, TemplateField>()
+  const ports = (lists.ports ?? []).map((text) => {
+    const [, published, target, protocol = ''] = /^(?:(\d*):)?(\d+)(\/\w+)?$/.exec(text.trim()) ?? []
+    // Ranges, and what else the stack's own check explains.
+    if (target === undefined) return text
+    const name = `PUBLISHED_${target}`
+    const value = published || String(Number(target) < 1024 ? 8000 + Number(target) : target)
+    fields.set(name, templateField.parse({ name, label: `Published port for ${target}`, of: 'port', value }))
+    return `\${${name}}:${target}${protocol}`
+  })
+  const volumes: Record<string, object> = {}
+  const mounts = (lists.volumes ?? []).map(({ container: path, bind, readonly }) => {
+    const name =
+      path
+        .toLowerCase()
+        .match(/[a-z0-9]+/g)
+        ?.join('-') ?? 'data'
+    const source = bind && isOfSystem(bind) ? bind : name
+    if (source === name) volumes[name] = {}
+    return literal(`${source}:${path}${readonly === true ? ':ro' : ''}`)
+  })
+  const labels = (lists.labels ?? []).map(({ name, value }) => literal(`${name}=${value}`))
+  const some = <Item>(items: readonly Item[]) => (items.length === 0 ? undefined : items)
+  const app = {
+    image: registry ? `${registry}/${image}` : image,
+    command: command ? literal(command) : undefined,
+    hostname: hostname || undefined,
+    network_mode: network === 'host' ? network : undefined,
+    privileged: privileged || undefined,
+    environment: some(variables.map((name) => `${name}=\${${variableOf(name)}}`)),
+    labels: some(labels),
+    ports: some(ports),
+    volumes: some(mounts),
+  }
+  return {
+    compose: stringify({
+      services: { app },
+      volumes: Object.keys(volumes).length === 0 ? undefined : volumes,
+    }),
+    ports: [...fields.values()],
+  }
+}
+
+/** The variable of the compose file that holds a container's own, whose name may have dots. */
+export const variableOf = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

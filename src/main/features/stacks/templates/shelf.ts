@@ -1,0 +1,76 @@
+// All templates, own and added, and what they are filled in with.
+import { findProxy } from '../../apps/findProxy.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackFirstVisit } from '../../../../shared/model/template.ts'
+import type { Clusters } from '../../../core/state/clusters.ts'
+import type { AllNodeLinks } from '../../../core/nodeLinks/allNodeLinks.ts'
+import type { RevisionTable } from '../revisionTable.ts'
+import type { Catalogues } from './catalogues.ts'
+import type { Ground } from './fillTemplate.ts'
+import { describeFirstVisit, findDeployedOrigin } from './firstVisit.ts'
+import type { Template } from './template.ts'
+
+interface Parts {
+  readonly clusters: Clusters
+  readonly nodeLinks: Pick<AllNodeLinks, 'hostUnlessRefused'>
+  readonly catalogues: Catalogues
+  readonly revisions: Pick<RevisionTable, 'list'>
+}
+
+export interface Shelf {
+  /** Errors: `engine.notFound`. */
+  readonly find: (place: { readonly catalogue: string; readonly id: string }) => Promise<Template>
+  /** @param domain empty: no Traefik is looked for */
+  readonly ground: (
+    connectionId: string,
+    stack: string,
+    domain: string,
+    signal: AbortSignal,
+  ) => Promise<Ground>
+  /** Null if the stack was not created from a template. */
+  readonly firstVisit: (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+  ) => Promise<StackFirstVisit | null>
+}
+
+/** Imported on first use, because each template parses its compose file when it loads. */
+export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
+  (await import('./own/index.ts')).ownTemplates
+
+export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts): Shelf => ({
+  find: async ({ catalogue, id }) => {
+    const all =
+      catalogue === ''
+        ? await loadBuiltInTemplates()
+        : (await catalogues.all()).flatMap((each) => each.templates)
+    const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
+    if (found === undefined)
+      throw new AppError('engine.notFound', `There is no template ${id}.`, {
+        hint: catalogue === '' ? '' : 'Add its catalogue again.',
+      })
+    return found
+  },
+  firstVisit: async (connectionId, stack, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const origin = findDeployedOrigin(revisions.list(state.info?.swarmId ?? '', stack))
+    if (origin === undefined) return null
+    const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []
+    const template = builtIn.find(({ entry }) => entry.id === origin.id)
+    return describeFirstVisit(stack, origin, template, state)
+  },
+  ground: async (connectionId, stack, domain, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const nodeHost = (nodeId: string, each: AbortSignal) =>
+      nodeLinks.hostUnlessRefused(connectionId, nodeId, each)
+    return {
+      nodes: [...state.nodes.values()],
+      services: [...state.services.values()].filter((service) => service.stack !== stack),
+      proxy:
+        domain === ''
+          ? null
+          : await findProxy(await clusters.engine(connectionId, signal), state, { nodeHost }, signal),
+    }
+  },
+})

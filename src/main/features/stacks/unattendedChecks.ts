@@ -1,0 +1,125 @@
+// The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
+import { AppError } from '../../../shared/errors.ts'
+import { stable } from '../../../shared/util/json.ts'
+import { runsToCompletion } from '../../../shared/model/service.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { rawSpec } from '../../core/state/read/rawService.ts'
+import { checkFloatingDatabase, checkMajorVersion } from '../services/databaseVersion.ts'
+import type { FieldDigests } from '../services/fieldDiff.ts'
+import type { HeldPlan, WantedService } from './heldPlans.ts'
+import type { KeptRevision } from './revisionTable.ts'
+
+type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
+
+const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
+const LOOKUP_HINT =
+  'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Resolve no image”; later commits keep that choice.'
+
+/** `stack.blocked`, with the reason in `details.reason`. */
+export const heldBack = (stack: string, reason: HoldReason, because: string, hint = REVIEW_HINT): AppError =>
+  new AppError('stack.blocked', `The newest commit of ${stack} is held back: ${because}`, {
+    hint,
+    details: { reason },
+  })
+
+/** @param history the stack's revisions, newest first */
+export function checkUnattendedPlan(
+  held: HeldPlan,
+  history: readonly [KeptRevision, ...KeptRevision[]],
+  state: Pick<ClusterState, 'services' | 'tasks'>,
+): void {
+  const [last] = history
+  const { plan, services, unsetVariables = [] } = held
+  if (unsetVariables.length > 0)
+    throw heldBack(
+      plan.stack,
+      'variableUnset',
+      `no value is set for ${listed(unsetVariables)}.`,
+      'Open the plan, choose Edit files and enter a value, or commit a default, as in ${NAME:-default}.',
+    )
+  for (const service of services) {
+    const { name, live, spec, lookupError } = service
+    const image = imageOf(spec)
+    // An image that is only on the nodes never had a digest, so the service has nothing to lose.
+    const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
+    if (lookupError !== undefined && !isLocalImage)
+      // Unlike `stack.blocked`, this code makes the rule try again.
+      throw new AppError(
+        'image.unresolved',
+        `The newest commit of ${plan.stack} is held back: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,
+        { hint: LOOKUP_HINT },
+      )
+    const current = state.services.get(live?.id ?? '')
+    const item = plan.items.find((each) => each.kind === 'service' && each.name === name)
+    const startsTasks = item !== undefined && (item.restarts || item.tasks > 0)
+    const upgrade =
+      (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
+      (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
+    if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
+    // A commit that changes the job itself may be the fix for a run that hangs.
+    const isUnrelated = settingsOf(held.digests[name]) === settingsOf(last.document.digests[name])
+    if (service.changes && isJobRunning && isUnrelated)
+      throw new AppError(
+        'stack.jobRunning',
+        `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
+      )
+    if (
+      repeatsRollback(service, held.digests[name], last, state) ||
+      repeatsEarlierRollback(service, held.digests[name], history)
+    )
+      throw heldBack(
+        plan.stack,
+        'rolledBack',
+        `it would repeat an update of ${name} that was rolled back.`,
+        `Commit a fix for ${name}, or deploy the plan manually to try again.`,
+      )
+  }
+}
+
+/** An update counts as a new attempt if the service's files or its image digest have changed since. */
+function repeatsRollback(
+  { name, live, spec, changes }: WantedService,
+  fields: FieldDigests[string] | undefined,
+  { revision, document }: KeptRevision,
+  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
+): boolean {
+  if (live === null || !changes || settingsOf(fields) !== settingsOf(document.digests[name])) return false
+  const image = imageOf(spec)
+  const isNewImage = image !== imageOf(live.spec)
+  const wasDeployed = document.images[name] === image
+  // Any later update, such as scaling, resets Docker's update status.
+  if (wasDeployed && isNewImage && revision.outcome === 'rolledBack') return true
+  if (services.get(live.id)?.update.state.startsWith('rollback') !== true) return false
+  if (wasDeployed && revision.outcome !== 'converged') return true
+  return isNewImage && [...tasks.values()].some((task) => task.serviceId === live.id && task.image === image)
+}
+
+/** Docker forgets a rollback with the next update, so only the history shows an earlier one. */
+function repeatsEarlierRollback(
+  { name, live, spec, changes }: WantedService,
+  fields: FieldDigests[string] | undefined,
+  history: readonly KeptRevision[],
+): boolean {
+  if (live === null || !changes) return false
+  const matches = ({ document }: KeptRevision): boolean =>
+    document.images[name] === imageOf(spec) && settingsOf(document.digests[name]) === settingsOf(fields)
+  const index = history.findIndex(
+    (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
+  )
+  if (history[index]?.revision.outcome !== 'rolledBack') return false
+  // The outcome is the whole stack's. Another service caused it if this one kept its update or had none.
+  if (imageOf(spec) === imageOf(live.spec) && history.slice(0, index).every(matches)) return false
+  const baseline = history.slice(index).find(({ revision }) => revision.outcome === 'converged')
+  return baseline === undefined || !matches(baseline)
+}
+
+/** The fields that can fix a failed update, except for the image. */
+const settingsOf = (fields: FieldDigests[string] = {}): string =>
+  stable(
+    Object.fromEntries(
+      Object.entries(fields).filter(([name]) => !/^(image|replicas|force_update|platforms\..*)$/.test(name)),
+    ),
+  )

@@ -1,0 +1,229 @@
+// What a plan says of volumes, which each node makes for itself.
+import { describe, expect, it } from 'vitest'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { passwordMark } from '../storage/passwordMark.ts'
+import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import type { WantedService } from './heldPlans.ts'
+import type { LiveService } from './liveStack.ts'
+import type { SeenVolumes } from './lookAtNodes.ts'
+import { planVolumes, type VolumeScene } from './volumeItems.ts'
+
+const node = (hostname: string): SwarmNode => ({
+  id: `id-${hostname}`,
+  version: 1,
+  hostname,
+  role: 'worker',
+  availability: 'active',
+  state: 'ready',
+  message: '',
+  address: '',
+  manager: null,
+  engineVersion: '28.5',
+  os: 'linux',
+  architecture: 'x86_64',
+  nanoCpus: 1e9,
+  memoryBytes: 1e9,
+  generic: {},
+  labels: {},
+  engineLabels: {},
+  plugins: [],
+  createdAt: '',
+  updatedAt: '',
+})
+const own = { 'com.docker.stack.namespace': 'shop' }
+const spec = (source: string, volumeOptions: object, constraint = 'node.role == worker') => ({
+  Mode: { Replicated: { Replicas: 2 } },
+  TaskTemplate: {
+    ContainerSpec: {
+      Mounts: [{ Type: 'volume', Source: source, Target: '/m', VolumeOptions: volumeOptions }],
+    },
+    Placement: { Constraints: [constraint] },
+  },
+})
+const live = (name: string, of: object): LiveService => ({
+  id: name,
+  version: 1,
+  name,
+  stack: 'shop',
+  labels: own,
+  spec: { ...of },
+  standing: { runs: null, running: 2, desired: 2, paused: false },
+})
+const service = (of: object, there: LiveService | null = null, changes = true): WantedService => ({
+  key: 'web',
+  name: 'shop_web',
+  spec: { ...of },
+  live: there,
+  changes,
+  image: 'web',
+})
+const nodes = [node('node1'), node('node2'), node('node10')]
+const nothing: SeenVolumes = new Map(nodes.map(({ id }) => [id, []]))
+const optionsAsSeen = (options: Record<string, string>) => ({
+  options: maskedOptions(options),
+  passwordMark: passwordMark(options),
+})
+const having = (name: string, options: Record<string, string>, ...on: string[]): SeenVolumes =>
+  new Map(
+    nodes.map(({ id, hostname }) => [
+      id,
+      on.includes(hostname) ? [{ name, stack: 'shop', ...optionsAsSeen(options) }] : [],
+    ]),
+  )
+const plan = (part: Partial<VolumeScene>) =>
+  planVolumes({ stack: 'shop', wanted: [], staying: [], live: [], seen: nothing, nodes, ...part })
+const local = { driver: 'local' }
+
+describe('a volume of the files', () => {
+  it('is created on each node that may run its tasks, which keeps its own data', () => {
+    const { items, findings } = plan({ wanted: [service(spec('shop_data', { Labels: own }))] })
+    expect(items).toMatchObject([
+      {
+        kind: 'volume',
+        name: 'shop_data',
+        verb: 'create',
+        fields: [{ name: 'driver', now: null, after: 'local' }],
+        volume: {
+          nodes: [{ hostname: 'node1', state: 'absent' }, { hostname: 'node2' }, { hostname: 'node10' }],
+        },
+      },
+    ])
+    expect(items[0]?.note).toMatch(/^Made on each of node1, node2 and node10 .*Each node keeps its own/)
+    expect(findings).toMatchObject([
+      {
+        code: 'plan.dataStays',
+        message: 'The 2 tasks of shop_web may run on different nodes, and each node has its own shop_data.',
+      },
+    ])
+  })
+
+  it('is made on the one node that its constraint leaves, without a word about others', () => {
+    const wanted = [service(spec('shop_data', { Labels: own }, 'node.hostname == node2'))]
+    expect(plan({ wanted }).items[0]?.note).toBe('Made on node2 when its task starts')
+  })
+
+  it('does not move with its service, which is told with the node that has it', () => {
+    const single = { ...spec('shop_data', { Labels: own }), Mode: { Replicated: { Replicas: 1 } } }
+    const seen = having('shop_data', local, 'node2')
+    const [finding] = plan({ wanted: [service(single)], seen }).findings
+    expect(finding?.message).toBe(
+      'shop_web may move to another node, and its data in shop_data does not move with it.',
+    )
+    expect(finding?.hint).toContain('node.hostname == node2')
+    const everywhere = { ...single, Mode: { Global: {} } }
+    expect(plan({ wanted: [service(everywhere)], seen }).findings).toEqual([])
+    const external = { ...spec('shop_data', {}), Mode: {} }
+    expect(plan({ wanted: [service(external)], seen }).findings).toMatchObject([{ code: 'plan.dataStays' }])
+  })
+
+  it('stays where it is already', () => {
+    const wanted = [service(spec('shop_data', { Labels: own }))]
+    const { items } = plan({ wanted, seen: having('shop_data', local, 'node2') })
+    expect(items).toMatchObject([{ verb: 'leave', fields: [] }])
+    expect(items[0]?.note).toMatch(/^Stays on node2; made on node1 and node10 when a task moves there/)
+  })
+
+  it('that a node has with other options is named with that node, and stays as it is there', () => {
+    const nfs = { DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/new' } }, Labels: own }
+    const { items, findings } = plan({
+      wanted: [service(spec('shop_media', nfs))],
+      seen: having('shop_media', { driver: 'local', type: 'nfs', device: ':/old' }, 'node10'),
+    })
+    expect(items[0]?.volume).toMatchObject({
+      asked: { driver: 'local', type: 'nfs', device: ':/new' },
+      nodes: [{ state: 'absent' }, { state: 'absent' }, { hostname: 'node10', state: 'differs' }],
+    })
+    expect(findings).toMatchObject([{ code: 'plan.volumeDiffers', item: 'shop_media', kind: 'volume' }])
+    expect(findings[0]?.message).toContain('on node10 already with another device than')
+  })
+
+  it('that a node mounts with another password is named, too, and neither password', () => {
+    const cifs = (password: string) => ({ type: 'cifs', o: `username=web,password=${password}` })
+    const of = spec('shop_media', { DriverConfig: { Name: 'local', Options: cifs('hush2') }, Labels: own })
+    const planned = (password: string) =>
+      plan({ wanted: [service(of)], seen: having('shop_media', { ...local, ...cifs(password) }, 'node1') })
+    expect(planned('hush1').findings[0]?.message).toContain('on node1 already with another password than')
+    expect(planned('hush1').items[0]?.volume?.nodes[0]).toMatchObject({ differs: ['password'] })
+    expect(JSON.stringify(planned('hush1'))).not.toContain('hush')
+    expect(planned('hush2').findings).toEqual([])
+  })
+
+  it('shows no password that mounts it', () => {
+    const cifs = { DriverConfig: { Options: { o: 'username=web,password=hush' } }, Labels: own }
+    const answer = plan({ wanted: [service(spec('shop_media', cifs))] })
+    expect(JSON.stringify(answer)).not.toContain('hush')
+  })
+
+  it('is not created by a plan in which nothing of its services changes', () => {
+    const of = spec('shop_data', { Labels: own })
+    const wanted = [service(of, live('shop_web', of), false)]
+    expect(plan({ wanted }).items).toMatchObject([
+      { verb: 'leave', note: expect.stringMatching(/^Not there yet: no task has mounted it/) },
+    ])
+    expect(plan({ wanted, seen: new Map() }).items[0]?.note).toMatch(
+      /node1, node2 and node10 could not be asked/,
+    )
+  })
+})
+
+describe('an external volume', () => {
+  it('is taken with whatever options it has', () => {
+    const wanted = [service(spec('media', {}))]
+    const seen = having('media', { driver: 'local', type: 'nfs' }, 'node1', 'node2', 'node10')
+    expect(plan({ wanted, seen })).toMatchObject({ findings: [], items: [{ verb: 'leave' }] })
+  })
+
+  it('that is nowhere is told, since each node would make an empty one', () => {
+    const { items, findings } = plan({ wanted: [service(spec('media', {}))] })
+    expect(items).toMatchObject([{ verb: 'leave' }])
+    expect(findings).toMatchObject([{ code: 'plan.volumeMissing', item: 'media' }])
+  })
+})
+
+describe('a volume that the files no longer have', () => {
+  const before = live('shop_db', spec('shop_data', { Labels: own }))
+  const seen = having('shop_data', local, 'node1')
+
+  it('stays with its data, and that is said once', () => {
+    const now = plan({ live: [before], seen })
+    expect(now.items).toMatchObject([
+      { verb: 'leave', note: 'No service of shop mounts it any more; it stays on node1 with its data' },
+    ])
+    expect(now.findings).toMatchObject([{ severity: 'note', code: 'plan.volumeLeft' }])
+    expect(plan({ seen })).toMatchObject({ findings: [], items: [{ name: 'shop_data' }] })
+  })
+
+  it('is still mounted where its service stays', () => {
+    expect(plan({ live: [before], staying: [before], seen })).toEqual({ items: [], findings: [] })
+  })
+})
+
+describe('an external share that only some nodes know', () => {
+  const nfs = { driver: 'local', type: 'nfs', o: 'addr=10.0.0.5', device: ':/media' }
+  const findingsFor = (seen: SeenVolumes) =>
+    planVolumes({ stack: 'shop', wanted: [service(spec('media', {}))], staying: [], live: [], seen, nodes })
+      .findings
+
+  it('is a warning that offers to create it on the other nodes', () => {
+    const { driver, ...options } = nfs
+    expect(findingsFor(having('media', nfs, 'node1'))).toMatchObject([
+      {
+        code: 'plan.shareMissing',
+        newVolume: { name: 'media', nodes: ['id-node2', 'id-node10'], driver, options },
+      },
+    ])
+    expect(findingsFor(having('media', nfs, 'node1', 'node2', 'node10'))).toEqual([])
+  })
+
+  it('is a warning if the other nodes could not be read', () => {
+    const onlyNode1 = new Map([...having('media', nfs, 'node1')].slice(0, 1))
+    expect(findingsFor(onlyNode1)).toMatchObject([{ code: 'plan.shareMissing' }])
+  })
+
+  it('is not offered with a masked password', () => {
+    const cifs = { driver: 'local', type: 'cifs', o: 'username=ana,password=secret', device: '//files/media' }
+    const [finding] = findingsFor(having('media', cifs, 'node1'))
+    expect(finding?.code).toBe('plan.shareMissing')
+    expect(finding?.newVolume).toBeUndefined()
+  })
+})

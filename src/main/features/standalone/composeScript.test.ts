@@ -1,0 +1,324 @@
+// What an update of a project leaves on its machine, and what Compose is told: the scripts really run, in a folder of their own.
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { memoryFile, tarOf, type TarEntry } from '../../core/docker/tar.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { changesInWords, downScript, goneIn, keptIn, unpackScript, upScript } from './composeScript.ts'
+import type { FoundCompose } from './findCompose.ts'
+import { mountsFile, projectOf, staysFile } from './project.ts'
+
+const { signal } = new AbortController()
+const busybox = '/bin/busybox'
+const link = (path: string, target: string): TarEntry => ({
+  path,
+  mode: 0o777,
+  content: { kind: 'link', target },
+})
+const folder = (path: string): TarEntry => ({ path, mode: 0o755, content: { kind: 'folder' } })
+
+describe('a project that is sent', () => {
+  let shell: readonly string[] = []
+  let home = ''
+  let gone: string[] = []
+  let at = ''
+  beforeEach(() => {
+    shell = ['sh']
+    home = mkdtempSync(join(tmpdir(), 'unpack-'))
+    at = join(home, 'swarmdeck/projects/shop')
+  })
+  afterEach(() => rmSync(home, { recursive: true, force: true }))
+
+  /** @returns what stays */
+  const send = async (
+    files: Readonly<Record<string, string>>,
+    more: readonly TarEntry[] = [],
+    change = (script: string) => script,
+  ): Promise<string[]> => {
+    const given = Object.entries({ 'compose.yaml': 'services: {}', ...files })
+    const entries = [...more, ...given.map(([path, text]) => memoryFile(path, Buffer.from(text)))]
+    const pieces: Uint8Array[] = []
+    for await (const piece of tarOf(entries)) pieces.push(piece)
+    const input = Buffer.concat(pieces)
+    const script = change(unpackScript('shop', input.length, ['compose.yaml']))
+    const [program = 'sh', ...words] = shell
+    const stdout = execFileSync(program, [...words, '-c', script], {
+      input,
+      encoding: 'utf8',
+      stdio: 'pipe',
+      env: { PATH: process.env['PATH'], HOME: home, XDG_DATA_HOME: home, LC_ALL: 'C' },
+    })
+    expect(stdout.trim().split('\n').at(-1)).toBe(at)
+    expect(there('ls -d .swarmdeck.*')).toBe('.swarmdeck.files')
+    gone = goneIn(stdout)
+    return keptIn(stdout)
+  }
+  const there = (script: string): string =>
+    execFileSync('sh', ['-c', script], { cwd: at, encoding: 'utf8' }).trim()
+
+  it('arrives whole, for its owner only, and readable in there', async () => {
+    const odd = { 'a name  with spaces ': '1', '-rf': '2', 'conf/back\\new': '3', 'grüße/ö': '4' }
+    expect(await send(odd)).toEqual([])
+    expect(there('stat -c %a . conf conf/*; cat ./a* ./-rf conf/* gr*/*')).toBe('700\n755\n644\n1234')
+    expect(await send({ 'a name  with spaces ': '5' })).toEqual([])
+    expect(there('cat ./a*; find . -type f | sort')).toBe(
+      '5./.swarmdeck.files\n./a name  with spaces \n./compose.yaml',
+    )
+  })
+
+  it('takes new content, and keeps what was changed there, sent again or not', async () => {
+    await send({ 'conf/a': '1', 'data/app.sqlite': 'empty', 'data/seed': 'x', 'old/a': 'x', '.env': 'A=1' })
+    there(
+      'echo rows > data/app.sqlite; echo mine > data/seed; echo B=2 | tee .env > compose.yaml; echo w > written',
+    )
+    const kept = await send({ 'conf/a': '2', 'data/app.sqlite': 'empty', '.env': 'A=1' })
+    expect(kept).toEqual(['data/app.sqlite', 'data/seed'])
+    expect(there('cat conf/a data/app.sqlite data/seed .env compose.yaml written; ls old')).toBe(
+      '2rows\nmine\nA=1services: {}w',
+    )
+    expect(await send({ 'data/app.sqlite': 'newer' })).toEqual(['data/app.sqlite'])
+    expect(there('cat data/*; ls conf')).toBe('rows\nmine')
+  })
+
+  it('keeps what it still needs although it is not sent again, and names what goes', async () => {
+    const stays = (...paths: string[]): TarEntry =>
+      memoryFile(staysFile, Buffer.from(paths.join('\n') + '\n'))
+    await send({ '.env': 'PASSWORD=x', 'redis.conf': '1', 'conf/a': '1', confidential: '1', 'old/b': '1' })
+    expect(await send({}, [stays('./.env', './redis.conf', './conf')])).toEqual([])
+    expect(gone).toEqual(['confidential', 'old/b'])
+    expect(there('cat .env redis.conf conf/a')).toBe('PASSWORD=x11')
+    // A Compose file alone.
+    await send({}, [stays('.')])
+    expect([gone, there('find . -type f | wc -l')]).toEqual([[], '5'])
+    // They count as sent still: once nothing needs them, they go, and new ones take their place.
+    await send({ 'redis.conf': '2' }, [stays('./.env')])
+    expect([gone, there('cat .env redis.conf')]).toEqual([['conf/a'], 'PASSWORD=x2'])
+  })
+
+  it('keeps a database together with its journal', async () => {
+    await send({ a: '1', 'a-wal': 'w1', b: '1', c: '1', d: '1', 'd-wal': 'w1' })
+    there('echo rows > a; rm a-wal; echo rows > b-wal; echo rows > c-journal')
+    expect(await send({ a: '1', 'a-wal': 'w1', b: '2', d: '2', 'd-wal': 'w2' })).toEqual(['a', 'b', 'c'])
+    expect(there('cat a b b-wal c d d-wal; ls')).toBe(
+      'rows\n1rows\n12w2a\nb\nb-wal\nc\nc-journal\ncompose.yaml\nd\nd-wal',
+    )
+  })
+
+  describe('to a folder that services write to', () => {
+    const mounts = (...paths: string[]): TarEntry =>
+      memoryFile(mountsFile, Buffer.from(paths.map((path) => `./${path}\n`).join('')))
+
+    it('sends no file of another database, and names it once', async () => {
+      const db = [mounts('my data', 'my data/sub')]
+      await send({ 'my data/CURRENT': '1', 'my data/3.log': 'a', 'my data/sub/x': '1', conf: '1' }, db)
+      there('cd my*; echo 2 > CURRENT; echo b > 5.log')
+      const next = { 'my data/CURRENT': '1', 'my data/7.log': 'c', 'my data/sub/x': '2', conf: '2' }
+      expect(await send(next, db)).toEqual(['my data'])
+      const all = 'cat conf my*/CURRENT my*/sub/x; ls my*'
+      expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
+      // Neither does one go when nothing is sent of it, or when no service mounts it any more.
+      expect(await send({ conf: '2' }, db)).toEqual([])
+      expect(await send({ conf: '2' })).toEqual([])
+      expect(await send({ conf: '2' })).toEqual([])
+      expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
+    })
+
+    it('that was there before anything was sent, or is a link now, neither', async () => {
+      mkdirSync(at, { recursive: true })
+      there('mkdir db; echo 1 > db/CURRENT; echo b > db/3.log')
+      const sent = { 'db/CURRENT': '1\n', 'db/7.log': 'c', 'far/a': '1', 'far/b': '1' }
+      expect(await send(sent, [mounts('db', 'far')])).toEqual(['db'])
+      there('mv far ../far; ln -s ../far far')
+      expect(await send({ 'far/a': '2' }, [mounts('db', 'far')])).toEqual(['far'])
+      expect(there('ls db; cat far/*')).toBe('3.log\nCURRENT\n11')
+    })
+
+    it('takes another link where a link is mounted', async () => {
+      const files = { '1/a': '1', '2/a': '2' }
+      await send(files, [mounts('now'), link('now', '1')])
+      expect(await send(files, [mounts('now'), link('now', '2')])).toEqual([])
+      expect(there('cat now/a')).toBe('2')
+    })
+
+    it('updates it while all in it is as it was sent, and again once that is so', async () => {
+      await send({ 'html/a': '1', 'html/b': '1', 'html/sub/c': '1' }, [mounts('html')])
+      // As the engine does for a mount below it.
+      there('mkdir html/cache')
+      expect(await send({ 'html/a': '2', 'html/sub/c': '1' }, [mounts('html')])).toEqual([])
+      expect(there('cat html/a; ls html')).toBe('2a\ncache\nsub')
+      there('echo w > html/written')
+      expect(await send({ 'html/a': '3' }, [mounts('html')])).toEqual(['html'])
+      there('rm html/written')
+      expect(await send({ 'html/a': '4' }, [mounts('html')])).toEqual([])
+      expect(there('cat html/a; ls html')).toBe('4a\ncache\nsub')
+      // .dockerignore may name it since: a service needs it still.
+      expect(await send({}, [mounts('html')])).toEqual([])
+      expect(there('cat html/a')).toBe('4')
+      await send({})
+      expect(there('find html -type f')).toBe('')
+    })
+
+    it('goes on after it was killed in the middle', async () => {
+      await send({ 'html/a': '1', 'html/b': '1', 'html/c': '1' }, [mounts('html')])
+      const killed = (script: string): string =>
+        script.replace(/^ *mv -f "\$new".*/m, (move) => `${move}; [ "$f" != ./html/b ] || kill -9 $$`)
+      const next = { 'html/a': '2', 'html/b': '2', 'html/d': '2' }
+      await expect(send(next, [mounts('html')], killed)).rejects.toThrow()
+      expect(await send(next, [mounts('html')])).toEqual([])
+      expect(there('cat html/*; ls html')).toBe('222a\nb\nd')
+    })
+
+    // Nothing is closed to root.
+    it.skipIf(process.getuid?.() === 0)('leaves it where a part of it is closed', async () => {
+      await send({ 'html/a': '1', 'html/sub/b': '1' }, [mounts('html')])
+      there('chmod 500 html/sub')
+      const kept = await send({ 'html/a': '2', 'html/sub/b': '2' }, [mounts('html')])
+      there('chmod 700 html/sub')
+      expect(kept).toEqual(['html'])
+      expect(there('cat html/a html/sub/b')).toBe('11')
+    })
+
+    it('that holds the Compose file is updated file by file', async () => {
+      await send({ 'src/a': '1' }, [mounts('.')])
+      there('echo w > src/written')
+      expect(await send({ 'src/a': '2' }, [mounts('.')])).toEqual([])
+      expect(there('cat src/*')).toBe('2w')
+    })
+  })
+
+  it('keeps what containers wrote before anything was sent', async () => {
+    mkdirSync(at, { recursive: true })
+    there('mkdir data empty.txt; echo rows > data/db; echo x > same; echo old > compose.yaml')
+    expect(await send({ 'data/db': '', 'data/new': 'n', same: 'x\n', 'empty.txt': 'e' })).toEqual(['data/db'])
+    expect(there('cat data/* same empty.txt compose.yaml')).toBe('rows\nnx\neservices: {}')
+  })
+
+  it('does not replace what is the same, as it may be open, but for its permissions', async () => {
+    const script = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
+    await send({ data: '1', 'run.sh': '#!/bin/sh', key: 'k' }, [folder('conf')])
+    const before = there('chmod 600 key; chmod 700 conf; stat -c %i data run.sh key')
+    expect(await send({ data: '1', key: 'k' }, [folder('conf'), script])).toEqual([])
+    expect(there('stat -c %i data run.sh key')).toBe(before)
+    expect(there('stat -c %a run.sh key conf')).toBe('755\n600\n700')
+  })
+
+  it('has links, which are no way out of the folder', async () => {
+    const outside = join(home, 'outside')
+    mkdirSync(outside)
+    await send({ a: '1' }, [
+      link('gone', outside),
+      link('now', 'a'),
+      link('changed', 'a'),
+      link('turned', outside),
+    ])
+    there(`ln -sfn compose.yaml changed; ln -s ${outside} mine`)
+    const kept = await send({ 'turned/x': '1', 'mine/x': '1' }, [link('now', 'b'), link('changed', 'a')])
+    expect(kept).toEqual(['changed', 'mine'])
+    expect(there('readlink now changed mine; ls; ls mine/')).toBe(
+      `b\ncompose.yaml\n${outside}\nchanged\ncompose.yaml\nmine\nnow\nturned`,
+    )
+  })
+
+  it('may have a file where a folder was, and the other way round, unless something was written there', async () => {
+    await send({ 'a/x': '1', b: '1', 'c/x': '1', d: '1' })
+    there('echo w > c/written; echo w > d')
+    expect(await send({ a: '2', 'b/x': '2', c: '2', 'd/x': '2' })).toEqual(['c', 'd'])
+    expect(there('cat a b/x c/written d; ls c')).toBe('22w\nw\nwritten')
+    there('rm compose.yaml; mkdir compose.yaml; echo w > compose.yaml/written')
+    await expect(send({})).rejects.toThrow('./compose.yaml cannot be sent')
+  })
+
+  it('is right after an update that was killed in the middle', async () => {
+    await send({ a: '1', b: '1', c: '1', z: '1' })
+    const killed = (script: string): string =>
+      script.replace(/^ *mv -f "\$new".*/m, (move) => `${move}; [ "$f" != ./b ] || kill -9 $$`)
+    await expect(send({ a: '2', b: '2', c: '2', z: '2' }, [], killed)).rejects.toThrow()
+    expect(there('cat b; ls -d .swarmdeck.in')).toBe('2.swarmdeck.in')
+    there('echo mine > z')
+    expect(await send({ a: '3', b: '3', z: '3' })).toEqual(['z'])
+    expect(there('cat a b z; ls')).toBe('33mine\na\nb\ncompose.yaml\nz')
+  })
+
+  it.skipIf(!existsSync(busybox))('is judged alike by the tools of BusyBox', async () => {
+    shell = [busybox, 'sh']
+    const html = memoryFile(mountsFile, Buffer.from('./html\n'))
+    const before = { 'a  b/-rf': '1', db: '1', 'html/a': '1', 'old/a': '1', key: 'k', 'run.sh': '#!/bin/sh' }
+    await send(before, [html, link('now', 'db')])
+    there('echo rows > db-wal; echo w > html/written; chmod 600 key')
+    const run = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
+    const next = { 'a  b/-rf': '2', db: '2', 'html/a': '2', key: 'k' }
+    expect(await send(next, [html, link('now', 'key'), run])).toEqual(['db', 'html'])
+    expect(gone).toEqual(['old/a'])
+    expect(there('cat a*/-rf db-wal html/* now; stat -c %a run.sh key')).toBe('2rows\n1w\nk755\n600')
+  })
+
+  it('leaves all as it was where it did not arrive whole', async () => {
+    await send({ a: '1' })
+    await expect(send({ a: '2' }, [], (script) => script.replace(/-eq \d+/, '-eq 1'))).rejects.toThrow(
+      'whole',
+    )
+    expect(there('cat a; ls -A')).toBe('1.swarmdeck.files\na\ncompose.yaml')
+  })
+})
+
+describe('Compose, run by its script', () => {
+  let home = ''
+  beforeEach(() => {
+    home = mkdtempSync(join(tmpdir(), 'compose-'))
+    mkdirSync(join(home, 'swarmdeck/projects/shop/app'), { recursive: true })
+    const tell = '#!/bin/sh\nprintf "%s\\n" "profiles $COMPOSE_PROFILES" "$*"\n'
+    writeFileSync(join(home, 'docker'), tell, { mode: 0o755 })
+  })
+  afterEach(() => rmSync(home, { recursive: true, force: true }))
+  const ran = (script: string): string =>
+    execFileSync('sh', ['-c', script], {
+      encoding: 'utf8',
+      env: { PATH: `${home}:${process.env['PATH']}`, HOME: home, XDG_DATA_HOME: home },
+    })
+  const compose = async (): Promise<FoundCompose> => {
+    const shell = await fakeHost({ run: () => ({}) }).shell(signal)
+    return {
+      shell,
+      command: 'docker compose',
+      version: '2',
+      asRoot: false,
+      preface: 'unset COMPOSE_PROFILES',
+    }
+  }
+  const up = async (services: string): Promise<string> => {
+    const files = [{ path: 'c.yml', text: `services: { web: ${services} }`, encoding: 'utf8' as const }]
+    const source = { files, compose: ['c.yml'], env: {}, profiles: [] }
+    return ran(upScript(await compose(), 'shop', await projectOf(source, undefined, signal), false))
+  }
+
+  it('builds anew what has its source there, and leaves the rest to be pulled', async () => {
+    const plain = 'compose -p shop -f c.yml up -d --remove-orphans'
+    const anew = 'compose -p shop -f c.yml up -d --build --remove-orphans'
+    expect(await up('{ image: nginx }')).toContain(plain)
+    expect(await up('{ image: "lab/app:1", build: ./app }')).toContain(plain)
+    writeFileSync(join(home, 'swarmdeck/projects/shop/app/Dockerfile'), 'FROM scratch')
+    expect(await up('{ image: "lab/app:1", build: ./app }')).toContain(anew)
+    expect(await up('{ build: "https://git.lab/app.git#v2" }')).toContain(anew)
+    expect(await up('{ build: { context: app, dockerfile_inline: FROM scratch } }')).toContain(anew)
+  })
+
+  it('takes down the containers of every profile', async () => {
+    const found = await compose()
+    const there = { name: 'shop', folder: '/', files: [] }
+    expect(ran(downScript(found, there, false))).toContain('profiles *\ncompose -p shop down')
+    writeFileSync(join(home, 'swarmdeck/projects/shop/.swarmdeck.compose'), 'c.yml\n')
+    expect(ran(downScript(found, there, false))).toContain('profiles *\ncompose -p shop -f c.yml down')
+  })
+})
+
+it('what stays and what went is named, unless it is much', () => {
+  expect(changesInWords([], [])).toBe('')
+  expect(changesInWords(['data/a'], ['b', 'c'])).toBe(
+    '; data/a stays as it was changed there; b and c were removed there',
+  )
+  expect(changesInWords(['a', 'b', 'c', 'd', 'e'], [])).toBe(
+    '; a, b, c and 2 more stay as they were changed there',
+  )
+})

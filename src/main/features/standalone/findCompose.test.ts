@@ -1,0 +1,163 @@
+// Which Compose is used and as whom, and that it talks to the very engine that is connected.
+import { describe, expect, it } from 'vitest'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { downScript, unpackScript, upScript } from './composeScript.ts'
+import { findCompose } from './findCompose.ts'
+import { projectOf } from './project.ts'
+import { listProjects } from './projects.ts'
+
+const { signal } = new AbortController()
+const said = (facts: Readonly<Record<string, string | undefined>>): string =>
+  Object.entries(facts)
+    .map(([key, value]) => (value === undefined ? '' : `${key}=${value}\n`))
+    .join('')
+
+async function find(
+  answer: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
+  socket: string | null = '/run/docker.sock',
+) {
+  const engine = await fakeEngine({ '/info': { ID: 'ABCD' } })
+  const host = fakeHost({ run: (_, asRoot) => ({ stdout: said(answer(asRoot)) }) })
+  try {
+    return { found: await findCompose(engine.engine, host, socket, signal), host }
+  } finally {
+    await engine.close()
+  }
+}
+
+describe('Compose on a machine', () => {
+  it('is the docker command’s own, asked at the socket of the connection', async () => {
+    const { found, host } = await find(() => ({ command: 'docker compose', version: 'v2.40.3', id: 'ABCD' }))
+    expect(found).toMatchObject({ command: 'docker compose', version: '2.40.3', asRoot: false })
+    expect(host.ran[0]?.script).toContain('DOCKER_HOST=unix:///run/docker.sock; export DOCKER_HOST')
+  })
+
+  it('runs as root where the login may not use the engine', async () => {
+    const { found } = await find((asRoot) =>
+      asRoot
+        ? { command: 'docker-compose', version: '1.29.2', id: 'ABCD' }
+        : { command: 'docker-compose', version: '1.29.2', said: 'permission denied while trying to connect' },
+    )
+    expect(found).toMatchObject({ command: 'docker-compose', asRoot: true })
+  })
+
+  it.each([
+    ['there is none', { command: '', version: '' }, 'standalone.noCompose'],
+    [
+      'it reaches another engine',
+      { command: 'docker compose', version: '2', id: 'OTHER' },
+      'nodeLink.otherMachine',
+    ],
+    [
+      'it reaches none',
+      { command: 'docker compose', version: '2', said: 'Cannot connect to the Docker daemon' },
+      'docker.notRunning',
+    ],
+  ])('is refused where %s', async (_, facts, code) => {
+    await expect(find(() => facts)).rejects.toMatchObject({ code })
+  })
+
+  it('is not looked for without a socket on that machine', async () => {
+    await expect(find(() => ({}), null)).rejects.toMatchObject({ code: 'host.noShell' })
+  })
+})
+
+describe('a project', () => {
+  const source = (path: string, env: Record<string, string> = {}) => ({
+    files: [{ path, text: 'services: {}', encoding: 'utf8' as const }],
+    compose: [path],
+    env,
+    profiles: ['a', 'b'],
+  })
+
+  it('keeps its files inside of its folder, and takes only names that a shell takes', async () => {
+    for (const path of ['../x.yml', '/etc/x.yml', 'a/../../x.yml', 'a\nb.yml'])
+      await expect(projectOf(source(path), undefined, signal), path).rejects.toMatchObject({
+        code: 'input.invalid',
+      })
+    await expect(projectOf(source('c.yml', { 'A;rm': 'x' }), undefined, signal)).rejects.toMatchObject({
+      code: 'input.invalid',
+    })
+    await expect(
+      projectOf({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
+    ).rejects.toMatchObject({ message: 'The file d.yml is not among the given ones.' })
+  })
+
+  it('is quoted in its scripts, whatever its variables hold', async () => {
+    const project = await projectOf(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
+    const { found } = await find(() => ({ command: 'docker compose', version: '2', id: 'ABCD' }))
+    const up = upScript(found, 'shop', project, false)
+    expect(up).toContain(`WORD='it'\\''s $(id)'; export WORD`)
+    expect(up).toContain("docker compose -p shop -f 'it is.yml' up -d")
+    expect(up).toContain('COMPOSE_PROFILES=a,b; export COMPOSE_PROFILES')
+    const there = { name: 'shop', folder: '/srv/shop', files: ['a.yml', 'b.yml'] }
+    expect(downScript(found, there, true)).toMatch(
+      /\ncd \/ .*\nexec docker compose -p shop down --remove-orphans -v/,
+    )
+    const first = { ...found, command: 'docker-compose', version: '1.29.2' } as const
+    expect(downScript(first, there, false)).toMatch(
+      /\ncd \/srv\/shop .*\nexec docker-compose -p shop -f a\.yml -f b\.yml down --remove-orphans 2/,
+    )
+    expect(unpackScript('shop', 10, project.compose)).toContain('-eq 10 ]')
+  })
+})
+
+describe('projects of an engine', () => {
+  it('are told by the labels of their containers; one-off ones are none', async () => {
+    const container = (labels: Record<string, string>, more: object = {}) => ({
+      Id: 'abc',
+      Names: ['/shop-web-1'],
+      Image: 'nginx',
+      State: 'running',
+      Status: 'Up 1 second (health: starting)',
+      Created: 1767225600,
+      Labels: Object.fromEntries(
+        Object.entries(labels).map(([key, value]) => [`com.docker.compose.${key}`, value]),
+      ),
+      ...more,
+    })
+    const engine = await fakeEngine({
+      '/containers/json': [
+        container(
+          {
+            project: 'shop',
+            service: 'web',
+            'project.working_dir': '/srv',
+            'project.config_files': '/srv/a.yml,/srv/b.yml',
+          },
+          {
+            Ports: [
+              { IP: '::', PrivatePort: 80, PublicPort: 8080, Type: 'tcp' },
+              { PrivatePort: 53, Type: 'udp' },
+            ],
+          },
+        ),
+        container({ project: 'shop', service: 'db', oneoff: 'True' }),
+        container({ project: 'aaa', service: 'job' }, { State: 'exited', Status: 'Exited (137) 3 days ago' }),
+        container({}),
+      ],
+    })
+    try {
+      expect(await listProjects(engine.engine, signal)).toMatchObject([
+        { name: 'aaa', running: 0, containers: [{ state: 'exited', exitCode: 137 }] },
+        {
+          name: 'shop',
+          running: 1,
+          folder: '/srv',
+          files: ['/srv/a.yml', '/srv/b.yml'],
+          containers: [
+            {
+              name: 'shop-web-1',
+              health: 'starting',
+              exitCode: null,
+              ports: ['53/udp', '[::]:8080->80/tcp'],
+            },
+          ],
+        },
+      ])
+    } finally {
+      await engine.close()
+    }
+  })
+})

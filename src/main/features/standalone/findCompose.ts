@@ -1,0 +1,109 @@
+// Which Compose a machine has: the docker CLI's own, else docker-compose; and as whom it reaches the engine there.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import type { Host, Shell } from '../../core/hosts/host.ts'
+import { askJson } from '../../core/docker/ask.ts'
+
+export interface FoundCompose {
+  readonly shell: Shell
+  /** `docker compose` or `docker-compose`. */
+  readonly command: 'docker compose' | 'docker-compose'
+  readonly version: string
+  /** The login itself may not use the engine; root may. */
+  readonly asRoot: boolean
+  /** What every script that runs Compose begins with. */
+  readonly preface: string
+}
+
+/** Compose v1, which ended in 2023: it takes a project down by its files only, and refuses newer keys. */
+export const isFirstCompose = ({ version }: Pick<FoundCompose, 'version'>): boolean =>
+  version.startsWith('1.')
+
+/**
+ * Looks for Compose over the machine's shell, and makes sure that what it talks to is the connected engine (GET /info, ID).
+ * @param socket the engine's socket on that machine
+ * Errors: `standalone.noCompose`, `host.noShell`, `host.rootNeeded`, `docker.permission`, `link.lost`.
+ */
+export async function findCompose(
+  engine: Engine,
+  host: Host,
+  socket: string | null,
+  signal: AbortSignal,
+): Promise<FoundCompose> {
+  if (socket === null)
+    throw new AppError(
+      'host.noShell',
+      'Compose runs on the machine itself, and this connection has no shell there.',
+    )
+  const shell = await (host.clientShell?.(signal) ?? host.shell(signal))
+  const preface = `DOCKER_HOST=${shellQuote(`unix://${socket}`)}; export DOCKER_HOST; unset DOCKER_CONTEXT COMPOSE_FILE COMPOSE_PROJECT_NAME COMPOSE_PROFILES`
+  const look = async (asRoot: boolean): Promise<Answer> => {
+    const { stdout } = await shell.run(`${preface}\n${lookScript}`, { signal, asRoot })
+    return readAnswer(stdout)
+  }
+  let asRoot = false
+  let found = await look(false)
+  if (found.command !== null && found.id === '' && found.refused) {
+    found = await look(true)
+    asRoot = true
+  }
+  if (found.command === null)
+    throw new AppError(
+      'standalone.noCompose',
+      `There is neither docker compose nor docker-compose on ${host.address}.`,
+    )
+  if (found.id === '')
+    throw new AppError(
+      found.refused ? 'docker.permission' : 'docker.notRunning',
+      `Compose on ${host.address} does not reach the engine at ${socket}${found.said === '' ? '' : `: ${found.said}`}.`,
+    )
+  const info = z
+    .looseObject({ ID: z.string() })
+    .parse(await askJson(engine, { path: '/info', about: 'the engine' }, signal))
+  if (info.ID !== found.id)
+    throw new AppError(
+      'nodeLink.otherMachine',
+      `Compose on ${host.address} reaches another engine than the connected one.`,
+    )
+  return { shell, command: found.command, version: found.version, asRoot, preface }
+}
+
+/** A line a fact: the command, its version, the engine's id, what the engine's client said instead. */
+const lookScript = [
+  'c=; v=',
+  'if v=$(docker compose version --short 2>/dev/null); then c="docker compose"',
+  'elif v=$(docker-compose version --short 2>/dev/null); then c=docker-compose; fi',
+  'echo "command=$c"; echo "version=$v"',
+  // docker-compose may be there without the docker CLI: the engine is then asked through python or not at all.
+  'if command -v docker >/dev/null; then',
+  '  e=$(docker info --format "{{.ID}}" 2>&1) && echo "id=$(printf %s "$e" | tail -n 1)" || echo "said=$(printf %s "$e" | tail -n 1)"',
+  'else echo "said=there is no docker command"; fi',
+].join('\n')
+
+interface Answer {
+  readonly command: FoundCompose['command'] | null
+  readonly version: string
+  readonly id: string
+  readonly said: string
+  readonly refused: boolean
+}
+
+function readAnswer(stdout: string): Answer {
+  const fact = (name: string): string =>
+    stdout
+      .split('\n')
+      .find((line) => line.startsWith(`${name}=`))
+      ?.slice(name.length + 1)
+      .trim() ?? ''
+  const command = fact('command')
+  const said = fact('said').replace(/\.$/, '')
+  return {
+    command: command === 'docker compose' || command === 'docker-compose' ? command : null,
+    version: fact('version').replace(/^v/, ''),
+    id: fact('id'),
+    said,
+    refused: /permission denied/i.test(said),
+  }
+}

@@ -1,0 +1,149 @@
+// Logins that are lent to Compose: the script really runs, with a docker command that tells what it was given.
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { z } from 'zod'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import type { Shell } from '../../core/hosts/host.ts'
+import { openHost } from '../../core/hosts/openHost.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { upScript } from './composeScript.ts'
+import { keptFor, lend } from './lentLogins.ts'
+import { projectOf } from './project.ts'
+
+const { signal } = new AbortController()
+const hub = { username: 'ops', password: 'pässword', serveraddress: 'https://index.docker.io/v1/' }
+const lab = { username: 'ops', identitytoken: 'token', serveraddress: 'registry.lab:5000' }
+const old = { username: 'ops', password: 'expired', serveraddress: 'old.lab' }
+
+let home = ''
+let shell: Shell
+let engine: EngineStandIn
+beforeEach(async () => {
+  home = mkdtempSync(join(tmpdir(), 'lent-'))
+  mkdirSync(join(home, 'tmp'))
+  mkdirSync(join(home, '.docker/cli-plugins'), { recursive: true })
+  writeFileSync(join(home, '.docker/cli-plugins/docker-compose'), 'Compose')
+  const host = openHost(localDeps(home))({ kind: 'local', socket: join(home, 'no.sock') }, { hops: [] })
+  shell = await host.shell(signal)
+  engine = await standInEngine(({ body }) =>
+    JSON.stringify(body).includes('expired')
+      ? { status: 401, body: { message: 'unauthorized: expired' } }
+      : { body: { Status: 'Login Succeeded' } },
+  )
+})
+afterEach(async () => {
+  await engine.close()
+  rmSync(home, { recursive: true, force: true })
+})
+
+/** @param docker what the docker command there does */
+async function up(docker: string, config: string | null, ending = signal) {
+  writeFileSync(join(home, 'docker'), `#!/bin/sh\n${docker}\n`)
+  chmodSync(join(home, 'docker'), 0o755)
+  mkdirSync(join(home, 'swarmdeck/projects/shop'), { recursive: true })
+  const files = [{ path: 'c.yml', text: '', encoding: 'utf8' as const }]
+  const project = await projectOf(
+    { files, compose: ['c.yml'], env: { f: '/', t: '/' }, profiles: [] },
+    undefined,
+    signal,
+  )
+  const preface = `PATH=${home}:$PATH`
+  const found = { shell, command: 'docker compose', version: '2', asRoot: false, preface } as const
+  const script = upScript(found, 'shop', project, config !== null)
+  const given = config === null ? {} : { input: config }
+  return shell.run(`${around()}\n${script}`, { ...given, signal: ending })
+}
+const around = (): string =>
+  `HOME=${home}; XDG_DATA_HOME=${home}; TMPDIR=${home}/tmp; export HOME XDG_DATA_HOME TMPDIR; unset DOCKER_CONFIG`
+const left = (): string[] => readdirSync(join(home, 'tmp'))
+
+/** The machine's own shell, but at home in the test's folder. */
+const atHome = (): { shell: Shell; asRoot: boolean } => ({
+  asRoot: false,
+  shell: { ...shell, must: (script, options) => shell.must(`${around()}\n${script}`, options) },
+})
+
+it('Compose has them beside all that the machine’s own login has, and nobody has them afterwards', async () => {
+  const own = { auths: { 'other.lab': { auth: 'b3RoZXI=' } }, credsStore: 'pass', proxies: { default: {} } }
+  writeFileSync(join(home, '.docker/config.json'), JSON.stringify(own))
+  const kept = new Map(Object.entries({ 'docker.io': hub, 'registry.lab:5000': lab, 'old.lab': old }))
+  const said: string[] = []
+  const config = await lend(engine.engine, atHome(), kept, (line) => said.push(line), signal)
+  const tell =
+    'cd "$DOCKER_CONFIG"; stat -c %a . config.json; cat cli-plugins/docker-compose; echo; cat config.json; exit 7'
+  const { code, stdout } = await up(tell, config)
+  expect(code).toBe(7)
+  const [folderMode, fileMode, plugin, json = ''] = stdout.split('\n')
+  expect([folderMode, fileMode, plugin]).toEqual(['700', '600', 'Compose'])
+  expect(z.unknown().parse(JSON.parse(json))).toEqual({
+    ...own,
+    auths: {
+      ...own.auths,
+      'https://index.docker.io/v1/': { auth: Buffer.from('ops:pässword').toString('base64') },
+      'registry.lab:5000': { auth: Buffer.from('ops:').toString('base64'), identitytoken: 'token' },
+    },
+    credHelpers: { 'https://index.docker.io/v1/': '', 'registry.lab:5000': '' },
+  })
+  expect(left()).toEqual([])
+  expect(existsSync(join(home, '.docker/cli-plugins/docker-compose'))).toBe(true)
+  expect(said.sort()).toEqual([
+    'The login kept here for docker.io is lent to Compose',
+    'The login kept here for old.lab is refused there, and left out',
+    'The login kept here for registry.lab:5000 is lent to Compose',
+  ])
+})
+
+it('no helper is named where the machine has none: Compose v1 could not build', async () => {
+  const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  expect(config).toContain('"registry.lab:5000":{"auth"')
+  expect(config).toContain('"credHelpers":{}')
+})
+
+it('they go as well when Compose is stopped in the middle', async () => {
+  const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  const stop = new AbortController()
+  const running = up(`touch ${home}/begun; exec sleep 60`, config, stop.signal)
+  running.catch(() => {})
+  await eventually(async () => expect(existsSync(join(home, 'begun'))).toBe(true))
+  expect(left()).toHaveLength(1)
+  stop.abort(new Error('stopped'))
+  await expect(running).rejects.toThrow('stopped')
+  await eventually(async () => expect(left()).toEqual([]))
+})
+
+it('without one Compose has what it always had', async () => {
+  expect(await lend(engine.engine, atHome(), new Map([['old.lab', old]]), () => {}, signal)).toBeNull()
+  const { stdout } = await up('echo "${DOCKER_CONFIG-none}"; cat', null)
+  expect(stdout).toBe('none\n')
+})
+
+it('only those are lent that the images need: of services, of files they include, and of what is built', async () => {
+  const folder = join(home, 'shop')
+  mkdirSync(join(folder, 'api'), { recursive: true })
+  writeFileSync(
+    join(folder, 'api/Api.Dockerfile'),
+    'ARG FROM=nginx\nARG TAG=1\nFROM $FROM/base:$TAG AS a\nFROM a',
+  )
+  const files = {
+    'compose.yaml': `include: [more.yaml]
+services:
+  web: { image: "\${REGISTRY:-none}/web:1" }
+  api: { build: { context: ./api, dockerfile: Api.Dockerfile, args: { FROM: build.lab, TAG: } } }`,
+    'more.yaml': 'services: { db: { image: "included.lab/db" } }',
+  }
+  const source = {
+    files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const })),
+    compose: ['compose.yaml'],
+    env: { REGISTRY: 'registry.lab:5000' },
+    profiles: [],
+  }
+  const { images } = await projectOf(source, folder, signal)
+  expect(images.toSorted()).toEqual(['build.lab/base:1', 'included.lab/db', 'registry.lab:5000/web:1'])
+  const kept = keptFor([...images, 'nginx'], (server) =>
+    /^(registry.lab:5000|docker.io)$/.test(server) ? lab : null,
+  )
+  expect([...kept.keys()].sort()).toEqual(['docker.io', 'registry.lab:5000'])
+})

@@ -1,0 +1,146 @@
+// What of a folder is sent beside the Compose files: what these only read, whatever .dockerignore says of it.
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { isWindows } from '../../../testing/platform/platformFixture.ts'
+import { mountsFile, projectOf, staysFile } from './project.ts'
+
+const { signal } = new AbortController()
+const folders: string[] = []
+afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
+
+function folderWith(paths: readonly string[], ignore: string): string {
+  const at = mkdtempSync(join(tmpdir(), 'project-'))
+  folders.push(at)
+  for (const path of paths) {
+    mkdirSync(dirname(join(at, path)), { recursive: true })
+    writeFileSync(join(at, path), 'x')
+  }
+  writeFileSync(join(at, '.dockerignore'), ignore)
+  return at
+}
+
+const source = (files: Readonly<Record<string, string>>, compose: string[]) => ({
+  files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const })),
+  compose,
+  env: {},
+  profiles: [],
+})
+const mounting = (...mounts: string[]): string =>
+  `services: { web: { image: nginx, env_file: web.env, volumes: ${JSON.stringify(mounts)} } }`
+
+async function sent(given: ReturnType<typeof source>, folder: string): Promise<string[]> {
+  const { entries } = await projectOf(given, folder, signal)
+  return entries
+    .filter(({ path, content }) => content.kind === 'file' && path !== mountsFile && path !== staysFile)
+    .map(({ path }) => path)
+}
+
+async function written(given: ReturnType<typeof source>): Promise<string> {
+  const { entries } = await projectOf(given, undefined, signal)
+  const content = entries.find(({ path }) => path === mountsFile)?.content
+  let text = ''
+  if (content?.kind === 'file')
+    for await (const piece of content.read()) text += Buffer.from(piece).toString()
+  return text
+}
+
+it('what is only read is sent, and the rest that .dockerignore names stays behind', async () => {
+  const at = folderWith(
+    [
+      'data/CURRENT',
+      'data/seed/a',
+      'html/index.html',
+      'html/uploads/a',
+      'app.sqlite',
+      'node_modules/a.js',
+      'web.env',
+      'src/a.js',
+    ],
+    'data\nhtml\nnode_modules\n*.sqlite\n*.env\n',
+  )
+  const mounts = ['./data/:/data', './data/seed:/seed:ro,z', './html:/html:ro', './html/uploads:/up']
+  const yaml = mounting(...mounts, './app.sqlite:/app.sqlite', '.:/all', '/srv:/srv')
+  // As reading the folder brings it along.
+  const given = source({ 'compose.yaml': yaml, 'data/CURRENT': 'x', 'data/new': 'by hand' }, ['compose.yaml'])
+  expect((await sent(given, at)).sort()).toEqual([
+    '.dockerignore',
+    'app.sqlite',
+    'compose.yaml',
+    'data/new',
+    'data/seed/a',
+    'html/index.html',
+    'src/a.js',
+    'web.env',
+  ])
+  expect(await projectOf(given, at, signal)).toMatchObject({ ignored: 3, files: 8 })
+})
+
+it('a folder that services write to is sent where .dockerignore does not name it', async () => {
+  const at = folderWith(['data/a'], '')
+  const given = source({ 'compose.yaml': mounting('./data:/data') }, ['compose.yaml'])
+  expect(await sent(given, at)).toContain('data/a')
+})
+
+it('what services may write to is told, by its path in the project, with variables filled in', async () => {
+  const long = (more: string): string => `{ type: bind, source: long, target: /x, ${more} }`
+  const yaml = `services:
+  a: { volumes: ["\${DB:-./no}:/db", "$PWD/b c:/b", "./ro:/ro:ro", "named:/n", "../out:/o", ".:/all", "/srv:/s", "/anonymous"] }
+  b: { volumes: [${long('read_only: true')}, "./ro/in:/in:rw"] }`
+  const files = { 'compose.yaml': yaml, '.env': 'DB=./db' }
+  expect(await written(source(files, ['compose.yaml']))).toBe('./db\n./b c\n./ro/in\n')
+  const both = { 'compose.yaml': `${yaml}\n  c: { volumes: [${long('read_only: false')}] }` }
+  expect(await written(source(both, ['compose.yaml']))).toBe('./no\n./b c\n./ro/in\n./long\n')
+})
+
+it('mounts begin at the first Compose file’s folder, those of an included one at its own', async () => {
+  const at = folderWith(['run/data/a', 'more/data/b', 'data/c', 'run/part/data/d'], '**/data')
+  const files = {
+    './run/compose.yaml': `include: [part/compose.yaml]\n${mounting('./data:/data:ro')}`,
+    'more/compose.yaml': mounting('../data:/more:ro'),
+    'run/part/compose.yaml': mounting('./data:/data:ro'),
+  }
+  const found = await sent(source(files, ['./run/compose.yaml', 'more/compose.yaml']), at)
+  expect(found.filter((path) => path.includes('data')).sort()).toEqual([
+    'data/c',
+    'run/data/a',
+    'run/part/data/d',
+  ])
+})
+
+// Nothing is closed to root.
+it.skipIf(isWindows || process.getuid?.() === 0)(
+  'what is closed in an ignored folder stays behind',
+  async () => {
+    const at = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
+    chmodSync(join(at, 'data/db'), 0)
+    chmodSync(join(at, 'certs/key'), 0)
+    const given = source({ 'c.yml': mounting('./data:/data', './data/db/a:/a:ro', './certs:/certs:ro') }, [
+      'c.yml',
+    ])
+    const found = await sent(given, at)
+    chmodSync(join(at, 'data/db'), 0o700)
+    expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
+  },
+)
+
+it.skipIf(isWindows)('a name that no list of files can hold is refused', async () => {
+  const at = folderWith(['a\nb'], '')
+  await expect(sent(source({ 'c.yml': '' }, ['c.yml']), at)).rejects.toMatchObject({ code: 'input.invalid' })
+})
+
+it('what the Compose files name and is not sent stays there; beside a Compose file alone, all does', async () => {
+  const yaml = mounting('./redis.conf:/etc/redis.conf', './html:/html:ro', './tls:/tls:ro')
+  const files = { 'compose.yaml': yaml, 'html/new': 'x' }
+  const { stays } = await projectOf(source(files, ['compose.yaml']), undefined, signal)
+  expect([...stays].sort()).toEqual(['.env', 'redis.conf', 'tls', 'web.env'])
+  const alone = await projectOf(source({ 'compose.yaml': yaml }, ['compose.yaml']), undefined, signal)
+  expect(alone.stays).toEqual(['.'])
+})
+
+it('variables without a value and without a default are named', async () => {
+  const yaml = 'services: { a: { image: "$A:${B:-1}", command: "${C} ${D:?needed} $E $$F" } }'
+  const given = { ...source({ 'c.yml': yaml, '.env': 'A=1' }, ['c.yml']), env: { E: '' } }
+  expect((await projectOf(given, undefined, signal)).unset).toEqual(['C', 'D'])
+})

@@ -1,0 +1,157 @@
+// Compose projects on a machine that is in no swarm, by its own Compose v2; the docker CLI there is the oracle.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { told } from '../../../testing/lab/labApp.ts'
+import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+
+const missing =
+  process.env['SWARMDECK_LAB'] === undefined ? 'no lab (SWARMDECK_LAB is not set)' : noBase('sid')
+// oxlint-disable-next-line no-console -- a skipped suite says why, loudly
+if (missing !== null) console.warn(`projects.lab: skipped, ${missing}`)
+
+const source = (
+  yaml: string,
+  more: Readonly<Record<string, string>> = {},
+  env: Record<string, string> = {},
+) => ({
+  files: Object.entries({ 'compose.yaml': yaml, ...more }).map(([path, text]) => ({
+    path,
+    text,
+    encoding: 'utf8' as const,
+  })),
+  compose: ['compose.yaml'],
+  env,
+  profiles: [],
+})
+const image = 'registry.lab:5000/web:1.0'
+const web = `
+services:
+  web:
+    image: ${image}
+    stop_grace_period: 1s
+    environment: { GREETING: "\${GREETING-}" }
+    volumes: [ "./page.txt:/page.txt:ro" ]
+`
+
+describe.skipIf(missing !== null)('a Compose project, on the lab', () => {
+  const data = freshFolder()
+  const folder = '/root/.local/share/swarmdeck/projects'
+  let lab: FreshLab
+  let program: LabProgram
+  let connectionId = ''
+  const sh = async (script: string): Promise<string> => (await lab.exec('node2', 'sh', '-c', script)).trim()
+  const standalone = () => program.app.handlers.standalone
+  const hold = async (given: ReturnType<typeof source>) =>
+    (await standalone().hold({ source: given }, program.context)).id
+  const up = async (project: string, given: ReturnType<typeof source>) =>
+    program.ended(connectionId, { kind: 'compose.up', project, held: await hold(given) })
+  const down = (project: string) => program.ended(connectionId, { kind: 'compose.down', project })
+  const projects = () => standalone().projects({ connectionId }, program.context)
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 1, more: { node2: 'sid' } })
+    program = await openLabProgram(lab, data)
+    connectionId = await program.connect('node2')
+  })
+  // What a test that failed left would be listed in the next one.
+  afterEach(() => sh('docker compose ls -aq | xargs -r -I{} docker compose -p {} down -t 1 || true'))
+  afterAll(async () => {
+    await program?.close()
+    await lab?.down()
+    removeFolder(data)
+  })
+
+  it('is run by the Compose of that machine, which is named', async () => {
+    expect(await standalone().compose({ connectionId }, program.context)).toEqual({
+      command: 'docker compose',
+      version: expect.stringMatching(/^\d+\.\d+/),
+    })
+  })
+
+  it('comes up with its files, its variables, and what Compose prints; and goes down', async () => {
+    const done = await up('shop', source(web, { 'page.txt': 'hello' }, { GREETING: "it's $HOME" }))
+    expect(done.state, told(done)).toBe('converged')
+    expect(told(done)).toMatch(/Container shop-web-1\s+Started/)
+    expect(await sh('docker exec shop-web-1 cat /page.txt')).toBe('hello')
+    expect(await sh("docker inspect -f '{{.Config.Env}}' shop-web-1")).toContain("GREETING=it's $HOME")
+    expect(await sh(`stat -c %a ${folder}/shop`)).toBe('700')
+    expect(await projects()).toMatchObject([
+      {
+        name: 'shop',
+        running: 1,
+        folder: `${folder}/shop`,
+        containers: [{ service: 'web', state: 'running' }],
+      },
+    ])
+    const ended = await down('shop')
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await projects()).toEqual([])
+    expect(await sh('docker ps -aq')).toBe('')
+  })
+
+  it('has files that containers read and run which are not root', async () => {
+    const script = '#!/bin/sh\ncat /conf/motd\nexec sleep 9999\n'
+    const yaml = `services:\n  job:\n    image: ${image}\n    user: "1000:1000"\n    stop_grace_period: 1s\n    entrypoint: /run.sh\n    volumes: ["./run.sh:/run.sh:ro", "./conf:/conf:ro"]\n`
+    const done = await up('plain', source(yaml, { 'run.sh': script, 'conf/motd': 'read as 1000\n' }))
+    expect(done.state, told(done)).toBe('converged')
+    await eventually(async () => expect(await sh('docker logs plain-job-1')).toBe('read as 1000'))
+    expect((await down('plain')).state).toBe('converged')
+  })
+
+  it('keeps what containers wrote, and loses files that are no longer sent', async () => {
+    await up('kept', source(web, { 'page.txt': '1', 'old/a.txt': 'x', 'data/rows': 'none' }))
+    await sh(`cd ${folder}/kept; echo data > written; echo some > data/rows`)
+    const again = await up('kept', source(web, { 'page.txt': '2', 'data/rows': 'none' }))
+    expect(again.state, told(again)).toBe('converged')
+    expect(told(again)).toContain('; data/rows stays as it was changed there')
+    expect(await sh(`cd ${folder}/kept; cat page.txt written data/rows; ls old`)).toBe('2data\nsome')
+    expect((await down('kept')).state).toBe('converged')
+  })
+
+  it('that somebody started from elsewhere is listed, taken over after a warning, and taken down', async () => {
+    const yaml = `services:\n  web:\n    image: ${image}\n    stop_grace_period: 1s\n`
+    await sh(`mkdir -p /srv/theirs && printf '${yaml.replaceAll('\n', '\\n')}' > /srv/theirs/compose.yaml`)
+    await sh('cd /srv/theirs && docker compose up -d 2>&1')
+    expect(await projects()).toMatchObject([{ name: 'theirs', folder: '/srv/theirs', running: 1 }])
+    const held = await hold(source(yaml))
+    const wish = { kind: 'compose.up', project: 'theirs', held } as const
+    const { title, consequences } = await program.preview(connectionId, wish)
+    expect(title).toBe('Update theirs?')
+    expect(consequences.map(({ text }) => text)).toContain('It was started by someone else, from /srv/theirs')
+    const ended = await down('theirs')
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(await sh('docker ps -aq; docker network ls -q --filter name=theirs; ls /srv/theirs')).toBe(
+      'compose.yaml',
+    )
+  })
+
+  it('that fails says so with what Compose said last, and the rest in the log', async () => {
+    const done = await up('broken', source('services:\n  web:\n    image: registry.lab:5000/nothing:0\n'))
+    expect(done.state).toBe('failed')
+    expect(done.error).toMatchObject({
+      code: 'host.commandFailed',
+      message: expect.stringMatching(/docker compose up failed: .*nothing/),
+    })
+  })
+
+  it('is stopped in the middle: Compose ends there too', async () => {
+    const slow = `services:\n  slow:\n    image: ${image}\n    healthcheck: { test: "exit 1", interval: 1s, retries: 500, start_period: 500s }\n  after:\n    image: ${image}\n    depends_on: { slow: { condition: service_healthy } }\n`
+    const held = await hold(source(slow))
+    const begun = await program.run(connectionId, { kind: 'compose.up', project: 'slow', held })
+    await program.until(begun, (now) => told(now).includes('Waiting'))
+    expect((await program.stop(begun)).state).toBe('stopped')
+    await eventually(async () => {
+      expect(await sh('ps ax -o args | grep "[c]ompose -p slow" || true')).toBe('')
+    })
+  })
+
+  it('is not taken down where there is none, nor started where there is no Compose', async () => {
+    await expect(down('nobody')).rejects.toMatchObject({ code: 'engine.notFound' })
+    const places = '/usr/libexec/docker/cli-plugins/docker-compose /usr/bin/docker-compose'
+    await sh(`for f in ${places}; do [ ! -e $f ] || mv $f $f.away; done`)
+    await expect(standalone().compose({ connectionId }, program.context)).rejects.toMatchObject({
+      code: 'standalone.noCompose',
+    })
+  })
+})

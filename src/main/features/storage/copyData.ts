@@ -1,0 +1,78 @@
+// Copies what is in one volume into another on the same node, by a container that lives for just that.
+import { randomUUID } from 'node:crypto'
+import { AppError } from '../../../shared/errors.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { runContainer } from '../images/runContainer.ts'
+import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { Glimpse } from '../../core/actions/steps.ts'
+import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
+import type { VolumeWish } from './volumeVerbs.ts'
+
+/** On the containers that copy; one that a killed program left is known by it. */
+export const copyLabel = 'swarmdeck.volume-copy'
+
+/**
+ * POST /containers/create, start; looks until it has ended, over a link that is cut too; removes it whatever happens. Pulls the
+ * image where the node lacks it. Errors: `image.unresolved`, `volume.mountFailed`, `input.invalid` where the copy would write over what is there,
+ * `host.commandFailed` with what cp said, the signal's reason.
+ */
+export async function* copyData(
+  host: Host,
+  what: {
+    readonly from: string
+    readonly to: VolumeWish
+    readonly mode: CopyMode
+    readonly image: string
+    readonly logins: RegistryLogins
+  },
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, void> {
+  const { from, image, mode } = what
+  const { name: to, driver, options } = what.to
+  const about = `the copy of ${from}`
+  const mount = (Source: string, Target: string, ReadOnly: boolean): object => ({
+    Type: 'volume',
+    Source,
+    Target,
+    ReadOnly,
+    VolumeOptions: { NoCopy: true },
+  })
+  // An anonymous volume is removed with its container, so a check leaves nothing on the node.
+  const anonymous = {
+    Type: 'volume',
+    Target: '/to',
+    VolumeOptions: { NoCopy: true, DriverConfig: { Name: driver, Options: options } },
+  }
+  const body = {
+    Image: image,
+    User: '0',
+    Cmd: copyCommand('/from', '/to', `.swarmdeck-copy-${randomUUID()}`, mode),
+    Entrypoint: [],
+    Tty: true,
+    Labels: { [copyLabel]: from },
+    HostConfig: {
+      NetworkMode: 'none',
+      LogConfig: { Type: 'json-file' },
+      Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
+    },
+  }
+  const job = { about, what: `Copying ${from} to ${to}`, logins: what.logins }
+  try {
+    const { status, said } = yield* runContainer(host, body, job, signal)
+    if (status !== 0) throw copyFailure(status, said, { from, to })
+  } catch (error) {
+    throw mountError(error, from, to)
+  }
+}
+
+function mountError(error: unknown, from: string, to: string): unknown {
+  if (!(error instanceof AppError)) return error
+  const failure = mountFailure(error.message)
+  if (failure === null) return error
+  const which = failure.volume ?? `${from} or ${to}`
+  return new AppError('volume.mountFailed', `${which} cannot be mounted: ${failure.cause}.`, {
+    details: { said: withoutMountPasswords(error.message) },
+    cause: error,
+  })
+}

@@ -1,0 +1,62 @@
+// What an NFS server exports, asked with showmount on a node that has it: nothing is installed for it.
+import { AppError } from '../../../shared/errors.ts'
+import type { ExportList } from '../../../shared/model/share.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+
+/** For each node. They are asked one after the other; not more than so many. */
+const patienceMs = 10_000
+const mostNodes = 6
+const missing = 127
+
+/**
+ * `showmount -e SERVER` (mountd, NFS version 3) on one ready node after the other until the server tells it: a firewall may let
+ * in some of them only. Errors: `volume.mountFailed` where it tells none, `host.commandFailed` where no node has showmount.
+ */
+export async function exportList(
+  tools: Pick<ActionTools, 'nodeHost'>,
+  state: ClusterState,
+  server: string,
+  signal: AbortSignal,
+): Promise<ExportList> {
+  const nodes = [...state.nodes.values()].filter((node) => node.state === 'ready').slice(0, mostNodes)
+  let refused: AppError | null = null
+  let unreached: AppError | null = null
+  for (const { id, hostname } of nodes) {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+    try {
+      const shell = await (await tools.nodeHost(id, limit)).shell(limit)
+      const { code, stdout, stderr } = await shell.run(
+        `command -v showmount >/dev/null || exit ${missing}; exec timeout 5 showmount -e --no-headers ${shellQuote(server)}`,
+        { signal: limit },
+      )
+      if (code === missing) continue
+      if (code === 0) return { hostname, exports: readExports(stdout) }
+      const said = stderr.trim() || (code === 124 ? 'it did not answer within 5 s' : `status ${code}`)
+      refused ??= new AppError('volume.mountFailed', `${server} tells ${hostname} no exports: ${said}.`, {
+        hint: 'A server that speaks version 4 only does not tell them: type the path. Else check the address and the firewall.',
+        details: { said },
+      })
+    } catch (error) {
+      signal.throwIfAborted()
+      unreached ??= limit.aborted
+        ? new AppError('timeout', `${hostname} did not answer in time.`, { cause: error })
+        : toAppError(error, hostname)
+    }
+  }
+  if (refused !== null) throw refused
+  if (unreached !== null && unreached.code !== 'host.noShell') throw unreached
+  throw new AppError('host.commandFailed', 'No node that can be reached has showmount.', {
+    hint: 'Type the path, or install nfs-common (nfs-utils) on one of the nodes.',
+  })
+}
+
+/** Lines of `/srv/nfs  *` or `/srv/web 10.0.0.0/24,10.1.0.0/24`. */
+export const readExports = (said: string): ExportList['exports'] =>
+  said.split('\n').flatMap((line) => {
+    const [, path, clients = ''] = /^(\/.*?)\s+(\S+)\s*$/.exec(line.trim()) ?? []
+    if (path !== undefined) return [{ path, clients }]
+    return line.trim().startsWith('/') ? [{ path: line.trim(), clients: '' }] : []
+  })

@@ -1,0 +1,114 @@
+import { describe, expect, it } from 'vitest'
+import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { groupVolumes } from './groupVolumes.ts'
+import { byVolume, volumeMounts } from './serviceMounts.ts'
+import type { EngineVolume } from './nodeVolumes.ts'
+import { passwordMark } from './passwordMark.ts'
+
+const mountsIn = (services: readonly unknown[]) => byVolume(services.flatMap(volumeMounts))
+const volume = (
+  name: string,
+  node: string,
+  options: Record<string, string> = {},
+): EngineVolume & { nodeId: string; hostname: string } => ({
+  name,
+  nodeId: node,
+  hostname: node,
+  driver: 'local',
+  options: maskedOptions(options),
+  passwordMark: passwordMark(options),
+  clusterId: null,
+  labels: {},
+  mountpoint: `/var/lib/docker/volumes/${name}/_data`,
+  createdAt: null,
+  sizeBytes: null,
+  users: [],
+})
+const mounting = (name: string, source: string, options: Record<string, string> = {}, stack = 'shop') => ({
+  ID: name,
+  Spec: {
+    Name: name,
+    Labels: { 'com.docker.stack.namespace': stack },
+    TaskTemplate: {
+      ContainerSpec: {
+        Mounts: [
+          {
+            Type: 'volume',
+            Source: source,
+            Target: '/data',
+            VolumeOptions: { DriverConfig: { Name: 'local', Options: options } },
+          },
+        ],
+      },
+    },
+  },
+})
+const state = emptyClusterState({ state: 'idle' })
+
+describe('volumes of all nodes', () => {
+  it('are one by name, with the options that differ', () => {
+    const [data] = groupVolumes(
+      [
+        volume('data', 'b', { type: 'nfs', o: 'addr=1,hard' }),
+        volume('data', 'a', { type: 'nfs', o: 'addr=1,soft' }),
+      ],
+      new Map(),
+      state,
+    )
+    expect(data).toMatchObject({ name: 'data', kind: 'nfs', differs: ['o'], drifted: [] })
+    expect(data?.on.map(({ hostname }) => hostname)).toEqual(['a', 'b'])
+  })
+
+  it('are listed once where the swarm keeps them, as every manager names those', () => {
+    const shared = (node: string) => ({ ...volume('data', node), driver: 'csi', clusterId: 'c1' })
+    const [data] = groupVolumes([shared('a'), shared('b'), shared('c')], new Map(), state)
+    expect(data?.on.map(({ hostname }) => hostname)).toEqual(['a'])
+  })
+
+  it('show what a service mounts before any node has made it', () => {
+    const mounts = mountsIn([mounting('shop_db', 'shop_data', { type: 'nfs', device: ':/x', o: 'addr=1' })])
+    expect(groupVolumes([], mounts, state)).toEqual([
+      expect.objectContaining({ name: 'shop_data', stack: 'shop', kind: 'nfs', on: [] }),
+    ])
+  })
+
+  it('belong to no stack where services of several mount one that bears no label', () => {
+    const mounts = mountsIn([
+      mounting('blog_web', 'uploads', {}, 'blog'),
+      mounting('wiki', 'uploads', {}, 'wiki'),
+    ])
+    expect(groupVolumes([volume('uploads', 'a')], mounts, state)).toMatchObject([{ stack: null }])
+  })
+
+  it('are drifted where a service asks for other options than a node made it with', () => {
+    const mounts = mountsIn([mounting('db', 'data', { type: 'nfs', o: 'addr=2' })])
+    const [data] = groupVolumes([volume('data', 'a', { type: 'nfs', o: 'addr=1' })], mounts, state)
+    expect(data?.drifted).toEqual(['o'])
+  })
+
+  it('differ where their passwords alone do, without telling them', () => {
+    const cifs = (password: string) => ({ type: 'cifs', o: `username=web,password=${password}` })
+    const mounts = mountsIn([mounting('db', 'data', cifs('hunter2'))])
+    const groups = (...passwords: string[]) =>
+      groupVolumes(
+        passwords.map((password, index) => volume('data', `node${index}`, cifs(password))),
+        mounts,
+        state,
+      )
+    expect(groups('hunter1', 'hunter2')).toMatchObject([{ differs: ['password'], drifted: ['password'] }])
+    expect(groups('hunter2', 'hunter2')).toMatchObject([{ differs: [], drifted: [] }])
+    expect(JSON.stringify(groups('hunter1', 'hunter2'))).not.toContain('hunter')
+  })
+
+  it('never tell a password that a service’s spec holds', () => {
+    const mounts = mountsIn([mounting('db', 'data', { type: 'cifs', o: 'username=web,password=hunter2' })])
+    expect(JSON.stringify(groupVolumes([], mounts, state))).not.toContain('hunter2')
+  })
+
+  it('come after the named ones where they are anonymous', () => {
+    const anonymous = 'a'.repeat(64)
+    const groups = groupVolumes([volume(anonymous, 'a'), volume('z', 'a')], new Map(), state)
+    expect(groups.map(({ name }) => name)).toEqual(['z', anonymous])
+  })
+})

@@ -1,0 +1,127 @@
+// The volumes of all nodes by name: what differs, who uses them, what failed. Pure.
+import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
+import { stackOf } from '../../core/docker/fields.ts'
+import type { EngineVolume } from './nodeVolumes.ts'
+import type { MountingService, ServiceMounts } from './serviceMounts.ts'
+
+type Placed = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
+
+/** Every name that a node has or a service mounts, by name; anonymous ones last. */
+export function groupVolumes(
+  found: readonly Placed[],
+  mounts: ServiceMounts,
+  state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
+): Volume[] {
+  const on = Map.groupBy(found.filter(isFirst), ({ name }) => name)
+  const failures = mountFailures(mounts, state)
+  const spaces = new Map(
+    (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
+      totalBytes === null ? [] : volumes.map((name) => [name, { space: { totalBytes, freeBytes } }] as const),
+    ),
+  )
+  const problems = new Map(
+    (state.shares ?? []).flatMap(({ volumes, problem }) =>
+      problem === null ? [] : volumes.map((name) => [name, { shareProblem: problem }] as const),
+    ),
+  )
+  return [...new Set([...on.keys(), ...mounts.keys()])]
+    .map((name) => group(name, on.get(name) ?? [], mounts.get(name) ?? [], failures.get(name) ?? []))
+    .map((volume) => ({ ...volume, ...spaces.get(volume.name), ...problems.get(volume.name) }))
+    .sort((a, b) => Number(a.anonymous) - Number(b.anonymous) || a.name.localeCompare(b.name))
+}
+
+/** Of a cluster volume only the first manager's: it is one thing, not one on each node. */
+const isFirst = ({ clusterId }: Placed, index: number, all: readonly Placed[]): boolean =>
+  clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
+
+function group(
+  name: string,
+  on: readonly Placed[],
+  services: readonly MountingService[],
+  failures: VolumeFailure[],
+): Volume {
+  const [first] = on
+  const driver = first?.driver ?? 'local'
+  const options = first?.options ?? services[0]?.options ?? {}
+  const stacks = new Set(on.map(({ labels }) => stackOf(labels)).filter((stack) => stack !== null))
+  return {
+    name,
+    anonymous: /^[0-9a-f]{64}$/.test(name),
+    stack: [...stacks][0] ?? onlyStack(services),
+    kind: volumeKind(driver, options),
+    on: on.toSorted((a, b) => a.hostname.localeCompare(b.hostname)),
+    services: [...services],
+    differs: differing(on),
+    drifted: [
+      ...new Set(
+        services
+          .filter(({ options: asked }) => Object.keys(asked).length > 0)
+          .flatMap((service) =>
+            on.flatMap((volume) => differing([volume, { ...service, driver: volume.driver }])),
+          ),
+      ),
+    ],
+    failures,
+  }
+}
+
+/** A volume without a label belongs to the stack whose services alone mount it. */
+function onlyStack([first, ...others]: readonly MountingService[]): string | null {
+  return first !== undefined && others.every(({ stack }) => stack === first.stack) ? first.stack : null
+}
+
+/** Keys whose values are not the same in all; `driver` for the driver itself, `password` for what the options hide. */
+function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
+  const keys = new Set(all.flatMap(({ options }) => Object.keys(options)))
+  const isMixed = (values: readonly (string | undefined)[]): boolean => new Set(values).size > 1
+  const differs = [
+    ...(isMixed(all.map(({ driver }) => driver)) ? ['driver'] : []),
+    ...[...keys].filter((key) => isMixed(all.map(({ options }) => options[key]))).sort(),
+    ...(isMixed(all.map(({ passwordMark }) => passwordMark)) ? ['password'] : []),
+  ]
+  return [...new Set(differs)]
+}
+
+/** By volume. A text that names no volume belongs to the only one its service mounts. */
+export function mountFailures(
+  mounts: ServiceMounts,
+  { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
+): ReadonlyMap<string, VolumeFailure[]> {
+  const found = new Map<string, VolumeFailure[]>()
+  for (const task of tasks.values()) {
+    if (task.phase !== 'failed' || task.error === null) continue
+    const failure = mountFailure(task.error)
+    if (failure === null) continue
+    const mounted = [...mounts].filter(([, users]) => users.some(({ id }) => id === task.serviceId))
+    const name = failure.volume ?? (mounted.length === 1 ? mounted[0]?.[0] : undefined)
+    if (name === undefined) continue
+    const list = found.get(name) ?? []
+    found.set(name, list)
+    list.push({
+      service: services.get(task.serviceId)?.name ?? task.serviceId,
+      hostname: task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null),
+      at: task.since,
+      plain: failure.cause.charAt(0).toUpperCase() + failure.cause.slice(1),
+      engine: withoutMountPasswords(task.error),
+    })
+  }
+  return found
+}
+
+/** Those of the services of one stack, the newest first. */
+export function failedMountsOf(
+  stack: string,
+  mounts: ServiceMounts,
+  state: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
+): FailedMount[] {
+  const own = new Set(
+    [...state.services.values()].filter((each) => each.stack === stack).map(({ name }) => name),
+  )
+  return [...mountFailures(mounts, state)]
+    .flatMap(([volume, failures]) => failures.map((failure) => ({ ...failure, volume })))
+    .filter(({ service }) => own.has(service))
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
+}

@@ -1,0 +1,361 @@
+// Migrations of volumes on a stand-in engine that is manager and only node: what is written down before something is stopped,
+// and what they leave alone.
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { z } from 'zod'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import type { ActionTools, StepSighting } from '../../core/actions/accepted.ts'
+import {
+  standInEngine,
+  type Answer,
+  type EngineStandIn,
+  type Recorded,
+} from '../../../testing/docker/engineStandIn.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { manager } from '../../../testing/services/sceneFixture.ts'
+import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { migrateVolume } from './migrateVolume.ts'
+import type { MigrateAction } from './migrationPlan.ts'
+import { previewMigration } from './migrationPreview.ts'
+import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
+
+const wish: MigrateAction & ActionInput = {
+  kind: 'volume.migrate',
+  volume: 'data',
+  name: 'data-2',
+  driver: 'local',
+  options: {},
+  labels: {},
+  copy: true,
+  image: 'busybox',
+  stopFirst: true,
+  removeOld: false,
+  stackFile: true,
+}
+const node = manager('node1')
+const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: new Map([[node.id, node]]) }
+const signal = new AbortController().signal
+
+let stand: EngineStandIn
+let volumes: Set<string>
+let replicas: number
+let isJob: boolean
+let mounted: string
+let oldOptions: object
+let otherMounts: object[]
+/** The tasks that run on the old volume. */
+let tasks: object[]
+/** How the update to the new volume ends. */
+let moved: string
+/** How the container that copies stands. */
+let copy: { Status: string; ExitCode: number }
+/** What its script printed. */
+let printed: string
+/** Those that hold the old volume. */
+let containers: object[]
+const noted = new Map<string, object>()
+/** What was written down whenever the service was changed. */
+let notedThen: object[][]
+
+beforeEach(async () => {
+  volumes = new Set(['data'])
+  replicas = 2
+  isJob = false
+  mounted = 'data'
+  oldOptions = {}
+  otherMounts = []
+  tasks = []
+  moved = 'paused'
+  copy = { Status: 'running', ExitCode: 0 }
+  printed = ''
+  containers = []
+  noted.clear()
+  notedThen = []
+  stand = await standInEngine(answer)
+})
+afterEach(() => stand.close())
+
+const service = (): object => ({
+  ID: 's1',
+  Version: { Index: 1 },
+  Spec: {
+    Name: 'app',
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: 'db',
+        Mounts: [
+          {
+            Type: 'volume',
+            Source: mounted,
+            Target: '/data',
+            VolumeOptions: { DriverConfig: { Options: oldOptions } },
+          },
+          ...otherMounts,
+        ],
+      },
+    },
+    Mode: isJob ? { ReplicatedJob: { TotalCompletions: 1 } } : { Replicated: { Replicas: replicas } },
+  },
+  ...(mounted === 'data' ? {} : { UpdateStatus: { State: moved, Message: 'a task failed' } }),
+})
+
+function answer({ method, path, body }: Recorded): Answer | undefined {
+  const name = path.split('/')[2] ?? ''
+  switch (`${method} ${path}`) {
+    case 'GET /services':
+      return { body: [service()] }
+    case 'GET /services/s1':
+      return { body: service() }
+    case 'POST /services/s1/update':
+      notedThen.push([...noted.values()])
+      replicas = replicasOf(rawSpec.parse(body)) ?? 0
+      if (JSON.stringify(body).includes('"Source":"data-2"')) mounted = 'data-2'
+      return { body: {} }
+    case 'GET /tasks':
+      return { body: replicas > 0 && mounted === 'data' ? tasks : [] }
+    case 'POST /volumes/create':
+      volumes.add(z.object({ Name: z.string() }).parse(body).Name)
+      return { status: 201, body: {} }
+    case 'GET /containers/json':
+      return { body: containers }
+    case 'POST /containers/create':
+      return { status: 201, body: { Id: 'copy' } }
+    case 'POST /containers/copy/start':
+    case 'DELETE /containers/copy':
+      return { body: {} }
+    case 'GET /containers/copy/json':
+      return { body: { State: { ...copy, Error: '' } } }
+    case 'GET /containers/copy/logs':
+      return { body: Buffer.from(printed) }
+    default:
+  }
+  if (path.startsWith('/volumes/') && volumes.has(name)) {
+    if (method === 'DELETE') volumes.delete(name)
+    return { body: { Name: name, Driver: 'local', Options: null } }
+  }
+  return undefined
+}
+
+const host = {
+  address: 'root@node1',
+  shell: () => Promise.reject(new Error('no shell here')),
+  engine: async () => stand.engine,
+  close: async () => {},
+}
+const pinnedTo: Array<readonly string[]> = []
+const tools: ActionTools = toolsWith({
+  picture: async () => state,
+  nodeHost: async () => host,
+  secondTasks: {
+    note: (task) => void noted.set(task.id, task),
+    forget: (id) => void noted.delete(id),
+    pins: { add: ({ nodes }) => void pinnedTo.push(nodes), get: () => null, remove() {}, releaseLater() {} },
+  },
+})
+
+const asked = () => ({ engine: stand.engine, tools, signal })
+
+/** Takes the steps until `until` says so, or to the end. */
+async function taken(
+  action: MigrateAction,
+  until: (seen: StepSighting) => void = () => {},
+): Promise<unknown> {
+  const { follow } = await migrateVolume(action, asked())
+  if (follow.kind !== 'steps') throw new Error('it takes steps')
+  try {
+    for await (const seen of follow.run({ engine: async () => stand.engine, state: () => state }, signal))
+      until(seen)
+    return null
+  } catch (error) {
+    return error
+  }
+}
+
+it('previews a migration that omits `copy`, but refuses to run it', async () => {
+  const { copy: _, ...request } = wish
+  const action = migrateAction.schema.parse(request)
+  await expect(previewMigration(action, asked())).resolves.toMatchObject({ subject: 'data' })
+  await expect(migrateVolume(action, asked())).rejects.toMatchObject({
+    code: 'data.atRisk',
+    hint: expect.stringMatching(/"copy": true.*"copy": false/),
+    details: { dataRisks: [{ service: 'app', volumes: ['data'] }] },
+  })
+  expect(stand.requests.filter(({ method }) => method !== 'GET')).toEqual([])
+})
+
+describe('a migration that stops services for its copy', () => {
+  it('writes their replicas down before it stops them, until they run again', async () => {
+    const app = { id: 's1', name: 'app', from: 2, to: 0 }
+    const whileCopying: object[] = []
+    await taken(wish, ({ detail }) => {
+      if (detail !== 'Copying data to data-2') return
+      whileCopying.push({ replicas, noted: [...noted.values()] })
+      copy = { Status: 'exited', ExitCode: 1 }
+    })
+    expect(whileCopying).toEqual([{ replicas: 0, noted: [app] }])
+    expect(notedThen).toEqual([[app], [app]])
+    expect(replicas).toBe(2)
+    expect(noted.size).toBe(0)
+  })
+})
+
+it('does not wait for a job that it moved, because other services may be stopped meanwhile', async () => {
+  isJob = true
+  copy = { Status: 'exited', ExitCode: 0 }
+  expect(await taken(wish)).toBeNull()
+  expect(mounted).toBe('data-2')
+})
+
+it('lets a copy run for more than a day', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  let polls = 0
+  copy = {
+    get Status() {
+      if (++polls > 1) return 'exited'
+      vi.setSystemTime(Date.now() + 48 * 3_600_000)
+      return 'running'
+    },
+    ExitCode: 0,
+  }
+  await taken(wish)
+  expect(mounted).toBe('data-2')
+})
+
+describe('a migration keeps a service on its node', () => {
+  const share = { type: 'nfs', device: ':/srv/data', o: 'addr=nas.invalid' }
+  beforeEach(() => {
+    const Status = { State: 'running', ContainerStatus: { ContainerID: 'c1' } }
+    tasks = [{ ServiceID: 's1', NodeID: node.id, Slot: 1, DesiredState: 'running', Status }]
+    copy = { Status: 'exited', ExitCode: 0 }
+    pinnedTo.length = 0
+  })
+
+  it('if it moves to a share, but only while it has another local volume', async () => {
+    const toShare = { ...wish, options: share, copy: false, stopFirst: false }
+    await taken(toShare)
+    expect({ mounted, pinnedTo }).toEqual({ mounted: 'data-2', pinnedTo: [] })
+    mounted = 'data'
+    otherMounts = [{ Type: 'volume', Source: 'uploads', Target: '/uploads' }]
+    await taken(toShare)
+    expect(pinnedTo).toEqual([[node.id]])
+  })
+
+  it.each([true, false])('if its share is copied to a local volume (stopFirst: %s)', async (stopFirst) => {
+    oldOptions = share
+    await taken({ ...wish, stopFirst })
+    expect(pinnedTo).toEqual([[node.id]])
+  })
+})
+
+describe('a service that does not run with the new volume', () => {
+  it('fails the migration, which keeps the old volume', async () => {
+    copy = { Status: 'exited', ExitCode: 0 }
+    expect(await taken({ ...wish, removeOld: true })).toMatchObject({ code: 'engine.failed' })
+    expect(volumes).toContain('data')
+    expect(replicas).toBe(2)
+  })
+
+  it('may be rolled back where it ran on', async () => {
+    expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
+      hint: expect.stringContaining('roll it back'),
+    })
+  })
+
+  it('uses the old one where the engine has rolled it back', async () => {
+    moved = 'rollback_completed'
+    expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
+      hint: expect.stringContaining('It uses data again.'),
+    })
+  })
+})
+
+describe('a migration with a copy', () => {
+  const refusal = {
+    code: 'input.invalid',
+    field: 'name',
+    message: 'node1 has a volume data-2 already: the copy would mix with what is in it.',
+    hint: 'Choose another name, or remove that volume first.',
+  }
+
+  it('is refused where a node that it copies on has a volume of the new name', async () => {
+    volumes.add('data-2')
+    await expect(previewMigration(wish, asked())).rejects.toMatchObject(refusal)
+    await expect(migrateVolume(wish, asked())).rejects.toMatchObject(refusal)
+    expect(stand.requests.every(({ method }) => method === 'GET')).toBe(true)
+  })
+
+  it('copies nothing into a volume that somebody made after it had begun', async () => {
+    const error = await taken(wish, ({ detail }) => {
+      if (detail === 'Stop app') volumes.add('data-2')
+    })
+    expect(error).toMatchObject({ code: 'input.invalid', message: expect.stringContaining(refusal.message) })
+    expect(stand.requests.map(({ path }) => path)).not.toContain('/containers/create')
+    expect(volumes).toEqual(new Set(['data', 'data-2']))
+  })
+
+  it('takes the new volume back where the copy fails, so that the name is free for another try', async () => {
+    copy = { Status: 'exited', ExitCode: 1 }
+    expect(await taken(wish)).toMatchObject({ code: 'host.commandFailed' })
+    expect(volumes).toEqual(new Set(['data']))
+  })
+
+  it('says what it would have written over, and puts everything back', async () => {
+    copy = { Status: 'exited', ExitCode: 82 }
+    printed = 'taken site\r\n'
+    expect(await taken(wish)).toMatchObject({
+      code: 'input.invalid',
+      message: expect.stringContaining('where data-2 lies there is site already'),
+    })
+    expect(volumes).toEqual(new Set(['data']))
+    expect({ replicas, mounted }).toEqual({ replicas: 2, mounted: 'data' })
+  })
+
+  it('waits with the copy until the stopped containers have exited', async () => {
+    const Labels = { 'com.docker.swarm.task.id': 't1' }
+    containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
+    copy = { Status: 'exited', ExitCode: 1 }
+    const paths = (): string[] => stand.requests.map(({ path }) => path)
+    const ended = taken(wish)
+    // The plan reads the containers once; the rest are polls.
+    await eventually(() =>
+      expect(paths().filter((path) => path === '/containers/json').length).toBeGreaterThan(2),
+    )
+    expect(paths()).not.toContain('/containers/create')
+    containers = []
+    await ended
+    expect(paths()).toContain('/containers/create')
+  })
+
+  it('stops nothing if its target fails the test', async () => {
+    copy = { Status: 'exited', ExitCode: 82 }
+    const options = { type: 'none', o: 'bind', device: '/srv/data' }
+    expect(await taken({ ...wish, options })).toMatchObject({ code: 'input.invalid', field: 'options' })
+    expect(notedThen).toEqual([])
+    expect(volumes).toEqual(new Set(['data']))
+  })
+
+  it('may move services to a volume that is there where nothing is copied', async () => {
+    volumes.add('data-2')
+    const preview = await previewMigration({ ...wish, copy: false }, asked())
+    expect(preview.confirm).toBe('Migrate data')
+  })
+})
+
+it.each([
+  ['/containers/json', 'still uses data'],
+  ['/containers/copy/json', 'did not finish within 168 h'],
+])('times out and starts the service again if %s never shows an exit', async (path, message) => {
+  const advance = mockClock()
+  const Labels = { 'com.docker.swarm.task.id': 't1' }
+  if (path === '/containers/json') containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
+  await stand.close()
+  stand = await standInEngine((request) => {
+    if (request.path === path) advance(8 * 24 * 60 * 60_000)
+    return answer(request)
+  })
+  expect(await taken(wish)).toMatchObject({ code: 'timeout', message: expect.stringContaining(message) })
+  expect([replicas, mounted, [...volumes]]).toEqual([2, 'data', ['data']])
+})

@@ -1,0 +1,77 @@
+// A migration to NFS on a real kernel: a missing folder, a folder that others use, and the next deploy.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { share } from '../../../shared/model/share.ts'
+import { shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { told, type LabApp } from '../../../testing/lab/labApp.ts'
+import {
+  deployWithVolume,
+  planSavedFile,
+  runToSuccess,
+  serviceVerbs,
+} from '../../../testing/storage/migrationFixture.ts'
+import {
+  dockerIn,
+  hasVm,
+  image,
+  inVm,
+  nfsServer,
+  patience,
+  sweepVm,
+  tryInVm,
+  vmApp,
+} from '../../../testing/lab/vmLab.ts'
+
+const migration = (volume: string, name: string, path: string) =>
+  ({
+    kind: 'volume.migrate',
+    volume,
+    name,
+    options: shareOptions(share.parse({ kind: 'nfs', server: nfsServer, path, version: '4.2' })),
+    copy: true,
+    stopFirst: true,
+    image,
+  }) as const
+
+describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await vmApp()
+  }, 900_000)
+  afterAll(async () => {
+    await lab.close()
+    await sweepVm()
+    tryInVm('sh', '-c', 'rm -rf /srv/nfs/mig-team /srv/nfs/mig-new')
+  }, patience)
+
+  it('tests the folder first, keeps a shared folder with its owner, and creates a missing one', async () => {
+    await deployWithVolume(lab, 'mig', image, patience)
+    const node = dockerIn(1, 'service', 'ps', '--format', '{{.Node}}', 'mig_app').split('\n')[0] ?? ''
+    inVm('lab.sh', 'exec', node, 'sh', '-c', 'echo precious >/var/lib/docker/volumes/mig_data/_data/file')
+    const version = (): string => dockerIn(1, 'service', 'inspect', '-f', '{{.Version.Index}}', 'mig_app')
+    const before = version()
+    const refused = await lab.ended(migration('mig_data', 'mig_new', '/mig-new/sub'), patience)
+    expect(refused.error, told(refused)).toMatchObject({
+      code: 'volume.mountFailed',
+      details: { fix: { kind: 'create-folder', folder: 'mig-new/sub' } },
+    })
+    expect(version()).toBe(before)
+
+    inVm(
+      'sh',
+      '-c',
+      'cd /srv/nfs && mkdir mig-team && touch mig-team/notes && chown 1026:100 mig-team && chmod 2775 mig-team',
+    )
+    await runToSuccess(lab, migration('mig_data', 'mig_team', '/mig-team'), patience)
+    expect(inVm('sh', '-c', 'cd /srv/nfs/mig-team && stat -c "%u:%g %a" . && cat file')).toBe(
+      '1026:100 2775\nprecious',
+    )
+    expect(serviceVerbs(await planSavedFile(lab, 'mig'))).toEqual(['leave'])
+
+    await runToSuccess(
+      lab,
+      { ...migration('mig_team', 'mig_new', '/mig-new/sub'), createFolder: true },
+      patience,
+    )
+    expect(inVm('cat', '/srv/nfs/mig-new/sub/file')).toBe('precious')
+  })
+})

@@ -1,0 +1,206 @@
+// What a migration finds on the nodes before it begins: three stand-in engines, the first one is the manager.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { sampleTask } from '../../../testing/shared/samples.ts'
+import { share, type ShareInput } from '../../../shared/model/share.ts'
+import { shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { byId, manager, nodeOf } from '../../../testing/services/sceneFixture.ts'
+import type { PreviewBody } from '../../core/actions/define.ts'
+import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import type { MigrateAction } from './migrationPlan.ts'
+import { previewMigration } from './migrationPreview.ts'
+
+type Options = Readonly<Record<string, string>>
+const nodes = [manager('node1'), nodeOf('node2'), nodeOf('node3')]
+const tasks = byId([sampleTask({ serviceId: 's1', nodeId: 'id-node2' })])
+const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: byId(nodes), tasks }
+const signal = new AbortController().signal
+
+/** The volumes of each node, by name. */
+let volumes: Record<string, Record<string, Options>>
+let stands: Map<string, EngineStandIn>
+beforeEach(async () => {
+  volumes = { node1: {}, node2: {}, node3: {} }
+  stands = new Map()
+  for (const { id, hostname } of nodes) {
+    const stand = await standInEngine(({ path }) => {
+      if (path === '/services') return { body: [service] }
+      if (path === '/containers/json') return { body: [] }
+      const name = path.replace('/volumes/', '')
+      const options = volumes[hostname]?.[name]
+      return options && { body: { Name: name, Driver: 'local', Options: options } }
+    })
+    stands.set(id, stand)
+  }
+})
+afterEach(() => Promise.all([...stands.values()].map((stand) => stand.close())))
+
+const service = {
+  ID: 's1',
+  Version: { Index: 1 },
+  Spec: {
+    Name: 'app',
+    TaskTemplate: {
+      ContainerSpec: { Image: 'db', Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] },
+    },
+    Mode: { Replicated: { Replicas: 2 } },
+  },
+}
+const tools = toolsWith({
+  picture: async () => state,
+  nodeHost: async (id) => ({
+    address: `root@${id}`,
+    shell: () => Promise.reject(new Error('no shell here')),
+    engine: async () => stands.get(id)!.engine,
+    close: async () => {},
+  }),
+})
+const nfs = (path: string, more: Partial<ShareInput> = {}): Options =>
+  shareOptions(share.parse({ kind: 'nfs', server: 'nas', path, version: '3', ...more }))
+const onAll = (name: string, options: Options): void => {
+  for (const each of Object.values(volumes)) each[name] = options
+}
+const preview = (part: Partial<MigrateAction>, unreachable = ''): Promise<PreviewBody> => {
+  const wish = {
+    kind: 'volume.migrate',
+    volume: 'data',
+    name: 'data-2',
+    driver: 'local',
+    labels: {},
+  } as const
+  const copying = { copy: true, image: 'busybox', stopFirst: true, removeOld: false, stackFile: true }
+  const nodeHost: typeof tools.nodeHost = (id) =>
+    id === unreachable
+      ? Promise.reject(new AppError('ssh.unreachable', 'No route.'))
+      : tools.nodeHost(id, signal)
+  return previewMigration(
+    { ...wish, options: {}, ...copying, ...part },
+    { engine: stands.get('id-node1')!.engine, tools: { ...tools, nodeHost }, signal },
+  )
+}
+const said = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
+
+describe('a share that is to be mounted with other options', () => {
+  beforeEach(() => onAll('data', nfs('/srv/data')))
+  const newer = { version: '4.2', retry: 'soft' } as const
+
+  it('is not copied onto itself: nothing is copied, and no service is stopped for it', async () => {
+    const seen = await preview({ options: nfs('/srv/data', newer) })
+    expect(said(seen)).toEqual([
+      'The share is tested before any service is changed.',
+      'Both lie in the same place: nothing is copied.',
+      '1 service moves, one after the other: app.',
+      'data stays, with what is in it.',
+    ])
+    expect(seen.note).toBe('Can be undone: migrate back to the old options; both show the same files.')
+  })
+
+  it('is known by its place, however that is written', async () => {
+    const seen = await preview({ options: nfs('/srv//data/', { ...newer, server: 'NAS' }) })
+    expect(said(seen)).toContain('Both lie in the same place: nothing is copied.')
+  })
+
+  it('loses no file when the old volume is removed, so that no name has to be typed', async () => {
+    const seen = await preview({ options: nfs('/srv/data', newer), removeOld: true })
+    expect(seen.typedName).toBeNull()
+    expect(seen.consequences.at(-1)).toMatchObject({
+      text: 'data is removed from node1, node2 and node3 at the end.',
+      detail: 'With the ended containers that hold it. Its files stay where they lie.',
+    })
+  })
+
+  it('is not copied into a folder of its own, nor into the one that it is a folder of', async () => {
+    await expect(preview({ options: nfs('/srv/data/web') })).rejects.toMatchObject({
+      field: 'copy',
+      message: 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.',
+    })
+    await expect(preview({ options: nfs('/srv') })).rejects.toMatchObject({
+      field: 'copy',
+      message: 'nas:/srv/data lies within nas:/srv: the same files would be there twice.',
+    })
+    expect(said(await preview({ options: nfs('/srv'), copy: false }))).toContain(
+      'Nothing is copied: data-2 begins with what is there already.',
+    )
+  })
+
+  it('is copied once for all nodes to another share, because they all have the same files', async () => {
+    const seen = await preview({ options: nfs('/srv/data-2') })
+    expect(said(seen)).toContain('What is in it on node1 is copied.')
+    expect(said(seen)).not.toContain('What is in it on node2 is copied.')
+  })
+
+  it('is copied on every node where each gets a volume of its own', async () => {
+    const copied = said(await preview({})).filter((text) => text.endsWith('is copied.'))
+    expect(copied).toHaveLength(3)
+  })
+})
+
+describe('volumes of their own on several nodes', () => {
+  it('are not poured into one share', async () => {
+    onAll('data', {})
+    const options = nfs('/srv/data')
+    await expect(preview({ options })).rejects.toMatchObject({
+      field: 'copyFrom',
+      message: 'node1, node2 and node3 hold different data, and all of it would go into the one share.',
+    })
+    expect(said(await preview({ options, copyFrom: ['node2'] }))).toContain(
+      'What is in it on node2 is copied.',
+    )
+  })
+
+  it('are not migrated while the node that runs the service is unreachable', async () => {
+    onAll('data', {})
+    await expect(preview({}, 'id-node2')).rejects.toMatchObject({ code: 'ssh.unreachable' })
+    await expect(preview({}, 'id-node3')).resolves.toMatchObject({ subject: 'data' })
+  })
+
+  it('are not copied into memory', async () => {
+    onAll('data', {})
+    await expect(preview({ options: { type: 'tmpfs', device: 'tmpfs' } })).rejects.toMatchObject({
+      field: 'copy',
+    })
+  })
+
+  it('can be migrated back to without a copy only, because the old name stays taken', async () => {
+    onAll('data', {})
+    const { note } = await preview({})
+    expect(note).toBe(
+      'Can be undone: migrate data-2 back to data without a copy. What is written meanwhile stays in data-2.',
+    )
+    onAll('data-2', {})
+    const back = { volume: 'data-2', name: 'data' }
+    await expect(preview(back)).rejects.toMatchObject({ field: 'name' })
+    expect((await preview({ ...back, copy: false })).confirm).toBe('Migrate data-2')
+  })
+})
+
+describe('a new name that a node has another volume of', () => {
+  const refusal = {
+    code: 'input.invalid',
+    field: 'name',
+    message: 'node3 has a volume data-2 with other options already: tasks there would use that one.',
+    hint: 'Choose another name, or remove data-2 there first.',
+  }
+  beforeEach(() => {
+    volumes['node1'] = { data: {} }
+    volumes['node3'] = { 'data-2': nfs('/srv/wrong') }
+  })
+
+  it('is refused, whether something is copied there or not', async () => {
+    const options = nfs('/srv/data')
+    await expect(preview({ options, copy: false })).rejects.toMatchObject(refusal)
+    await expect(preview({ options })).rejects.toMatchObject(refusal)
+  })
+
+  it('is taken as it is where nothing is copied and no options are asked for: the way back from a migration', async () => {
+    const { intro } = await preview({ copy: false })
+    expect(intro).toBe('data-2 is there already and stays as it is; what uses data moves over.')
+  })
+
+  it('is free where the volume there is just the one that is wanted', async () => {
+    const seen = await preview({ options: nfs('/srv/wrong') })
+    expect(said(seen)).toContain('What is in it on node1 is copied.')
+  })
+})

@@ -1,0 +1,63 @@
+import { describe, expect, it } from 'vitest'
+import { action, commandLine } from '../../../shared/actions/index.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
+import { asMounted } from './mountWish.ts'
+import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
+
+const nfs = { type: 'nfs', device: ':/srv', o: 'addr=10.0.0.5,rw' }
+const spec = (...mounts: object[]): RawSpec => ({
+  Name: 'web',
+  TaskTemplate: { ContainerSpec: { Image: 'nginx', Mounts: mounts, Odd: 1 }, ForceUpdate: 2 },
+  Mode: { Replicated: { Replicas: 1 } },
+})
+const data = { Type: 'volume', Source: 'data', Target: '/data' }
+const wish = { name: 'site', driver: 'local', options: {}, labels: {} }
+
+describe('one more mount of a service', () => {
+  it('stands behind the others, and nothing else of the spec changes', () => {
+    const after = mountedSpec(spec(data), { target: '/www/', readOnly: true }, { ...wish, options: nfs })
+    expect(after).toEqual(
+      spec(data, {
+        Type: 'volume',
+        Source: 'site',
+        Target: '/www',
+        ReadOnly: true,
+        VolumeOptions: { DriverConfig: { Name: 'local', Options: nfs } },
+      }),
+    )
+  })
+  it('is refused at its field where something is mounted there', () => {
+    expect(() => mountedSpec(spec(data), { target: '/data/', readOnly: false }, wish)).toThrow(
+      expect.objectContaining({ code: 'input.invalid', field: 'target' }),
+    )
+  })
+  it('is made of what another service makes it of', () => {
+    const raw = { Spec: spec({ ...data, VolumeOptions: { DriverConfig: { Name: 'local', Options: nfs } } }) }
+    expect(asMounted([{ Spec: spec(data) }, raw], 'data')).toEqual({ driver: 'local', options: nfs })
+    expect(asMounted([raw], 'other')).toBeNull()
+  })
+  it('has the docker command line that does the same, without the password', () => {
+    const mount = action.parse({
+      kind: 'volume.mount',
+      service: 'web',
+      name: 'team',
+      target: '/team',
+      options: { type: 'cifs', o: 'username=clerk,password=hunter2' },
+    })
+    expect(mount.kind === 'volume.mount' && commandLine(mount)).toEqual([
+      `docker service update --mount-add 'type=volume,source=team,target=/team,volume-driver=local,volume-opt=type=cifs,"volume-opt=o=username=clerk,password=…"' web`,
+    ])
+  })
+})
+
+describe('one mount less', () => {
+  it('leaves the others', () => {
+    const other = { Type: 'bind', Source: '/srv', Target: '/srv' }
+    expect(mountsOf(unmountedSpec(spec(data, other), '/data'))).toEqual([other])
+  })
+  it('is an error where nothing is mounted there any more', () => {
+    expect(() => unmountedSpec(spec(data), '/www')).toThrow(
+      expect.objectContaining({ code: 'engine.notFound' }),
+    )
+  })
+})

@@ -1,0 +1,185 @@
+// Gives a service another volume in place of the one that it mounts; nothing else of its spec changes.
+import { z } from 'zod'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { followService } from '../../core/actions/followService.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import type { Sighting } from '../../core/actions/sighting.ts'
+import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { changeService } from '../services/changeService.ts'
+import type { Kept } from '../stacks/stackFile.ts'
+import { serviceMounts } from './serviceMounts.ts'
+import type { VolumeWish } from './volumeVerbs.ts'
+
+export interface VolumeMove {
+  readonly from: string
+  readonly to: VolumeWish
+  /** Placement constraints in place of its own, where the new volume is on another node. */
+  readonly constraints?: readonly string[]
+  /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
+  readonly nodeIds?: readonly string[]
+}
+
+/** Looks at the file of the service's stack before the move. @returns writes the move into it */
+export type FileKeeper = (
+  engine: Engine,
+  signal: AbortSignal,
+) => Promise<(specs: readonly [RawSpec, RawSpec]) => Promise<Kept>>
+
+export function moving(
+  { id, name }: { readonly id: string; readonly name: string },
+  move: VolumeMove,
+  onDone: (warnings: readonly string[]) => void,
+  keeper: FileKeeper,
+  rules: Pick<ActionTools, 'followMove'>,
+): Step {
+  return {
+    title: `Move ${name}`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      let kept: Kept = { warnings: [] }
+      // Both outlive an attempt whose answer was lost.
+      let keepFile: Awaited<ReturnType<FileKeeper>> | undefined
+      let first: RawSpec | undefined
+      try {
+        const begun = yield* insist(tools, signal, async (engine, until) => {
+          keepFile ??= await keeper(engine, until)
+          const { Spec: now } = await readService(engine, id, until)
+          const before = (first ??= now)
+          if (mountsVolume(now, move.from)) await moveService(engine, id, move, until)
+          return before
+        })
+        if (begun === null) return { state: 'stopped' }
+        if (keepFile !== undefined && mountsVolume(begun.value, move.from))
+          kept = await keepFile([begun.value, movedSpec(begun.value, move)])
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        return { state: 'skipped', detail: 'Someone removed it meanwhile' }
+      }
+      let ended: Sighting | null = null
+      try {
+        // A job may take hours, or need a service that is stopped until all services are moved.
+        ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+      } finally {
+        kept.ended?.(ended?.state ?? 'detached', ended?.detail ?? 'It was not followed to its end')
+      }
+      // Even if the update is unfinished, the service names the new volume now.
+      const changed =
+        ended?.state === 'rolledBack'
+          ? []
+          : await updateRules(move, ended?.state === 'converged', rules, tools)
+      if (changed.length > 0)
+        yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${listed(changed)}`] }
+      if (ended === null) return { state: 'stopped' }
+      if (ended.state === 'converged') {
+        onDone(kept.warnings)
+        return { state: 'done', detail: [ended.detail, ...kept.warnings].join('. ') }
+      }
+      if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
+      throw new AppError('engine.failed', `${name} does not run with the new volume. ${ended.detail}.`, {
+        hint:
+          ended.state === 'rolledBack'
+            ? `It uses ${move.from} again.`
+            : 'Look at that service: roll it back, or correct the new volume’s options.',
+      })
+    },
+  }
+}
+
+const USAGE_TIMEOUT_MS = 15_000
+
+/** @returns the names of the changed rules */
+async function updateRules(
+  { from, to, constraints, nodeIds }: VolumeMove,
+  isComplete: boolean,
+  { followMove }: Pick<ActionTools, 'followMove'>,
+  tools: StepTools,
+): Promise<readonly string[]> {
+  const all = [...tools.state().nodes.values()]
+  const nodes = all
+    .filter(
+      (node) =>
+        nodeIds?.includes(node.id) ?? (constraints !== undefined && meetsConstraints(node, constraints)),
+    )
+    .map(({ id, hostname }) => {
+      const isUnique = all.every((other) => other.id === id || other.hostname !== hostname)
+      return { id, hostname, reference: isUnique ? hostname : id }
+    })
+  const isOldInUse = async (): Promise<boolean> => {
+    const signal = AbortSignal.timeout(USAGE_TIMEOUT_MS)
+    const engine = await tools.engine(signal)
+    const users = (await serviceMounts(engine, signal)).get(from) ?? []
+    if (users.length === 0 || from !== to.name) return users.length > 0
+    // The name is the same, so only a task on another node uses the old volume.
+    const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
+    const names = { service: () => undefined, nodeName: () => undefined }
+    const tasks = await readTasks(engine, filters, names, signal)
+    return tasks.some(({ nodeId }) => nodeId !== null && !nodes.some(({ id }) => id === nodeId))
+  }
+  // If the cluster does not respond, backing up both volumes is the safe choice.
+  const isInUse = !isComplete || (await isOldInUse().catch(() => true))
+  return followMove({ from, to: to.name, nodes, isOldInUse: isInUse })
+}
+
+const mount = z.looseObject({
+  Type: z.string().nullish(),
+  Source: z.string().nullish(),
+  VolumeOptions: z.looseObject({}).nullish(),
+})
+const mounts = z.looseObject({ Mounts: z.array(mount).nullish() })
+
+export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove): RawSpec {
+  const container = mounts.parse(spec.TaskTemplate.ContainerSpec ?? {})
+  const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
+  const moved = (container.Mounts ?? []).map((each) => {
+    if (each.Type !== 'volume' || each.Source !== from) return each
+    // The same volume on another node is mounted as before.
+    if (to.name === from && isPlain && (each.VolumeOptions?.['DriverConfig'] ?? null) === null) return each
+    const { DriverConfig: _, Labels: __, ...kept } = each.VolumeOptions ?? {}
+    const options = {
+      ...kept,
+      ...(isPlain ? {} : { DriverConfig: { Name: to.driver, Options: to.options } }),
+      ...(Object.keys(to.labels).length === 0 ? {} : { Labels: to.labels }),
+    }
+    const { VolumeOptions: ___, ...rest } = each
+    return {
+      ...rest,
+      Source: to.name,
+      ...(Object.keys(options).length === 0 ? {} : { VolumeOptions: options }),
+    }
+  })
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, Mounts: moved },
+      ...(constraints === undefined
+        ? {}
+        : { Placement: { ...spec.TaskTemplate.Placement, Constraints: [...constraints] } }),
+    },
+  }
+}
+
+const mountsVolume = (spec: RawSpec, volume: string): boolean =>
+  (mounts.safeParse(spec.TaskTemplate.ContainerSpec ?? {}).data?.Mounts ?? []).some(
+    ({ Type, Source }) => Type === 'volume' && Source === volume,
+  )
+
+/** POST /services/{id}/update. */
+async function moveService(engine: Engine, id: string, move: VolumeMove, signal: AbortSignal): Promise<void> {
+  await changeService(
+    engine,
+    id,
+    {
+      apply: ({ Spec: spec }) => {
+        if (!mountsVolume(spec, move.from))
+          throw new AppError('engine.conflict', `${spec.Name} no longer mounts ${move.from}.`)
+        return movedSpec(spec, move)
+      },
+    },
+    signal,
+  )
+}

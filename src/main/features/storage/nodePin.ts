@@ -1,0 +1,176 @@
+// A pin is a temporary placement constraint that keeps a service on the nodes with its data while its tasks are replaced.
+// Adding or removing it restarts no task: swarmkit's IsTaskDirty ignores a change of placement that the task's node satisfies.
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { textOf } from '../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { changeService } from '../services/changeService.ts'
+import { readMountedTasks } from '../services/dataLocation.ts'
+
+type Nodes = ReadonlyMap<string, SwarmNode>
+
+export interface Pin {
+  /** Of the service. */
+  readonly id: string
+  readonly name: string
+  /** Ids of the nodes with its data; empty if it may run anywhere. */
+  readonly nodes: readonly string[]
+  /** Added to the spec; empty if the service's own constraints are enough. */
+  readonly constraints: readonly string[]
+}
+
+/** Survives a crash, so that the next start removes the constraints. Errors: `store.failed`. */
+export interface PinJournal {
+  get(serviceId: string): Pin | null
+  add(pin: Pin): void
+  remove(serviceId: string): void
+  /** Removes the pin in the background, once the service runs. Does nothing if there is no pin. */
+  releaseLater(serviceId: string): void
+}
+
+const constraintsOf = (spec: RawSpec): readonly string[] => spec.TaskTemplate.Placement?.Constraints ?? []
+const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>
+  constraintsOf(spec).filter((each) => pin?.constraints.includes(each) !== true)
+const withConstraints = (spec: RawSpec, constraints: readonly string[]): RawSpec => ({
+  ...spec,
+  TaskTemplate: {
+    ...spec.TaskTemplate,
+    Placement: { ...spec.TaskTemplate.Placement, Constraints: [...constraints] },
+  },
+})
+
+/** Records a pin to `dataNodes` in place of any earlier one. @returns the spec with it, for the caller to send */
+export function addPin(
+  { ID: id, Spec: spec }: RawService,
+  dataNodes: readonly string[],
+  nodes: Nodes,
+  journal: PinJournal,
+): RawSpec {
+  const earlier = journal.get(id)
+  const own = ownConstraints(spec, earlier)
+  const allowed = [...nodes.values()].filter((node) => meetsConstraints(node, own)).map((node) => node.id)
+  const kept = allowed.filter((node) => dataNodes.includes(node))
+  const others = kept.length === 0 ? [] : allowed.filter((node) => !dataNodes.includes(node))
+  // Constraints have no "or", so several nodes are selected by excluding the rest.
+  const constraints =
+    kept.length === 1 && others.length > 0
+      ? [`node.id==${kept[0]}`]
+      : others.map((node) => `node.id!=${node}`)
+  journal.add({ id, name: spec.Name, nodes: kept, constraints })
+  const isUnchanged = constraints.length === 0 && own.length === constraintsOf(spec).length
+  return isUnchanged ? spec : withConstraints(spec, [...own, ...constraints])
+}
+
+/** Pins a service without changing anything else. */
+export async function pinService(
+  engine: Engine,
+  id: string,
+  dataNodes: readonly string[],
+  { nodes, journal }: { readonly nodes: Nodes; readonly journal: PinJournal },
+  signal: AbortSignal,
+): Promise<void> {
+  const apply = (service: RawService): RawSpec => addPin(service, dataNodes, nodes, journal)
+  const current = await readService(engine, id, signal)
+  // An update without a change would still overwrite the spec that a rollback returns to.
+  if (apply(current) !== current.Spec) await changeService(engine, id, { apply }, signal)
+}
+
+export async function removePin(
+  engine: Engine,
+  pin: Pin,
+  journal: PinJournal,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const apply = ({ Spec }: RawService): RawSpec => withConstraints(Spec, ownConstraints(Spec, pin))
+    const current = pin.constraints.length === 0 ? null : (await readService(engine, pin.id, signal)).Spec
+    if (current !== null && constraintsOf(current).some((each) => pin.constraints.includes(each)))
+      await changeService(engine, pin.id, { apply }, signal)
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+  }
+  journal.remove(pin.id)
+}
+
+export const removePinCommand = ({ name, constraints }: Pin): string =>
+  shellLine([
+    'docker',
+    'service',
+    'update',
+    ...constraints.flatMap((each) => ['--constraint-rm', each]),
+    name,
+  ])
+
+export type PinStatus =
+  /** `starting`: the containers are being started, or wait for their first health check. */
+  | { readonly state: 'running' | 'starting' | 'removed' | 'stopped' }
+  /** `blocked`: waiting does not help until someone intervenes. */
+  | { readonly state: 'waiting' | 'blocked'; readonly reason: string }
+  | { readonly state: 'elsewhere'; readonly nodes: readonly string[] }
+
+const MAX_FAILED_TASKS = 3
+
+/** Whether the service runs on the nodes of its pin. */
+export async function checkPin(
+  engine: Engine,
+  pin: Pin,
+  nodes: Nodes,
+  signal: AbortSignal,
+): Promise<PinStatus> {
+  let service: RawService
+  try {
+    service = await readService(engine, pin.id, signal)
+  } catch (error) {
+    if (isNotFound(error)) return { state: 'removed' }
+    throw error
+  }
+  const replicas = replicasOf(service.Spec) ?? 0
+  if (replicas === 0) return { state: 'stopped' }
+  const update = service.UpdateStatus?.State ?? ''
+  if (update.endsWith('paused')) return { state: 'blocked', reason: 'its update is paused' }
+  if (update === 'updating' || update === 'rollback_started')
+    return { state: 'waiting', reason: 'its update is still running' }
+
+  // New constraints that exclude a node are a deliberate move, such as a restore on another node.
+  const expected = pin.nodes.filter((id) => {
+    const node = nodes.get(id)
+    return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
+  })
+  const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
+  const wanted = tasks.filter(({ isWanted }) => isWanted)
+  const strays = wanted.filter(({ nodeId }) => nodeId !== '' && !expected.includes(nodeId))
+  if (expected.length > 0 && strays.length > 0)
+    return { state: 'elsewhere', nodes: [...new Set(strays.map(({ nodeId }) => nodeId))] }
+
+  // The end of an update changes UpdatedAt again, after its tasks were created.
+  const changedAt = Date.parse(service.UpdateStatus?.StartedAt ?? textOf(service['UpdatedAt']))
+  const recent = tasks.filter(({ createdMs }) => createdMs >= changedAt)
+  const isScheduled = wanted.every(({ nodeId, error }) => nodeId !== '' || error !== '')
+  const isOnAllNodes = (...states: readonly string[]): boolean => {
+    const started = [
+      ...wanted.filter(({ state }) => states.includes(state)),
+      ...recent.filter(({ state }) => state === 'complete'),
+    ]
+    const count = new Set(started.map(({ nodeId }) => nodeId)).size
+    return isScheduled && count >= Math.max(1, Math.min(replicas, expected.length))
+  }
+  if (isOnAllNodes('running')) return { state: 'running' }
+  const failed = recent.filter(({ state }) => state === 'failed' || state === 'rejected')
+  if (failed.length >= MAX_FAILED_TASKS || (failed.length > 0 && wanted.length === 0))
+    return { state: 'blocked', reason: 'its tasks fail' }
+  if (isOnAllNodes('running', 'starting')) return { state: 'starting' }
+  const [obstacle] = expected.flatMap((id) => describeObstacle(nodes.get(id)) ?? [])
+  if (obstacle !== undefined) return { state: 'blocked', reason: obstacle }
+  return { state: 'waiting', reason: 'its tasks have not started' }
+}
+
+function describeObstacle(node: SwarmNode | undefined): string | null {
+  if (node === undefined) return 'the node with its data was removed'
+  if (node.state === 'down') return `${node.hostname} is down`
+  return node.availability === 'active' ? null : `${node.hostname} is set to ${node.availability}`
+}
+
+const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'

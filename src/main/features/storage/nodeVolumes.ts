@@ -1,0 +1,165 @@
+// The volumes of one engine, and its containers with the volumes and ports that they have.
+import { z } from 'zod'
+import type { NodeVolume } from '../../../shared/model/volume.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { diskUse } from '../../core/docker/diskUse.ts'
+import { list, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
+import { passwordMark } from './passwordMark.ts'
+
+const texts = z
+  .record(z.string(), z.string())
+  .nullish()
+  .transform((value) => value ?? {})
+const volumeRecord = z.object({
+  Name: z.string().min(1),
+  Driver: text,
+  Mountpoint: text,
+  CreatedAt: z.string().nullish(),
+  Labels: texts,
+  Options: texts,
+  UsageData: z.object({ Size: z.number().nullish() }).nullish(),
+  ClusterVolume: z.object({ ID: z.string() }).nullish(),
+})
+const volumesRecord = z.object({ Volumes: list(z.unknown()) })
+const containerRecord = z.object({
+  Id: z.string(),
+  Names: list(z.string()),
+  Image: text,
+  ImageID: text,
+  State: text,
+  Labels: texts,
+  SizeRw: whole,
+  NetworkSettings: z
+    .object({ Networks: z.record(z.string(), z.object({ NetworkID: text }).nullable()).nullish() })
+    .nullish(),
+  Mounts: list(z.object({ Type: text, Name: text, Destination: text })),
+  Ports: list(z.object({ PublicPort: whole, Type: text })),
+})
+
+/** A node's volumes before their node is known. */
+export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
+  readonly name: string
+  /** `passwordMark` of its options; it stays in main, as the contract does not name it. */
+  readonly passwordMark: string
+  /** Of a volume that the swarm keeps (CSI), which every manager lists; null for one of the node. */
+  readonly clusterId: string | null
+}
+
+export interface EngineContainer {
+  readonly id: string
+  readonly name: string
+  /** The swarm service whose task it is, or null. */
+  readonly service: string | null
+  readonly running: boolean
+  /** Ran, and does so no more: not one that was only created, or is paused. */
+  readonly ended: boolean
+  /** As it was asked for, and the id of what that was. */
+  readonly image: string
+  readonly imageId: string
+  /** What it wrote beside its volumes; 0 where sizes were not asked for. */
+  readonly sizeBytes: number
+  /** Names and ids of the networks that it is attached to, or will be once it starts. */
+  readonly networks: readonly string[]
+  /** Names of the volumes that it mounts. */
+  readonly volumes: readonly string[]
+  /** Paths in the container, by the name of an anonymous volume. Absent if it has none. */
+  readonly anonymousTargets?: ReadonlyMap<string, string>
+  /** Published on the machine itself, as in `80/tcp`. */
+  readonly ports: readonly string[]
+}
+
+/** GET /containers/json?all=true. @throws AppError as askJson */
+export async function engineContainers(
+  engine: Engine,
+  signal: AbortSignal,
+  sizes = false,
+): Promise<EngineContainer[]> {
+  const about = 'the containers'
+  const query = { all: true, ...(sizes ? { size: true } : {}) }
+  const answer = await askJson(engine, { path: '/containers/json', query, about }, signal)
+  return listOf(answer, about).map((each) => {
+    const container = parseRecord(containerRecord, each, 'a container')
+    const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
+    const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
+    return {
+      ...(anonymous.length === 0
+        ? {}
+        : { anonymousTargets: new Map(anonymous.map(({ Name, Destination }) => [Name, Destination])) }),
+      id: Id,
+      name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
+      service: Labels['com.docker.swarm.service.name'] ?? null,
+      running: State === 'running',
+      ended: State === 'exited' || State === 'dead',
+      image: container.Image,
+      imageId: container.ImageID,
+      sizeBytes: container.SizeRw,
+      networks: Object.entries(NetworkSettings?.Networks ?? {}).flatMap(([name, network]) => [
+        name,
+        network?.NetworkID ?? '',
+      ]),
+      volumes: Mounts.flatMap((mount) => (mount.Type === 'volume' && mount.Name !== '' ? [mount.Name] : [])),
+      // One that is only exposed has no port outside.
+      ports: Ports.flatMap(({ PublicPort, Type }) => (PublicPort === 0 ? [] : [`${PublicPort}/${Type}`])),
+    }
+  })
+}
+
+/**
+ * GET /volumes; with `sizes` GET /system/df, which counts every file.
+ * @param containers of the same engine, where they are being asked for already
+ * @throws AppError as askJson
+ */
+export async function engineVolumes(
+  engine: Engine,
+  sizes: boolean,
+  signal: AbortSignal,
+  containers: Promise<readonly EngineContainer[]> = engineContainers(engine, signal),
+): Promise<EngineVolume[]> {
+  const about = 'the volumes'
+  const [volumes, using, counted] = await Promise.all([
+    askJson(engine, { path: '/volumes', about }, signal),
+    containers,
+    sizes ? diskUse(engine, ['volume'], signal) : null,
+  ])
+  const users = usersByVolume(using)
+  const sizeOf = new Map(
+    parsed(counted?.volumes ?? []).flatMap(({ Name, UsageData }) =>
+      typeof UsageData?.Size === 'number' && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : [],
+    ),
+  )
+  return parsed(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
+    name: each.Name,
+    driver: each.Driver === '' ? 'local' : each.Driver,
+    options: maskedOptions(each.Options),
+    passwordMark: passwordMark(each.Options),
+    clusterId: each.ClusterVolume?.ID ?? null,
+    labels: each.Labels,
+    mountpoint: each.Mountpoint,
+    // Some engines report the time at which the mounted share's folder last changed.
+    createdAt: isShare(each) && users.has(each.Name) ? null : (each.CreatedAt ?? null),
+    sizeBytes: sizeOf.get(each.Name) ?? null,
+    users: users.get(each.Name) ?? [],
+  }))
+}
+
+const isShare = ({ Driver, Options }: z.infer<typeof volumeRecord>): boolean =>
+  ['nfs', 'cifs'].includes(volumeKind(Driver, Options))
+
+const parsed = (answer: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
+  answer.map((each) => parseRecord(volumeRecord, each, 'a volume'))
+
+function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<string, NodeVolume['users']> {
+  const users = new Map<string, Array<NodeVolume['users'][number]>>()
+  for (const { id, name, service, running, volumes, anonymousTargets } of containers) {
+    for (const volume of volumes) {
+      const known = users.get(volume) ?? []
+      users.set(volume, known)
+      const target = anonymousTargets?.get(volume)
+      known.push({ container: id, name, service, running, ...(target === undefined ? {} : { target }) })
+    }
+  }
+  return users
+}

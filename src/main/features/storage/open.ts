@@ -1,0 +1,42 @@
+// Volumes, and the shares on the network that they are made of.
+import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { Core } from '../../core/core.ts'
+import { volumesHandlers } from './handlers.ts'
+import { checkShareMounts } from './shareMounts.ts'
+import { shareProfiles } from './shareProfiles.ts'
+import { ShareWatch } from './shareWatch.ts'
+
+declare module '../../core/actions/accepted.ts' {
+  interface ActionTools {
+    /** The password kept with the profile of a CIFS share; null where there is none. */
+    sharePassword(profileId: string): string | null
+  }
+}
+
+/** @param tools of a connection's actions: looking at volumes takes the same ways */
+export function openStorage(
+  { deps, store, clusters, nodeLinks, work }: Core,
+  tools: (connection: ActionTools['connection']) => ActionTools,
+) {
+  const profiles = shareProfiles(store.database, store.secrets)
+  const watch = new ShareWatch({
+    clusters: () =>
+      new Map(
+        clusters.all().flatMap(({ id, demo }) => {
+          const state = demo ? null : clusters.picture(id)
+          return state === null || clusters.way(id).parked ? [] : [[id, state] as const]
+        }),
+      ),
+    check: async (id, nodeId, signal) =>
+      checkShareMounts(await nodeLinks.hostUnlessRefused(id, nodeId, signal), signal),
+    publish: (id, shares) => clusters.setShares(id, shares),
+    log: deps.log,
+  })
+  // The results are not stored, so each process that shows a cluster's health runs its own checks.
+  if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
+  return {
+    profiles,
+    tools: { sharePassword: (profileId: string) => profiles.password(profileId) },
+    handlers: { volumes: volumesHandlers({ clusters, tools, profiles, audit: store.audit }) },
+  }
+}

@@ -1,0 +1,65 @@
+// The table `service_locations`: where a service last ran, and the temporary constraints that keep it there.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import type { LastLocation } from '../services/assessData.ts'
+import type { Pin } from './nodePin.ts'
+import { inStore } from '../../core/store/database.ts'
+import { isGone, thisProgram } from '../../core/store/program.ts'
+
+const strings = z.array(z.string())
+const json = z.string().transform((text): unknown => JSON.parse(text))
+const row = z.object({
+  connection_id: z.string(),
+  location: json.pipe(z.object({ nodes: strings, stoppedWith: z.string().optional() })),
+  pin: json
+    .pipe(z.object({ id: z.string(), name: z.string(), nodes: strings, constraints: strings }))
+    .nullable(),
+  program: z.string(),
+  at: z.string(),
+})
+
+export type PinStore = ReturnType<typeof pinStore>
+
+/** Every function throws `store.failed` if SQLite fails. @param isAlive whether a process with this id runs */
+export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
+  const own = thisProgram()
+  const read = (connectionId: string, serviceId: string) =>
+    inStore('read the location of a service', () =>
+      row
+        .optional()
+        .parse(
+          database
+            .prepare('SELECT * FROM service_locations WHERE connection_id = ? AND service_id = ?')
+            .get(connectionId, serviceId),
+        ),
+    )
+  const write = (connectionId: string, serviceId: string, location: LastLocation, pin: Pin | null): void =>
+    inStore('save the location of a service', () => {
+      const at = new Date().toISOString()
+      database
+        .prepare('INSERT OR REPLACE INTO service_locations VALUES (?, ?, ?, ?, ?, ?)')
+        .run(connectionId, serviceId, JSON.stringify(location), pin && JSON.stringify(pin), own, at)
+    })
+  return {
+    location: (connectionId: string, serviceId: string): LastLocation | null =>
+      read(connectionId, serviceId)?.location ?? null,
+    saveLocation: (connectionId: string, serviceId: string, location: LastLocation): void =>
+      write(connectionId, serviceId, location, read(connectionId, serviceId)?.pin ?? null),
+    pin: (connectionId: string, serviceId: string): Pin | null => read(connectionId, serviceId)?.pin ?? null,
+    addPin: (connectionId: string, pin: Pin): void => write(connectionId, pin.id, { nodes: pin.nodes }, pin),
+    removePin: (connectionId: string, serviceId: string): void => {
+      const found = read(connectionId, serviceId)
+      if (found !== undefined) write(connectionId, serviceId, found.location, null)
+    },
+    /** Pins of processes that have exited. */
+    abandoned: (): Array<{ readonly connectionId: string; readonly pin: Pin }> =>
+      inStore('read the pinned services', () =>
+        database
+          .prepare('SELECT * FROM service_locations WHERE pin IS NOT NULL')
+          .all()
+          .map((each) => row.parse(each))
+          .filter((each) => isGone(each, own, isAlive))
+          .flatMap(({ connection_id: connectionId, pin }) => (pin === null ? [] : [{ connectionId, pin }])),
+      ),
+  }
+}

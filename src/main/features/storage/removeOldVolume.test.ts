@@ -1,0 +1,103 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { emptyClusterState } from '../../core/state/clusterState.ts'
+import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { removingOld } from './removeOldVolume.ts'
+import { removeVolume } from './volumeVerbs.ts'
+
+const signal = new AbortController().signal
+let stand: EngineStandIn
+let mounted: string
+/** Of the one task's container that has the volume. */
+let container: { State: string; ExitCode: number; Error: string }
+let labels: Readonly<Record<string, string>>
+
+beforeEach(async () => {
+  mounted = 'new'
+  container = { State: 'exited', ExitCode: 0, Error: '' }
+  labels = { 'com.docker.swarm.task.id': 't1' }
+  stand = await standInEngine(({ method, path }) => {
+    if (method === 'DELETE') return { body: {} }
+    if (path === '/services') {
+      const Mounts = [{ Type: 'volume', Source: mounted, Target: '/data' }]
+      return { body: [{ ID: 's1', Spec: { Name: 'app', TaskTemplate: { ContainerSpec: { Mounts } } } }] }
+    }
+    if (path === '/containers/json') {
+      return { body: [{ Id: 'c1', Names: ['/app.1'], State: container.State, Labels: labels }] }
+    }
+    return path === '/containers/c1/json'
+      ? { body: { State: { ...container, Status: container.State } } }
+      : undefined
+  })
+})
+afterEach(() => stand.close())
+
+const removed = (): string[] =>
+  stand.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
+
+describe('the old volume at the end of a migration', () => {
+  const host = {
+    address: 'root@node1',
+    shell: () => Promise.reject(new Error('no shell here')),
+    engine: async () => stand.engine,
+    close: async () => {},
+  }
+  const take = async (): Promise<unknown> => {
+    const step = removingOld({ id: 'n1', hostname: 'node1' }, 'old', { nodeHost: async () => host })
+    const state = emptyClusterState({ state: 'idle' })
+    const taking = step.take({ engine: async () => stand.engine, state: () => state }, signal)
+    let next = await taking.next()
+    while (next.done !== true) next = await taking.next()
+    return next.value
+  }
+
+  it('goes with the ended containers that hold it', async () => {
+    expect(await take()).toEqual({ state: 'done', detail: 'Removed' })
+    expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
+  })
+
+  it('stays where a service that was deployed again meanwhile mounts it', async () => {
+    mounted = 'old'
+    await expect(take()).rejects.toMatchObject({
+      code: 'volume.inUse',
+      message: 'old stays: app mounts it.',
+    })
+    expect(removed()).toEqual([])
+  })
+})
+
+describe('a volume that a task’s container holds which does not run yet', () => {
+  beforeEach(() => {
+    container = { State: 'created', ExitCode: 0, Error: '' }
+  })
+
+  it('stays, also by force: the container is about to start', async () => {
+    await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
+      code: 'volume.inUse',
+      message: 'old stays: containers use it (app.1).',
+    })
+    expect(removed()).toEqual([])
+  })
+
+  it('stays while it is copied, and goes by force once that has ended, whoever began it', async () => {
+    container = { State: 'running', ExitCode: 0, Error: '' }
+    labels = { 'swarmdeck.volume-copy': 'older' }
+    await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
+      message: 'old stays: it is being copied (app.1).',
+    })
+    container.State = 'exited'
+    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
+  })
+
+  it('goes by force where starting it has failed, as with a share that cannot be mounted', async () => {
+    container = { State: 'created', ExitCode: 128, Error: 'failed to mount local volume' }
+    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
+  })
+
+  it('goes by force where the program that would have started a copy was killed before', async () => {
+    labels = { 'swarmdeck.volume-copy': 'older' }
+    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
+  })
+})

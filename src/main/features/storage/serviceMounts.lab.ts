@@ -1,0 +1,47 @@
+// A volume put into a service that runs, and taken out again, checked with the docker CLI.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+
+const mounts = (): string =>
+  dockerOn(
+    1,
+    'service',
+    'inspect',
+    '-f',
+    '{{range .Spec.TaskTemplate.ContainerSpec.Mounts}}{{.Source}}:{{.Target}} {{end}}',
+    'app',
+  )
+
+describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    lab = await labApp()
+    const where = ['--constraint', 'node.hostname==node2', '--update-monitor', '1s']
+    dockerOn(1, 'service', 'create', '--name', 'app', ...where, 'registry.lab:5000/web:1.0')
+  })
+  afterAll(async () => {
+    tryOn(1, 'docker', 'service', 'rm', 'app')
+    await lab.close()
+  })
+
+  it('come and go one at a time, and the volume stays with what is in it', async () => {
+    const mount = { kind: 'volume.mount', service: 'app', name: 'kept', target: '/data' } as const
+    const preview = await lab.preview(mount)
+    expect(preview.consequences.map(({ text }) => text)).toContain(
+      'Each node has its own: a task sees what was written on its node only.',
+    )
+    const mounted = await lab.ended(mount)
+    expect(mounted.state, told(mounted)).toBe('converged')
+    expect(mounts()).toBe('kept:/data')
+    const [container = ''] = dockerOn(2, 'ps', '-q', '-f', 'name=app').split('\n')
+    dockerOn(2, 'exec', container, 'sh', '-c', 'echo precious >/data/file')
+
+    await expect(lab.run(mount)).rejects.toMatchObject({ code: 'input.invalid', field: 'target' })
+    if (mounted.undo === null) throw new Error('a mount can be undone')
+    const undone = await lab.ended(mounted.undo)
+    expect(undone.state, told(undone)).toBe('converged')
+    expect(mounts()).toBe('')
+    expect(dockerOn(2, 'volume', 'ls', '-q')).toContain('kept')
+  })
+})

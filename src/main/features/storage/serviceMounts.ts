@@ -1,0 +1,70 @@
+// Which volumes the specs of services mount.
+import { z } from 'zod'
+import type { VolumeService } from '../../../shared/model/volume.ts'
+import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { fromServices } from '../../core/state/read/rawServices.ts'
+import { list, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
+import { passwordMark } from './passwordMark.ts'
+
+const texts = z
+  .record(z.string(), z.string())
+  .nullish()
+  .transform((value) => value ?? {})
+const mountRecord = z.object({
+  Type: text,
+  Source: text,
+  Target: text,
+  ReadOnly: z.boolean().nullish(),
+  VolumeOptions: z.object({ DriverConfig: z.object({ Name: text, Options: texts }).nullish() }).nullish(),
+})
+const serviceRecord = z.object({
+  ID: z.string(),
+  Spec: z.object({
+    Name: text,
+    Labels: texts,
+    TaskTemplate: z.object({ ContainerSpec: z.object({ Mounts: list(z.unknown()) }).nullish() }),
+  }),
+})
+
+/** With the `passwordMark` of its options, which stays in main. */
+export type MountingService = VolumeService & { readonly passwordMark: string }
+/** Services by the name of the volume they mount; one that mounts it twice is there twice. */
+export type ServiceMounts = ReadonlyMap<string, readonly MountingService[]>
+
+interface VolumeMount {
+  readonly volume: string
+  readonly by: MountingService
+}
+
+/** GET /services. */
+export const serviceMounts = async (engine: Engine, signal: AbortSignal): Promise<ServiceMounts> =>
+  byVolume(await fromServices(engine, volumeMounts, signal))
+
+export const byVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
+  new Map(
+    [...Map.groupBy(mounts, ({ volume }) => volume)].map(([volume, all]) => [
+      volume,
+      all.map(({ by }) => by),
+    ]),
+  )
+
+/** @param raw a service as the engine lists it */
+export function volumeMounts(raw: unknown): readonly VolumeMount[] {
+  const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
+  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((given) => {
+    const mount = parseRecord(mountRecord, given, `a mount of ${Spec.Name}`)
+    if (mount.Type !== 'volume' || mount.Source === '') return []
+    const options = mount.VolumeOptions?.DriverConfig?.Options ?? {}
+    const by = {
+      id: ID,
+      name: Spec.Name,
+      stack: stackOf(Spec.Labels),
+      target: mount.Target,
+      readOnly: mount.ReadOnly ?? false,
+      options: maskedOptions(options),
+      passwordMark: passwordMark(options),
+    }
+    return { volume: mount.Source, by }
+  })
+}

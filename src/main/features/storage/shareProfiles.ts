@@ -1,0 +1,79 @@
+// Shares with a name, to use again. Their passwords are sealed apart and never leave main but into a mount.
+import { randomUUID } from 'node:crypto'
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import { share, type Share, type ShareProfile } from '../../../shared/model/share.ts'
+import { inStore } from '../../core/store/database.ts'
+import { owners, type Secrets } from '../../core/store/secrets.ts'
+
+export interface ShareProfiles {
+  list(): ShareProfile[]
+  /**
+   * Without a password the kept one stays; an empty one is forgotten. @param passwordOf the profile that a new one was filled in
+   * from: without a password it has that one's. Errors: `object.name`, `engine.notFound`.
+   */
+  save(given: {
+    readonly id?: string | undefined
+    readonly name: string
+    readonly share: Share
+    readonly password?: string | undefined
+    readonly passwordOf?: string | undefined
+  }): Promise<ShareProfile>
+  remove(id: string): void
+  /** The kept password; null where there is none. */
+  password(id: string): string | null
+}
+
+const row = z.object({ id: z.string(), name: z.string(), document: z.string() })
+const document = z.object({ share, hasPassword: z.boolean() })
+
+export function shareProfiles(database: DatabaseSync, secrets: Secrets): ShareProfiles {
+  const rows = (): Array<z.infer<typeof row>> =>
+    inStore('read the shares', () =>
+      database
+        .prepare('SELECT id, name, document FROM share_profiles ORDER BY name COLLATE NOCASE')
+        .all()
+        .map((each) => row.parse(each)),
+    )
+  const profile = ({ id, name, document: text }: z.infer<typeof row>): ShareProfile => {
+    const { share: kept, hasPassword } = document.parse(JSON.parse(text))
+    const isThere = secrets.one(owners.share(id)) !== null
+    const password = !hasPassword ? 'none' : !isThere ? 'missing' : secrets.persistent ? 'saved' : 'session'
+    return { id, name, share: kept, password }
+  }
+  return {
+    list: () => rows().map(profile),
+    save: async ({ id: given, name, share: wanted, password, passwordOf }) => {
+      const known = rows()
+      const before = known.find(({ id }) => id === given)
+      if (given !== undefined && before === undefined)
+        throw new AppError('engine.notFound', 'This share was removed meanwhile.')
+      if (known.some((each) => each.id !== given && each.name.toLowerCase() === name.toLowerCase()))
+        throw new AppError('object.name', `There is a share called ${name} already.`, { field: 'name' })
+      const id = given ?? randomUUID()
+      const source = before ?? known.find((each) => each.id === passwordOf)
+      const had = source !== undefined && profile(source).password !== 'none'
+      const takes = wanted.kind === 'cifs' && wanted.user !== ''
+      const hasPassword = takes && (password === undefined ? had : password !== '')
+      const text = JSON.stringify({ share: wanted, hasPassword })
+      inStore('save the share', () =>
+        database
+          .prepare(
+            'INSERT INTO share_profiles (id, name, document) VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET name = excluded.name, document = excluded.document',
+          )
+          .run(id, name, text),
+      )
+      if (!hasPassword) secrets.forgetAll(owners.share(id))
+      else if (password !== undefined) await secrets.keep(owners.share(id), 0, password)
+      else if (source !== undefined && source.id !== id)
+        secrets.copy(owners.share(source.id), owners.share(id))
+      return profile({ id, name, document: text })
+    },
+    remove: (id) => {
+      inStore('remove the share', () => database.prepare('DELETE FROM share_profiles WHERE id = ?').run(id))
+      secrets.forgetAll(owners.share(id))
+    },
+    password: (id) => secrets.one(owners.share(id)),
+  }
+}

@@ -1,0 +1,169 @@
+// Tries a share on one node with short-lived containers. If the server reports that the path does not exist, it finds out
+// whether only a folder is missing, or whether the path is an NFS 3 path.
+import { AppError } from '../../../shared/errors.ts'
+import type { ShareFix } from '../../../shared/model/share.ts'
+import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { runToEnd } from '../../core/actions/steps.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { runContainer } from '../images/runContainer.ts'
+import { mountFailure, type MountFailure } from '../../core/state/health/mountInWords.ts'
+import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { testLabel } from './shareTest/testJob.ts'
+import { mountPoint, portScript, readPort } from './shareTest/testScript.ts'
+
+type Options = Readonly<Record<string, string>>
+
+export interface ShareTarget {
+  /** The volume's driver options, with the real password. */
+  readonly options: Options
+  /** Any image with a shell. */
+  readonly image: string
+  readonly logins: RegistryLogins
+}
+
+/** Runs a script with the share mounted, or in the node's own network if `options` is null. */
+export type RunScript = (
+  options: Options | null,
+  script: string,
+) => Promise<{ readonly status: number; readonly said: string } | MountFailure>
+
+const CONTAINER_TIMEOUT_MS = 90_000
+const MAX_MISSING_LEVELS = 4
+const PORTMAPPER_PORT = 111
+
+/**
+ * Resolves if the node can mount the share, and at once for options that are not a share's. It leaves nothing on the node.
+ * @returns whether it created the folder
+ * @throws AppError `volume.mountFailed`, with a `ShareFix` in `details.fix` if one is known; `image.unresolved`; `timeout`
+ */
+export async function checkShareTarget(
+  host: Host,
+  target: ShareTarget & { readonly createFolder: boolean },
+  signal: AbortSignal,
+  run: RunScript = containerRunner(host, target, signal),
+): Promise<{ readonly created: boolean }> {
+  const { options, createFolder } = target
+  const kind = volumeKind('local', options)
+  if ((kind !== 'nfs' && kind !== 'cifs') || host.simulated !== undefined) return { created: false }
+  const address = shareAddress(options) ?? ''
+  const refuse = (cause: string, extras = {}): AppError =>
+    new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
+  const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
+  // The kernel would wait minutes for a silent server.
+  if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isSilent(run, options, port)))
+    throw refuse(`${serverOf(options)} does not answer on port ${port}`)
+  const mounted = await run(options, 'true')
+  if ('status' in mounted) return { created: false }
+  const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
+  if (fix === null) throw refuse(mounted.cause)
+  if (fix.kind === 'use-nfs3' || !createFolder) {
+    const hint = fix.kind === 'use-nfs3' ? 'Choose NFS version 3.' : 'Create the folder, then try again.'
+    throw refuse(describeShareFix(fix), { hint, details: { fix } })
+  }
+  const made = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
+  if (!('status' in made)) throw refuse(made.cause)
+  if (made.status !== 0)
+    throw refuse(`the folder ${fix.folder} could not be created (${made.said})`, {
+      hint: 'Create the folder on the server.',
+    })
+  const again = await run(options, 'true')
+  if (!('status' in again)) throw refuse(again.cause)
+  return { created: true }
+}
+
+/** For a path that the server does not know. Changes nothing. Null if neither another version nor a parent folder works. */
+export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | null> {
+  const isNfs = volumeKind('local', options) === 'nfs'
+  const isNfs4 =
+    isNfs && !/^[23]/.test(mountOption(options, 'nfsvers') ?? mountOption(options, 'vers') ?? '4')
+  const triesNfs3 = isNfs4 && !(await isSilent(run, options, PORTMAPPER_PORT))
+  const segments = (options['device'] ?? '')
+    .split('/')
+    .filter(Boolean)
+    .slice(isNfs ? 1 : 2)
+  if (segments.some((segment) => segment === '.' || segment === '..')) return null
+  for (let missing = 0; missing <= Math.min(segments.length, MAX_MISSING_LEVELS); missing += 1) {
+    const folder = segments.slice(segments.length - missing).join('/')
+    const parent = parentOptions(options, folder)
+    const found = missing === 0 ? null : await run(parent, isMissingScript(folder))
+    if (found !== null && 'status' in found)
+      return found.status === 0 ? { kind: 'create-folder', parent: shareAddress(parent) ?? '', folder } : null
+    if (triesNfs3 && 'status' in (await run(asNfs3(parent), 'true'))) return { kind: 'use-nfs3' }
+  }
+  return null
+}
+
+/** One clause, in lower case. */
+export const describeShareFix = (fix: ShareFix): string =>
+  fix.kind === 'create-folder'
+    ? `the folder “${fix.folder}” does not exist in ${fix.parent}`
+    : 'the server exports this path for NFS version 3 only; version 4 paths start at its root export (fsid=0)'
+
+/** Above its exports, an NFS 4 server shows read-only placeholder folders, in which nothing can be created. */
+const isMissingScript = (folder: string): string =>
+  `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
+
+/** The new folder gets its parent's mode, so that the same users can write to it. CIFS may ignore or refuse that. */
+const createFolderScript = (folder: string): string => {
+  const path = shellQuote(`./${folder}`)
+  return `cd ${mountPoint} && { [ -d ${path} ] || { mkdir -p ${path} && { chmod "$(stat -c %a .)" ${path} || true; }; }; }`
+}
+
+function parentOptions(options: Options, folder: string): Options {
+  let device = (options['device'] ?? '').replace(/\/+$/, '')
+  for (const _ of folder.split('/').filter(Boolean)) device = device.replace(/\/+[^/]*$/, '')
+  return { ...options, device: device.endsWith(':') ? `${device}/` : device }
+}
+
+function asNfs3(options: Options): Options {
+  const kept = (options['o'] ?? '')
+    .split(',')
+    .filter((option) => !/^(?:nfsvers|vers|minorversion)=/.test(option))
+  return { ...options, type: 'nfs', o: [...kept, 'nfsvers=3', 'nolock'].join(',') }
+}
+
+const serverOf = (options: Options): string =>
+  mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
+
+async function isSilent(run: RunScript, options: Options, port: number): Promise<boolean> {
+  // Only a container that fails returns its output.
+  const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
+  const answer = readPort('said' in result ? result.said : '')
+  return answer.kind === 'closed' && answer.outcome === 'silent'
+}
+
+/** The volume is anonymous, so it is removed with its container. */
+export const containerRunner =
+  (host: Host, { image, logins }: Omit<ShareTarget, 'options'>, signal: AbortSignal): RunScript =>
+  async (options, script) => {
+    const labels = { [testLabel]: 'target' }
+    const volume = { NoCopy: true, Labels: labels, DriverConfig: { Name: 'local', Options: options } }
+    const body = {
+      Image: image,
+      User: '0',
+      Entrypoint: [],
+      Cmd: ['sh', '-c', script],
+      Tty: true,
+      Labels: labels,
+      HostConfig: {
+        NetworkMode: options === null ? 'host' : 'none',
+        LogConfig: { Type: 'json-file' },
+        Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
+      },
+    }
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
+    try {
+      const running = runContainer(host, body, { about: 'the share check', what: 'Checking', logins }, limit)
+      return await runToEnd(running)
+    } catch (error) {
+      signal.throwIfAborted()
+      if (limit.aborted)
+        throw new AppError('timeout', `The share did not mount within ${CONTAINER_TIMEOUT_MS / 1000} s.`, {
+          hint: 'Check the file server and the firewall between it and the node.',
+        })
+      const failure = error instanceof AppError ? mountFailure(error.message) : null
+      if (failure === null) throw error
+      return failure
+    }
+  }

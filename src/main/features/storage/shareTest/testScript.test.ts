@@ -1,0 +1,114 @@
+// The scripts run for real, in a shell of this machine, as they run in a container.
+import { execFile } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { share } from '../../../../shared/model/share.ts'
+import { mountPoint, outcomeInWords, portOf, readPort, readShare, shareScript } from './testScript.ts'
+
+const nfs = share.parse({ kind: 'nfs', server: '10.0.0.5', path: '/srv/data' })
+let folder = ''
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'share-'))
+})
+afterEach(() => rmSync(folder, { recursive: true, force: true }))
+
+const run = (script: string): Promise<{ code: number; output: string }> =>
+  new Promise((resolve) => {
+    const child = execFile('sh', ['-c', script.replaceAll(mountPoint, folder)], (_, stdout, stderr) =>
+      resolve({ code: child.exitCode ?? 0, output: stdout + stderr }),
+    )
+  })
+
+describe('what a share’s test runs', () => {
+  it('writes, reads back, measures and leaves nothing', async () => {
+    const { code, output } = await run(shareScript(nfs))
+    const result = readShare(output, code)
+    expect(result).toMatchObject({ outcome: 'ok', said: null })
+    expect(result.writeBytesPerSecond).toBeGreaterThan(0)
+    expect(result.latencyMs).toBeGreaterThanOrEqual(0)
+    expect(readdirSync(folder)).toEqual([])
+  })
+
+  it('only lists a share that is asked for read-only', async () => {
+    writeFileSync(join(folder, 'there'), '')
+    const { code, output } = await run(shareScript({ ...nfs, readOnly: true }))
+    expect(readShare(output, code)).toMatchObject({ outcome: 'ok', writeBytesPerSecond: null })
+    expect(readdirSync(folder)).toEqual(['there'])
+  })
+
+  it('tells that nothing can be written, with the system’s words', async () => {
+    rmSync(folder, { recursive: true })
+    const { code, output } = await run(
+      `mkdir -p ${mountPoint}; ${shareScript(nfs).replace('of="$f" conv', 'of=/dev/full conv')}`,
+    )
+    mkdirSync(folder, { recursive: true })
+    const result = readShare(output, code)
+    expect(result.outcome).toBe('no-space')
+    expect(result.said).toMatch(/No space left/)
+  })
+
+  it('tells a share that has room for a few bytes only, as dd alone finds out', async () => {
+    const full = shareScript(nfs).replace('of="$f" bs=1048576', 'of=/dev/full bs=1048576')
+    const { code, output } = await run(full)
+    expect(code).toBe(0)
+    expect(readShare(output, code)).toMatchObject({
+      outcome: 'no-space',
+      said: expect.stringContaining('No space left'),
+      writeBytesPerSecond: null,
+    })
+    const quota = "share small dd: error writing '/x': Disk quota exceeded\nshare written"
+    expect(readShare(quota, null).outcome).toBe('no-space')
+  })
+
+  it('detects root_squash by a refused chown', async () => {
+    const withChown = async (status: number) =>
+      readShare((await run(`chown() { return ${status}; }\n${shareScript(nfs)}`)).output, 0)
+    expect(await withChown(1)).toMatchObject({ outcome: 'ok', rootSquash: true })
+    expect((await withChown(0)).rootSquash).toBeUndefined()
+  })
+
+  it('reads the times of both kinds of dd', () => {
+    const busybox = 'share large 16777216 bytes (16.0MB) copied, 0.500000 seconds, 32.0MB/s\nshare written'
+    expect(readShare(busybox, null).writeBytesPerSecond).toBe(33_554_432)
+    const small = [4, 1, 3, 2, 5].map((ms) => `share small 512 bytes copied, 0.00${ms} s, 1 kB/s`).join('\n')
+    expect(readShare(small, null).latencyMs).toBe(3)
+  })
+
+  it('tells a port that stays silent from one that refuses and one that answers', async () => {
+    expect(readPort('port said nc: timed out')).toMatchObject({ kind: 'closed', outcome: 'silent' })
+    expect(
+      readPort("port said nc: can't connect to remote host (10.0.0.5): Connection refused"),
+    ).toMatchObject({ outcome: 'refused' })
+    expect(readPort("port said nc: bad address 'nas'")).toMatchObject({ outcome: 'no-such-server' })
+    expect(readPort('port open')).toEqual({ kind: 'open' })
+    expect(readPort('port unknown no nc')).toEqual({ kind: 'unknown' })
+  })
+
+  it('asks the port that the mount will use', () => {
+    expect(portOf(nfs)).toBe(2049)
+    expect(portOf({ ...nfs, extra: 'port=12049' })).toBe(12_049)
+    expect(portOf({ ...nfs, extra: 'proto=udp' })).toBeNull()
+    expect(portOf(share.parse({ kind: 'cifs', server: 'files', share: 'team' }))).toBe(445)
+  })
+
+  it('says each outcome in a sentence', () => {
+    expect(outcomeInWords('read-only', nfs, '')).toBe(
+      'Mounted and read, but the export is read-only: nothing can be written',
+    )
+    expect(outcomeInWords('denied', nfs, 'it is refused')).toBe('It is refused')
+    expect(outcomeInWords('ok', nfs, '')).toBe('Mounted, written and read back as root')
+  })
+
+  it('says of a share that refuses root that others may fare better, and whether to write or to read', () => {
+    const words = (said: string, status: number): string =>
+      outcomeInWords(readShare(`share said ${said}`, status).outcome, nfs, '')
+    expect(words("sh: can't create /x: Permission denied", 11)).toBe(
+      'Mounted, but writing as root is refused, mostly by root_squash; a service that runs as another user may still write',
+    )
+    expect(words("ls: can't open '/x': Permission denied", 15)).toMatch(
+      /reading as root is refused.*may still read$/,
+    )
+  })
+})

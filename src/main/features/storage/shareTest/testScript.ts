@@ -1,0 +1,186 @@
+// What runs in the containers of a share's test: first whether the server's port answers, then writing and reading. Pure.
+import { assertNever } from '../../../../shared/errors.ts'
+import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
+import type { MountOutcome, Share } from '../../../../shared/model/share.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+
+/** Where the share is mounted in the container. */
+export const mountPoint = '/swarmdeck-share'
+const connectSeconds = 5
+export const writtenBytes = 16 * 1024 * 1024
+
+/** The port that has to answer before a mount is tried; null where none can be told. */
+export function portOf(share: Share): number | null {
+  const options = shareOptions(share)
+  if (/udp/.test(mountOption(options, 'proto') ?? '')) return null
+  const given = Number(mountOption(options, 'port') ?? '')
+  if (Number.isInteger(given) && given > 0) return given
+  return share.kind === 'nfs' ? 2049 : 445
+}
+
+/** Prints `port open`, or what nc says; runs in the node's own network, as the mount does. */
+export const portScript = (server: string, port: number): string =>
+  [
+    'command -v nc >/dev/null || { echo "port unknown no nc"; exit 0; }',
+    // A program that says nothing: the server is not spoken to.
+    `said=$(nc -w ${connectSeconds} ${shellQuote(server)} ${port} -e sleep 0 2>&1 </dev/null) && { echo "port open"; exit 0; }`,
+    'echo "port said $said"',
+  ].join('\n')
+
+export type PortAnswer =
+  | { readonly kind: 'open' | 'unknown' }
+  | { readonly kind: 'closed'; readonly outcome: MountOutcome; readonly said: string }
+
+/** What a node's port script found. */
+export function readPort(output: string): PortAnswer {
+  const said = /^port said (.*)$/m.exec(output)?.[1]?.trim()
+  if (said === undefined) return { kind: /^port open/m.test(output) ? 'open' : 'unknown' }
+  if (/timed out/i.test(said)) return { kind: 'closed', outcome: 'silent', said }
+  if (/no route|unreachable/i.test(said)) return { kind: 'closed', outcome: 'unreachable', said }
+  if (/bad address|not known|resolve/i.test(said)) return { kind: 'closed', outcome: 'no-such-server', said }
+  if (/refused/i.test(said)) return { kind: 'closed', outcome: 'refused', said }
+  return { kind: 'unknown' }
+}
+
+/** Exit statuses of the script, so that they are known where its output is not. */
+const statuses = {
+  readOnly: 10,
+  denied: 11,
+  noSpace: 12,
+  notWritable: 13,
+  damaged: 14,
+  unreadable: 15,
+} as const
+
+/** Writes a file of its own, reads it back, measures, removes it. A read-only share is only listed. */
+export function shareScript(share: Share): string {
+  const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${statuses.unreadable}; }`
+  if (share.readOnly) return [list, 'echo "share read"'].join('\n')
+  return [
+    list,
+    `f=${mountPoint}/.swarmdeck-test-$(hostname)-$$`,
+    'trap \'rm -f "$f" "$f.1"\' EXIT',
+    'w="written by $(hostname) $$"',
+    // NFS reports a full share only when the data is flushed.
+    'if ! said=$(echo "$w" | dd of="$f" conv=fsync 2>&1); then',
+    '  echo "share said $(echo "$said" | grep -v "records [io]")"',
+    '  case $said in',
+    `    *[Rr]ead-only*) exit ${statuses.readOnly} ;;`,
+    `    *[Pp]ermission*|*"not permitted"*) exit ${statuses.denied} ;;`,
+    `    *[Ss]pace*|*[Qq]uota*) exit ${statuses.noSpace} ;;`,
+    `    *) exit ${statuses.notWritable} ;;`,
+    '  esac',
+    'fi',
+    `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${statuses.damaged}; }`,
+    // Docker does the same when it copies an image's files into an empty volume.
+    ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
+    // Some dd say how long they took; the clock tells it of the others.
+    'read t0 x </proc/uptime',
+    'for i in 1 2 3 4 5; do dd if=/dev/zero of="$f.1" bs=512 count=1 conv=fsync 2>&1 | sed -n "s/^/share small /p"; done',
+    'read t1 x </proc/uptime; echo "share clock small $t0 $t1"',
+    `dd if=/dev/zero of="$f" bs=1048576 count=${writtenBytes / 1048576} conv=fsync 2>&1 | sed -n "s/^/share large /p"`,
+    'read t2 x </proc/uptime; echo "share clock large $t1 $t2"',
+    'echo "share written"',
+  ].join('\n')
+}
+
+export interface ShareResult {
+  readonly outcome: MountOutcome
+  /** The system's own words. */
+  readonly said: string | null
+  readonly writeBytesPerSecond: number | null
+  readonly latencyMs: number | null
+  readonly rootSquash?: boolean
+}
+
+/** @param exitCode null where the task ended well */
+export function readShare(output: string, exitCode: number | null): ShareResult {
+  // A share may have room for the first words and none for what is measured: only dd says so, and the script goes on.
+  const full = /^share (?:small|large) (.*(?:No space left|quota exceeded).*)$/im.exec(output)?.[1]?.trim()
+  if (full !== undefined)
+    return { outcome: 'no-space', said: full, writeBytesPerSecond: null, latencyMs: null }
+  const said = /^share said (.*)$/m.exec(output)?.[1]?.trim() ?? null
+  // `16777216 bytes (16.0MB) copied, 0.012 seconds` and `…, 0.0123 s, 1.3 GB/s`.
+  const seconds = (which: string): number[] =>
+    [...output.matchAll(new RegExp(`^share ${which} .*copied, ([0-9.]+(?:e-?[0-9]+)?) s`, 'gm'))].flatMap(
+      ([, value]) => (Number(value) > 0 ? [Number(value)] : []),
+    )
+  const small = seconds('small').sort((a, b) => a - b)
+  const clock = (which: string): number | undefined => {
+    const [, from, to] = new RegExp(`^share clock ${which} ([0-9.]+) ([0-9.]+)`, 'm').exec(output) ?? []
+    return from === undefined ? undefined : Math.max(Number(to) - Number(from), 0.01)
+  }
+  const large = seconds('large')[0] ?? clock('large')
+  const five = clock('small')
+  const middle = small[Math.trunc(small.length / 2)] ?? (five === undefined ? undefined : five / 5)
+  return {
+    outcome: outcomeOf(exitCode ?? 0),
+    said,
+    writeBytesPerSecond: large === undefined ? null : Math.round(writtenBytes / large),
+    latencyMs: middle === undefined ? null : Math.round(middle * 10_000) / 10,
+    ...(/^share squashed/m.test(output) ? { rootSquash: true } : {}),
+  }
+}
+
+function outcomeOf(exitCode: number): MountOutcome {
+  switch (exitCode) {
+    case 0:
+      return 'ok'
+    case statuses.readOnly:
+      return 'read-only'
+    case statuses.denied:
+      return 'not-writable'
+    case statuses.unreadable:
+      return 'not-readable'
+    case statuses.noSpace:
+      return 'no-space'
+    case statuses.damaged:
+      return 'damaged'
+    default:
+      return 'not-writable'
+  }
+}
+
+export const ROOT_SQUASH_NOTE =
+  'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with nocopy'
+
+/** The sentence for a node, without its full stop. The test runs as root, whom NFS servers mostly take for nobody. */
+export function outcomeInWords(outcome: MountOutcome, share: Share, cause: string): string {
+  const where = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
+  switch (outcome) {
+    case 'ok':
+      return share.readOnly ? 'Mounted and read as root' : 'Mounted, written and read back as root'
+    case 'read-only':
+      return 'Mounted and read, but the export is read-only: nothing can be written'
+    case 'not-writable':
+      return share.kind === 'cifs'
+        ? 'Mounted and read, but writing is refused: the share is read-only, or this login may not write there'
+        : 'Mounted, but writing as root is refused, mostly by root_squash; a service that runs as another user may still write'
+    case 'not-readable':
+      return share.kind === 'cifs'
+        ? 'Mounted, but reading is refused: this login may not read there'
+        : 'Mounted, but reading as root is refused, mostly by root_squash; a service that runs as another user may still read'
+    case 'no-space':
+      return `${where} is full`
+    case 'damaged':
+      return 'Written, but another text was read back: the share cannot be trusted'
+    case 'silent':
+      return `${share.server} does not answer on port ${portOf(share) ?? '?'}: a firewall between, or the machine is off`
+    case 'no-image':
+      return 'The test’s image cannot be had on this node'
+    case 'not-tried':
+      return 'The test did not reach this node'
+    case 'denied':
+    case 'no-such-export':
+    case 'no-such-server':
+    case 'refused':
+    case 'unreachable':
+    case 'wrong-version':
+    case 'wrong-options':
+    case 'no-client':
+    case 'failed':
+      return cause === '' ? 'The test failed' : cause.charAt(0).toUpperCase() + cause.slice(1)
+    default:
+      return assertNever(outcome)
+  }
+}

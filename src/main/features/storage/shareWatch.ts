@@ -1,0 +1,115 @@
+// Checks mounted shares in the background, so that a hung or full share is reported while no page is open.
+import type { MountedShare } from '../../../shared/model/share.ts'
+import { volumeNames } from '../../../shared/model/service.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { Log } from '../../core/deps.ts'
+import { Slots } from '../../core/hosts/slots.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from './shareMounts.ts'
+
+export interface ShareWatchDeps {
+  /** The open clusters by connection id, without demos. */
+  readonly clusters: () => ReadonlyMap<string, ClusterState>
+  readonly check: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<NodeShare[]>
+  readonly publish: (connectionId: string, shares: readonly MountedShare[]) => void
+  readonly log: Log
+}
+
+interface NodeRecord {
+  /** The tasks with volumes at the last check. A node without shares is checked again only when they change. */
+  readonly tasks: string
+  readonly shares: readonly NodeShare[]
+  readonly round: number
+  readonly failures: number
+}
+
+const CHECK_INTERVAL_MS = 30_000
+const MAX_NODES_PER_ROUND = 20
+const CONCURRENT_CHECKS = 5
+/** After this many failed checks in a row, the node's last result is dropped, and it is tried only every `RETRY_ROUNDS`. */
+const MAX_FAILURES = 5
+const RETRY_ROUNDS = 20
+
+export class ShareWatch {
+  readonly #deps: ShareWatchDeps
+  /** By connection id, then by node id. */
+  #records = new Map<string, Map<string, NodeRecord>>()
+  #round = 0
+
+  constructor(deps: ShareWatchDeps) {
+    this.#deps = deps
+  }
+
+  /** A round starts only after the previous one has finished. */
+  async run(signal: AbortSignal, intervalMs = CHECK_INTERVAL_MS): Promise<void> {
+    for (;;) {
+      await pause(intervalMs, signal)
+      if (signal.aborted) return
+      await this.checkRound(signal).catch((error: unknown) => {
+        if (!signal.aborted) this.#deps.log('error', 'Shares could not be checked', { error: String(error) })
+      })
+    }
+  }
+
+  async checkRound(signal: AbortSignal): Promise<void> {
+    const { clusters, check, publish } = this.#deps
+    const round = (this.#round += 1)
+    const previous = this.#records
+    this.#records = new Map()
+    const due = [...clusters()].flatMap(([connectionId, state]) => {
+      const isReady = (nodeId: string): boolean => state.nodes.get(nodeId)?.state === 'ready'
+      const records = new Map([...(previous.get(connectionId) ?? [])].filter(([nodeId]) => isReady(nodeId)))
+      this.#records.set(connectionId, records)
+      const tasksByNode = tasksWithVolumes(state)
+      return [...new Set([...tasksByNode.keys(), ...records.keys()])]
+        .map((nodeId) => ({ connectionId, nodeId, records, tasks: tasksByNode.get(nodeId) ?? '' }))
+        .filter(({ nodeId, tasks }) => isReady(nodeId) && isDue(records.get(nodeId), tasks, round))
+    })
+    const lastRound = ({ records, nodeId }: (typeof due)[number]): number => records.get(nodeId)?.round ?? 0
+    const chosen = due.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
+    const slots = new Slots(CONCURRENT_CHECKS)
+    await Promise.all(
+      chosen.map(async ({ connectionId, nodeId, records, tasks }) => {
+        const release = await slots.take(signal)
+        try {
+          const limit = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
+          records.set(nodeId, { tasks, round, shares: await check(connectionId, nodeId, limit), failures: 0 })
+        } catch {
+          // A broken node connection is reported elsewhere, and says nothing about the node's shares.
+          const { shares = [], failures = 0 } = records.get(nodeId) ?? {}
+          const kept = failures + 1 < MAX_FAILURES ? shares : []
+          records.set(nodeId, { tasks, round, shares: kept, failures: failures + 1 })
+        } finally {
+          release()
+        }
+      }),
+    )
+    if (signal.aborted) return
+    for (const [connectionId, records] of this.#records)
+      publish(
+        connectionId,
+        [...records].flatMap(([nodeId, { shares }]) => shares.map((share) => ({ ...share, nodeId }))),
+      )
+  }
+}
+
+function isDue(record: NodeRecord | undefined, tasks: string, round: number): boolean {
+  if (record === undefined) return true
+  if (record.failures >= MAX_FAILURES) return round - record.round >= RETRY_ROUNDS
+  return record.failures > 0 || record.shares.length > 0 || (tasks !== '' && tasks !== record.tasks)
+}
+
+/** Task ids by node id. Any named volume counts, because a service's spec does not show that an external volume is a share. */
+function tasksWithVolumes({ services, tasks }: ClusterState): ReadonlyMap<string, string> {
+  const users = new Set<string>()
+  for (const { id, data } of services.values()) if (volumeNames(data).length > 0) users.add(id)
+  if (users.size === 0) return new Map()
+  const byNode = new Map<string, string[]>()
+  for (const { id, serviceId, nodeId, phase } of tasks.values()) {
+    if (nodeId === null || phase !== 'running' || !users.has(serviceId)) continue
+    const ids = byNode.get(nodeId) ?? []
+    byNode.set(nodeId, ids)
+    ids.push(id)
+  }
+  return new Map([...byNode].map(([nodeId, ids]) => [nodeId, ids.sort().join(' ')]))
+}

@@ -1,0 +1,144 @@
+// Shares tried on three nodes, against a real NFS server and a real Samba: what works, and every reason why not in words.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/share.ts'
+import type { LabApp } from '../../../testing/lab/labApp.ts'
+import {
+  addExport,
+  dockerIn,
+  hasVm,
+  image,
+  inVm,
+  nfsServer,
+  nodeAddress,
+  patience,
+  resetServers,
+  sweepVm,
+  vmApp,
+} from '../../../testing/lab/vmLab.ts'
+
+const good = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const team = { kind: 'cifs', server: nfsServer, share: 'team', user: 'clerk' } as const
+
+describe.skipIf(!hasVm)('a share tried on every node', { timeout: 1_200_000 }, () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    await sweepVm()
+    lab = await vmApp()
+  }, 900_000)
+  afterEach(resetServers, patience)
+  afterAll(async () => {
+    await lab.close()
+    await sweepVm()
+  }, patience)
+
+  /** On node1 only unless `everyNode` is set, because each container takes seconds to start here. */
+  const tested = async (
+    given: ShareInput,
+    { password = '', createFolder = false, everyNode = false } = {},
+  ): Promise<ShareTest> => {
+    const nodes = (await lab.app.handlers.nodes.list({ connectionId: lab.connectionId }, lab.context))
+      .filter(({ hostname }) => everyNode || hostname === 'node1')
+      .map(({ id }) => id)
+    let last: ShareTest | null = null
+    const share = shareSchema.parse(given)
+    const input = { connectionId: lab.connectionId, share, password, image, createFolder, nodes }
+    for await (const each of lab.app.handlers.volumes.test(input, lab.context)) last = each
+    if (last === null) throw new Error('the test said nothing')
+    expect(last.error).toBeNull()
+    expect(last.leftBehind).toEqual([])
+    return last
+  }
+  const outcomes = ({ lines }: ShareTest) => lines.map(({ outcome }) => outcome)
+
+  it('measures a good export on each node, names the node that a firewall blocks, and leaves nothing', async () => {
+    inVm('iptables', '-I', 'INPUT', '-s', nodeAddress(2), '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
+    const test = await tested(good, { everyNode: true })
+    expect(outcomes(test)).toEqual(['ok', 'silent', 'ok'])
+    for (const line of test.lines.filter(({ outcome }) => outcome === 'ok')) {
+      expect(line.writeBytesPerSecond).toBeGreaterThan(0)
+      expect(line.latencyMs).toBeGreaterThan(0)
+      expect(line.rootSquash).toBeUndefined()
+    }
+    expect(inVm('find', '/srv/nfs', '-name', '.swarmdeck*')).toBe('')
+    for (const node of [1, 2, 3]) {
+      expect(dockerIn(node, 'volume', 'ls', '-q')).toBe('')
+      expect(dockerIn(node, 'ps', '-aq')).toBe('')
+    }
+  })
+
+  it('reports a read-only export, unless the share is meant to be read-only', async () => {
+    const share = { ...good, path: '/srv/readonly', version: '3' } as const
+    expect(outcomes(await tested(share))).toEqual(['read-only'])
+    expect(outcomes(await tested({ ...share, readOnly: true }))).toEqual(['ok'])
+  })
+
+  it('reports a missing folder, and creates it only on request', async () => {
+    const share = { ...good, path: '/site/new folder/data' }
+    const missing = await tested(share)
+    expect(outcomes(missing)).toEqual(['no-such-export'])
+    expect(missing.fix).toEqual({
+      kind: 'create-folder',
+      parent: `${nfsServer}:/site`,
+      folder: 'new folder/data',
+    })
+    expect(inVm('find', '/srv/nfs/site', '-mindepth', '1', '-type', 'd')).toBe('')
+    expect(outcomes(await tested(share, { createFolder: true }))).toEqual(['ok'])
+    expect(inVm('stat', '-c', '%a', `/srv/nfs${share.path}`)).toBe('777')
+    expect(dockerIn(1, 'volume', 'ls', '-q')).toBe('')
+  })
+
+  it('offers version 3 for a listed export that version 4 knows by another path', async () => {
+    expect((await tested({ ...good, path: '/srv/nfs' })).fix).toEqual({ kind: 'use-nfs3' })
+  })
+
+  it('reports root_squash, and a share that is full', async () => {
+    const share = { ...good, version: '3', path: addExport('squashed', 'root_squash') } as const
+    const squashed = await tested(share)
+    expect(squashed.lines).toMatchObject([{ outcome: 'ok', rootSquash: true }])
+    inVm('sh', '-c', `cat /dev/zero >${share.path}/filler || true`)
+    expect(outcomes(await tested(share))).toEqual(['no-space'])
+  })
+
+  it('reports a host without an NFS server', async () => {
+    // A node listens to SSH there and to nothing else.
+    const wrongServer = await tested({ ...good, server: nodeAddress(3) })
+    expect(outcomes(wrongServer)).toEqual(['refused'])
+  })
+
+  it('lists what the server exports, asked from a node', async () => {
+    const { connectionId } = lab
+    const { exports } = await lab.app.handlers.volumes.exports(
+      { connectionId, server: nfsServer },
+      lab.context,
+    )
+    expect(exports.map(({ path }) => path).sort()).toEqual(['/srv/nfs', '/srv/readonly'])
+  })
+
+  it('mounts a CIFS share with its login', async () => {
+    const test = await tested(team, { password: 'open sesame' })
+    expect(outcomes(test)).toEqual(['ok'])
+    expect(inVm('ls', '-A', '/srv/team')).toBe('')
+    expect(lab.wroteDown('open sesame')).toBe(false)
+  })
+
+  it('says that a CIFS login is refused, and writes its password down nowhere', async () => {
+    const test = await tested(team, { password: 'wrong horse' })
+    expect(outcomes(test)).toEqual(['denied'])
+    expect(test.lines[0]?.plain).toBe(`${nfsServer} refuses the login, or its right to team`)
+    expect(JSON.stringify(test)).not.toContain('wrong horse')
+    expect(lab.wroteDown('wrong horse')).toBe(false)
+  })
+
+  it('mounts a CIFS share as a guest where no user is given', async () => {
+    expect(outcomes(await tested({ ...team, share: 'open', user: '' }))).toEqual(['ok'])
+  })
+
+  it('names a CIFS share that is not there, and tells one that is to read only', async () => {
+    expect(outcomes(await tested({ ...team, share: 'nobody' }, { password: 'open sesame' }))).toEqual([
+      'no-such-export',
+    ])
+    expect(outcomes(await tested({ ...team, share: 'papers' }, { password: 'open sesame' }))).toEqual([
+      'not-writable',
+    ])
+  })
+})

@@ -1,0 +1,217 @@
+// The one way to stop a service for a while and start it again. It comes back on the nodes that hold its data.
+import { AppError } from '../../../shared/errors.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import { listed } from '../../core/actions/consequence.ts'
+import { followService } from '../../core/actions/followService.ts'
+import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { NotedTasks } from '../nodes/secondTasks.ts'
+import { changeService } from '../services/changeService.ts'
+import { locateData, readMountedTasks } from '../services/dataLocation.ts'
+import { leftDataBehind, nodeNames } from '../services/dataRisk.ts'
+import { specFacts } from '../services/specFacts.ts'
+import {
+  addPin,
+  checkPin,
+  pinService,
+  removePin,
+  removePinCommand,
+  type Pin,
+  type PinJournal,
+} from './nodePin.ts'
+
+const POLL_INTERVAL_MS = 500
+const START_TIMEOUT_MS = 180_000
+/** A first health check can take minutes, so a task that has been starting for this long counts as started. */
+const STARTING_GRACE_MS = 10_000
+
+export interface StoppedService {
+  readonly id: string
+  readonly name: string
+  /** As they were. */
+  readonly replicas: number
+  /** Its data is about to be copied to its nodes' disks, so it is pinned even if it has no local data yet. */
+  readonly gainsLocalData?: boolean
+}
+
+/**
+ * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
+ * @param noted the journal from which the next start finishes the job after a crash
+ */
+export function stopping({ id, name, replicas, gainsLocalData }: StoppedService, noted: NotedTasks): Step {
+  return {
+    title: `Stop ${name}`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      const stop = async (engine: Engine, until: AbortSignal): Promise<void> => {
+        const apply = async (service: RawService): Promise<RawSpec> => {
+          const { pins } = noted
+          const dataNodes = pins && (await findDataNodes(engine, service, until, gainsLocalData))
+          const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
+          return scaledTo(spec, 0)
+        }
+        await changeService(engine, id, { apply }, until)
+      }
+      // Before it is asked for: from then on it may be so.
+      noted.note({ id, name, from: replicas, to: 0 })
+      if ((yield* insist(tools, signal, stop)) === null) return { state: 'stopped' }
+      const ended = yield* watch(tools, signal, followService(id, false))
+      if (ended === null) return { state: 'stopped' }
+      if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
+      throw new AppError('engine.failed', `${name} did not scale as asked. ${ended.detail}.`)
+    },
+  }
+}
+
+/** Until the returned function is called, the recovery after a crash does not start these stopped services. */
+export function suspendRecovery(stops: readonly StoppedService[], noted: NotedTasks): () => void {
+  for (const { id, name } of stops) {
+    // Otherwise shutdown would take the removed entry for a service that was started again.
+    noted.note({ id, name, from: 0, to: 0 })
+    noted.forget(id)
+  }
+  return () => {
+    for (const { id, name, replicas } of stops) noted.note({ id, name, from: replicas, to: 0 })
+  }
+}
+
+/** Pins a service that is updated without being stopped. `startingAgain` removes the pin. */
+export function holding(
+  { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
+  { pins }: NotedTasks,
+): Step {
+  return {
+    title: `Keep ${name} on its node`,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      const held = yield* insist(tools, signal, async (engine, until) => {
+        const dataNodes =
+          pins && (await findDataNodes(engine, await readService(engine, id, until), until, gainsLocalData))
+        if (!dataNodes || dataNodes.length === 0) return null
+        const { nodes } = tools.state()
+        await pinService(engine, id, dataNodes, { nodes, journal: pins }, until)
+        return nodeNames(dataNodes, nodes)
+      })
+      if (held === null) return { state: 'stopped' }
+      return held.value === null
+        ? { state: 'skipped', detail: 'Not needed' }
+        : { state: 'done', detail: `It stays on ${held.value}` }
+    },
+  }
+}
+
+/** @returns no nodes if the service has no local data, and null if there is no running state to return to */
+async function findDataNodes(
+  engine: Engine,
+  { ID: id, Spec: spec }: RawService,
+  signal: AbortSignal,
+  gainsLocalData = false,
+): Promise<readonly string[] | null> {
+  if ((replicasOf(spec) ?? 0) === 0) return null
+  const tasks = await readMountedTasks(engine, { service: [id] }, signal)
+  const { localVolumes, hostPaths } = specFacts(spec)
+  if (gainsLocalData || localVolumes.length + hostPaths.length > 0) return locateData(tasks)?.nodes ?? null
+  return tasks.some(({ isWanted, state }) => isWanted && state === 'running') ? [] : null
+}
+
+/** Runs however the other steps ended. Errors: those of `returnToNode`, after every service was tried. */
+export function startingAgain(stops: readonly StoppedService[], noted: NotedTasks): Step {
+  return {
+    title: 'Start what was stopped',
+    always: true,
+    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+      const again: string[] = []
+      const errors: unknown[] = []
+      try {
+        for (const { id, name, replicas } of stops) {
+          const start = async (engine: Engine, until: AbortSignal): Promise<void> => {
+            const { Spec } = await readService(engine, id, until)
+            if (replicasOf(Spec) !== 0) return
+            await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, until)
+            again.push(name)
+          }
+          try {
+            if ((yield* insist(tools, signal, start)) === null) return { state: 'stopped' }
+          } catch (error) {
+            // Someone removed it meanwhile; the others are started all the same.
+            if (!(error instanceof AppError) || error.code !== 'engine.notFound') {
+              errors.push(error)
+              continue
+            }
+          }
+          noted.forget(id)
+        }
+        for (const { id } of stops) {
+          try {
+            if (noted.pins) yield* returnToNode(id, noted.pins, tools, signal)
+          } catch (error) {
+            errors.push(error)
+          }
+        }
+      } finally {
+        for (const { id } of stops) noted.pins?.releaseLater(id)
+      }
+      if (errors.length > 0) throw errors[0]
+      return again.length === 0
+        ? { state: 'skipped', detail: 'Everything runs' }
+        : { state: 'done', detail: `${listed(again)} ${again.length === 1 ? 'runs' : 'run'} again` }
+    },
+  }
+}
+
+/**
+ * Waits until a pinned service runs on its nodes, then removes the pin. If it does not start, the pin stays, because it would
+ * start with an empty volume without it. Errors: `data.leftBehind` if it runs elsewhere, `operation.failed` if it does not start.
+ */
+export async function* returnToNode(
+  serviceId: string,
+  pins: PinJournal,
+  tools: StepTools,
+  signal: AbortSignal,
+): AsyncGenerator<Glimpse, void> {
+  const pin = pins.get(serviceId)
+  if (pin === null) return
+  const deadline = Date.now() + START_TIMEOUT_MS
+  let startingSince: number | null = null
+  let reason = 'the cluster did not respond'
+  yield { detail: `Waiting until ${pin.name} runs` }
+  while (Date.now() < deadline) {
+    const { nodes } = tools.state()
+    const checked = yield* insist(tools, signal, (engine, until) => checkPin(engine, pin, nodes, until))
+    if (checked === null) break
+    const status = checked.value
+    if (status.state === 'stopped') return
+    if (status.state === 'blocked') throw notStarted(pin, status.reason, tools)
+    if (status.state === 'waiting') {
+      reason = status.reason
+      startingSince = null
+    } else if (
+      status.state === 'starting' &&
+      Date.now() - (startingSince ??= Date.now()) < STARTING_GRACE_MS
+    ) {
+      reason = 'its tasks are still starting'
+    } else {
+      yield* insist(tools, signal, (engine, until) => removePin(engine, pin, pins, until))
+      if (status.state === 'elsewhere') throw leftDataBehind(pin.name, pin.nodes, status.nodes, nodes)
+      return
+    }
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  throw notStarted(pin, reason, tools)
+}
+
+function notStarted(pin: Pin, reason: string, tools: StepTools): AppError {
+  const message = `${pin.name} is not running again: ${reason}.`
+  if (pin.constraints.length === 0)
+    return new AppError('operation.failed', message, {
+      hint: `Open ${pin.name} to see the state of its tasks.`,
+    })
+  return new AppError('operation.failed', message, {
+    hint: `A temporary constraint keeps it with its data on ${nodeNames(pin.nodes, tools.state().nodes)} until it runs. To let it start elsewhere without that data, run: ${removePinCommand(pin)}`,
+  })
+}
+
+export const scaledTo = (spec: RawSpec, replicas: number | null): RawSpec =>
+  replicas === null || !spec.Mode.Replicated
+    ? spec
+    : { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: replicas } } }

@@ -1,0 +1,276 @@
+// Volumes on the nodes of a real swarm, run through the application and checked with the docker CLI of each machine.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import type { ShareTest } from '../../../shared/model/share.ts'
+import type { Volume, VolumesReading } from '../../../shared/model/volume.ts'
+import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+
+const image = 'registry.lab:5000/web:1.0'
+const service = (name: string, mount: string, ...more: string[]): string =>
+  dockerOn(1, 'service', 'create', '--name', name, '--mount', mount, ...more, '--update-monitor', '1s', image)
+const volumesOn = (node: number): string[] => dockerOn(node, 'volume', 'ls', '-q').split('\n').filter(Boolean)
+const fileOn = (node: number, volume: string, file: string): string =>
+  labScript('exec', `node${node}`, 'cat', `/var/lib/docker/volumes/${volume}/_data/${file}`).trim()
+
+describe.skipIf(!hasLab)('storage, on the lab', () => {
+  let lab: LabApp
+  let ids: string[] = []
+  beforeAll(async () => {
+    lab = await labApp()
+    ids = ['node1', 'node2', 'node3'].map((name) => dockerOn(1, 'node', 'inspect', '-f', '{{.ID}}', name))
+  })
+  afterEach(async () => {
+    for (const each of dockerOn(1, 'service', 'ls', '-q').split('\n').filter(Boolean))
+      tryOn(1, 'docker', 'service', 'rm', each)
+    await eventually(() => {
+      for (const node of [1, 2, 3]) {
+        for (const each of dockerOn(node, 'ps', '-aq').split('\n').filter(Boolean))
+          tryOn(node, 'docker', 'rm', '-f', each)
+        for (const each of volumesOn(node)) tryOn(node, 'docker', 'volume', 'rm', '-f', each)
+        expect(volumesOn(node)).toEqual([])
+      }
+    })
+  })
+  afterAll(() => lab.close())
+
+  const read = async (sizes = false): Promise<VolumesReading> => {
+    let last: VolumesReading | null = null
+    const { connectionId, context } = lab
+    for await (const each of lab.app.handlers.volumes.read({ connectionId, sizes }, context)) last = each
+    if (last === null) throw new Error('nothing was read')
+    return last
+  }
+  const one = async (name: string): Promise<Volume> => {
+    const found = (await read()).volumes.find((each) => each.name === name)
+    if (found === undefined) throw new Error(`no volume ${name}`)
+    return found
+  }
+  const tested = async (server: string, signal = lab.context.signal): Promise<ShareTest[]> => {
+    const seen: ShareTest[] = []
+    const share = {
+      kind: 'nfs',
+      server,
+      path: '/srv/data',
+      version: '4',
+      readOnly: false,
+      retry: 'soft',
+      extra: '',
+    } as const
+    const input = { connectionId: lab.connectionId, share, password: '', image }
+    for await (const each of lab.app.handlers.volumes.test(input, { ...lab.context, signal })) seen.push(each)
+    return seen
+  }
+
+  it('groups the volumes of all nodes by name, with what differs, who uses them and how large they are', async () => {
+    dockerOn(1, 'volume', 'create', 'data')
+    dockerOn(
+      2,
+      'volume',
+      'create',
+      '--opt',
+      'type=tmpfs',
+      '--opt',
+      'device=tmpfs',
+      '--opt',
+      'o=size=1m',
+      'data',
+    )
+    service('app', 'type=volume,source=data,target=/data', '--constraint', 'node.hostname==node1')
+    const data = await one('data')
+    expect(data.on.map(({ hostname }) => hostname)).toEqual(['node1', 'node2'])
+    expect(data.differs).toEqual(['device', 'o', 'type'])
+    expect(data.services).toEqual([expect.objectContaining({ name: 'app', target: '/data' })])
+    expect(data.on[0]?.users).toEqual([expect.objectContaining({ service: 'app', running: true })])
+    expect(data.on[0]?.sizeBytes).toBeNull()
+    labScript(
+      'exec',
+      'node1',
+      'sh',
+      '-c',
+      'head -c 5000 /dev/zero > /var/lib/docker/volumes/data/_data/zeros',
+    )
+    const sized = (await read(true)).volumes.find(({ name }) => name === 'data')
+    expect(sized?.on[0]?.sizeBytes).toBeGreaterThanOrEqual(5000)
+  })
+
+  it('names a node that cannot be asked, and shows the others', async () => {
+    dockerOn(1, 'volume', 'create', 'seen')
+    labScript('cut', 'node3')
+    try {
+      const { nodes, volumes } = await read()
+      expect(nodes.map(({ hostname, state }) => [hostname, state])).toEqual([
+        ['node1', 'read'],
+        ['node2', 'read'],
+        ['node3', 'failed'],
+      ])
+      expect(nodes[2]?.error?.message).not.toBe('')
+      expect(volumes.map(({ name }) => name)).toContain('seen')
+    } finally {
+      labScript('heal', 'node3')
+    }
+    await eventually(async () => expect((await read()).nodes[2]?.state).toBe('read'))
+  })
+
+  it('creates on the chosen nodes, takes the same one for done, and refuses another of that name', async () => {
+    dockerOn(2, 'volume', 'create', '--opt', 'type=tmpfs', '--opt', 'device=tmpfs', 'scratch')
+    dockerOn(3, 'volume', 'create', 'scratch')
+    const options = { type: 'tmpfs', device: 'tmpfs' }
+    const wish = { kind: 'volume.create', name: 'scratch', nodes: ids, options } as const
+    const { consequences } = await lab.preview(wish)
+    expect(consequences.map(({ text }) => text)).toEqual([
+      '1 node gets it.',
+      'node2 has it already, with the same options.',
+      'node3 has one of this name with other options.',
+    ])
+    const ended = await lab.ended(wish)
+    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.error?.code).toBe('object.name')
+    expect(ended.steps.map(({ state }) => state)).toEqual(['done', 'skipped', 'failed'])
+    expect(dockerOn(1, 'volume', 'inspect', '-f', '{{json .Options}}', 'scratch')).toBe(
+      '{"device":"tmpfs","type":"tmpfs"}',
+    )
+    expect(dockerOn(3, 'volume', 'inspect', '-f', '{{json .Options}}', 'scratch')).toBe('null')
+  })
+
+  it('removes what nobody uses, and keeps what a service or container has', async () => {
+    service('app', 'type=volume,source=used,target=/data', '--constraint', 'node.hostname==node2')
+    dockerOn(1, 'volume', 'create', 'free')
+    const remove = (name: string, node: number, force = false): ActionInput => ({
+      kind: 'volume.remove',
+      volumes: [{ node: ids[node - 1] ?? '', name }],
+      force,
+    })
+    expect((await lab.ended(remove('free', 1))).state).toBe('converged')
+    expect(volumesOn(1)).toEqual([])
+    await expect(lab.run(remove('used', 2))).rejects.toMatchObject({ code: 'volume.inUse' })
+    const forced = await lab.ended(remove('used', 2, true))
+    expect(forced.error?.code).toBe('volume.inUse')
+    expect(volumesOn(2)).toEqual(['used'])
+  })
+
+  it('migrates a volume with its data: stopped, copied, moved, the old one removed', async () => {
+    service(
+      'app',
+      'type=volume,source=old,target=/data',
+      '--replicas',
+      '2',
+      '--constraint',
+      'node.hostname==node2',
+    )
+    labScript('exec', 'node2', 'sh', '-c', 'echo kept >/var/lib/docker/volumes/old/_data/file')
+    const wish = {
+      kind: 'volume.migrate',
+      volume: 'old',
+      name: 'new',
+      options: {},
+      labels: { tier: 'fast' },
+      copy: true,
+      image,
+      stopFirst: true,
+      removeOld: true,
+    } as const
+    const { consequences, destructive } = await lab.preview(wish)
+    expect(destructive).toBe(true)
+    expect(consequences.map(({ text }) => text)).toEqual([
+      'app is stopped until the copy is done.',
+      'What is in it on node2 is copied.',
+      '1 service moves, one after the other: app.',
+      'old is removed from node2 at the end.',
+    ])
+    const ended = await lab.ended(wish)
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(fileOn(2, 'new', 'file')).toBe('kept')
+    expect(volumesOn(2)).toEqual(['new'])
+    expect(
+      dockerOn(
+        1,
+        'service',
+        'inspect',
+        '-f',
+        '{{(index .Spec.TaskTemplate.ContainerSpec.Mounts 0).Source}} {{.Spec.Mode.Replicated.Replicas}}',
+        'app',
+      ),
+    ).toBe('new 2')
+  })
+
+  it('starts what it stopped where the copy fails, and leaves the old volume as it was', async () => {
+    service(
+      'app',
+      'type=volume,source=old,target=/data',
+      '--replicas',
+      '1',
+      '--constraint',
+      'node.hostname==node2',
+    )
+    const wish = {
+      kind: 'volume.migrate',
+      volume: 'old',
+      name: 'new',
+      options: { type: 'nfs', device: ':/srv', o: 'addr=127.0.0.1,nfsvers=4' },
+      copy: true,
+      image,
+      stopFirst: true,
+      removeOld: true,
+    } as const
+    const ended = await lab.ended(wish)
+    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.error?.code).toBe('volume.mountFailed')
+    expect(dockerOn(1, 'service', 'inspect', '-f', '{{.Spec.Mode.Replicated.Replicas}}', 'app')).toBe('1')
+    expect(volumesOn(2)).toContain('old')
+  })
+
+  it('tells of a share that no node can mount, with the true reason, and leaves nothing behind', async () => {
+    // Nothing listens on port 2049 there, and this kernel has no NFS.
+    const seen = await tested('127.0.0.1')
+    const last = seen.at(-1)
+    expect(last).toMatchObject({ ended: true, detail: 'It works on no node', leftBehind: [], error: null })
+    expect(last?.lines.map(({ hostname, outcome }) => [hostname, outcome])).toEqual([
+      ['node1', 'no-client'],
+      ['node2', 'no-client'],
+      ['node3', 'no-client'],
+    ])
+    expect(last?.lines[0]?.engine).toMatch(/failed to mount local volume.*no such device/)
+    await expectNothing()
+  })
+
+  it('tells a server that stays silent apart without trying to mount, which would hang', async () => {
+    const seen = await tested(`${process.env['SWARMDECK_LAB_NET'] ?? ''}.250`)
+    const outcomes = new Set(seen.at(-1)?.lines.map(({ outcome }) => outcome))
+    // Within one network a machine that is not there is told as unreachable after a moment, and then the mount is tried.
+    expect([...outcomes].every((each) => each === 'silent' || each === 'no-client')).toBe(true)
+    await expectNothing()
+  })
+
+  it('removes everything when the test is stopped in the middle', async () => {
+    const stop = new AbortController()
+    const input = {
+      connectionId: lab.connectionId,
+      password: '',
+      image,
+      share: {
+        kind: 'nfs',
+        server: '127.0.0.1',
+        path: '/x',
+        version: '4',
+        readOnly: false,
+        retry: 'soft',
+        extra: '',
+      },
+    } as const
+    for await (const each of lab.app.handlers.volumes.test(input, { ...lab.context, signal: stop.signal }))
+      if (each.lines.some(({ state }) => state === 'running')) stop.abort()
+    await expectNothing()
+  })
+
+  async function expectNothing(): Promise<void> {
+    await eventually(() => {
+      expect(dockerOn(1, 'service', 'ls', '-q')).toBe('')
+      for (const node of [1, 2, 3]) {
+        expect(volumesOn(node)).toEqual([])
+        expect(dockerOn(node, 'ps', '-aq')).toBe('')
+      }
+    })
+  }
+})

@@ -1,0 +1,159 @@
+// What needs a kernel with NFS and IPVS: a stack that shares a volume among nodes, a migration to a share, a mount that fails at
+// a service, and the ingress routing mesh.
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { share as shareSchema } from '../../../shared/model/share.ts'
+import { shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import {
+  dockerIn,
+  hasVm,
+  image,
+  inVm,
+  nfsServer,
+  nodeAddress,
+  patience,
+  sweepVm,
+  vmApp,
+} from '../../../testing/lab/vmLab.ts'
+
+const good = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const lines = (text: string): string[] => text.split('\n').filter(Boolean)
+
+describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 }, () => {
+  let lab: LabApp
+  beforeAll(async () => {
+    await sweepVm()
+    lab = await vmApp()
+  }, 900_000)
+  afterEach(() => sweepVm(), patience)
+  afterAll(() => lab.close())
+
+  it('deploys a stack that shares one volume among the tasks on all nodes, and shows it as one', async () => {
+    const { connectionId } = lab
+    const { type = '', device = '', o = '' } = shareOptions(shareSchema.parse({ ...good, path: '/site' }))
+    const text = JSON.stringify({
+      version: '3.8',
+      services: { writer: { image, volumes: ['site:/www'], deploy: { mode: 'global' } } },
+      volumes: { site: { name: 'site', driver_opts: { type, device, o } } },
+    })
+    const source = { files: [{ path: 'stack.yml', text, encoding: 'utf8' as const }], compose: ['stack.yml'] }
+    const plan = await lab.app.handlers.stacks.plan(
+      {
+        connectionId,
+        stack: 'shared',
+        prune: false,
+        resolveImage: 'never',
+        source: { ...source, env: {}, profiles: [] },
+      },
+      lab.context,
+    )
+    const deployed = await lab.ended({ kind: 'stack.deploy', stack: 'shared', plan: plan.id }, patience)
+    expect(deployed.state, told(deployed)).toBe('converged')
+    await eventually(() => {
+      for (const node of [1, 2, 3]) expect(dockerIn(node, 'volume', 'ls', '-q')).toBe('site')
+    }, patience)
+    const container = lines(dockerIn(2, 'ps', '-q'))[0] ?? ''
+    dockerIn(2, 'exec', container, 'sh', '-c', 'echo from node2 >/www/note')
+    expect(dockerIn(3, 'exec', lines(dockerIn(3, 'ps', '-q'))[0] ?? '', 'cat', '/www/note')).toBe(
+      'from node2',
+    )
+    let last = null
+    for await (const each of lab.app.handlers.volumes.read({ connectionId, sizes: false }, lab.context))
+      last = each
+    expect(last?.volumes.find(({ name }) => name === 'site')).toMatchObject({
+      kind: 'nfs',
+      differs: [],
+      drifted: [],
+    })
+  })
+
+  it('migrates a local volume with its data to the share', async () => {
+    dockerIn(
+      1,
+      'service',
+      'create',
+      '--name',
+      'app',
+      '--mount',
+      'type=volume,source=old,target=/data',
+      '--constraint',
+      'node.hostname==node2',
+      '--update-monitor',
+      '1s',
+      image,
+    )
+    inVm('lab.sh', 'exec', 'node2', 'sh', '-c', 'echo precious >/var/lib/docker/volumes/old/_data/file')
+    const wish = {
+      kind: 'volume.migrate',
+      volume: 'old',
+      name: 'team',
+      options: shareOptions(shareSchema.parse(good)),
+      copy: true,
+      image,
+      stopFirst: true,
+      removeOld: true,
+    } as const
+    const ended = await lab.ended(wish, patience)
+    expect(ended.state, told(ended)).toBe('converged')
+    expect(inVm('cat', '/srv/nfs/file')).toBe('precious')
+    expect(lines(dockerIn(2, 'volume', 'ls', '-q'))).toEqual(['team'])
+  })
+
+  it('shows a mount that fails at the service and at the volume, with its cause', async () => {
+    const mount =
+      'type=volume,source=gone,target=/data,volume-opt=type=nfs,volume-opt=device=:/not/there,"volume-opt=o=addr=10.77.0.1,nfsvers=4.2"'
+    dockerIn(
+      1,
+      'service',
+      'create',
+      '--detach',
+      '--name',
+      'lost',
+      '--mount',
+      mount,
+      '--restart-delay',
+      '2s',
+      image,
+    )
+    const { connectionId } = lab
+    await eventually(async () => {
+      const service = await lab.app.handlers.services.get({ connectionId, service: 'lost' }, lab.context)
+      expect(service.reason?.plain ?? '').toMatch(/volume gone.*no export or folder \/not\/there/)
+      let last = null
+      for await (const each of lab.app.handlers.volumes.read({ connectionId, sizes: false }, lab.context))
+        last = each
+      const gone = last?.volumes.find(({ name }) => name === 'gone')
+      expect(gone?.failures[0]?.plain).toBe('10.77.0.1 has no export or folder /not/there')
+    }, patience)
+  })
+
+  it('answers a published port from every node, by the routing mesh', async () => {
+    dockerIn(
+      1,
+      'service',
+      'create',
+      '--name',
+      'mesh',
+      '--publish',
+      '8080:80',
+      '--constraint',
+      'node.hostname==node3',
+      image,
+    )
+    await eventually(() => {
+      for (const node of [1, 2, 3])
+        expect(
+          inVm(
+            'lab.sh',
+            'exec',
+            `node${node}`,
+            'bash',
+            '-c',
+            // busybox's own wget, linked statically, crashes on User Mode Linux.
+            `exec 3<>/dev/tcp/${nodeAddress(node)}/8080; printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3; timeout 20 tail -n 1 <&3`,
+          ),
+        ).toBe('web 1.0')
+    }, patience)
+  })
+})

@@ -1,0 +1,127 @@
+// What is in a folder of a container: asked of `stat` in it, which is quick for any folder. Where there is no shell, or the
+// container has ended, the engine's archive of the folder is read instead, which brings along all that lies below.
+import { AppError } from '../../../../shared/errors.ts'
+import type { ContainerFile } from '../../../../shared/model/containerFile.ts'
+import { execIn, type ExecResult } from '../../../core/docker/execIn.ts'
+import type { TaskContainer } from '../taskContainer.ts'
+import { listArchive } from './archive.ts'
+
+export interface ListedFile extends ContainerFile {
+  readonly uid: number
+  readonly gid: number
+}
+
+export interface Listing {
+  readonly files: readonly ListedFile[]
+  /** The folder itself; null where it is not known. */
+  readonly self: ListedFile | null
+  readonly missing: string | null
+  /** Whether the container has a shell, and runs. */
+  readonly hasShell: boolean
+}
+
+/** Names hold no slash, so that two of them end each. Links to folders come after the rest. */
+export const listScript = [
+  'cd "$1" || exit 41',
+  'f="%f|%s|%Y|%u|%g|%U|%G|%n//%N//"',
+  'if command -v find >/dev/null 2>&1; then find . -maxdepth 1 -exec stat -c "$f" {} +; else stat -c "$f" . ./* ./.[!.]* ./..?*; fi 2>/dev/null',
+  'echo ////',
+  'for l in ./* ./.[!.]* ./..?*; do if [ -L "$l" ] && [ -d "$l" ]; then printf "%s//" "$l"; fi; done',
+  'exit 0',
+].join('\n')
+
+/** Errors: `engine.notFound`, `engine.invalid` where it is no folder or may not be read. */
+export async function listFolder(
+  container: TaskContainer,
+  path: string,
+  signal: AbortSignal,
+): Promise<Listing> {
+  const said = container.isRunning ? await askShell(container, path, signal) : null
+  if (said?.code === 41) throw notOpened(container, path, said.stderr)
+  const all = readStat(said?.stdout.toString('utf8') ?? '')
+  // A shell without `stat` tells nothing, not even of the folder itself.
+  if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
+  return {
+    files: all.filter(({ name }) => name !== '.'),
+    self: all.find(({ name }) => name === '.') ?? null,
+    missing: null,
+    hasShell: true,
+  }
+}
+
+/** null where there is no shell, the container has just ended, or a proxy before the engine lets nobody run anything. */
+async function askShell(
+  { engine, id }: TaskContainer,
+  path: string,
+  signal: AbortSignal,
+): Promise<ExecResult | null> {
+  try {
+    return await execIn(engine, id, ['sh', '-c', listScript, 'sh', path], { signal, user: '0' })
+  } catch (error) {
+    const isOnlyExec =
+      error instanceof AppError && /^(?:terminal\.noShell|engine\.(?:conflict|invalid))$/.test(error.code)
+    if (isOnlyExec) return null
+    throw error
+  }
+}
+
+function notOpened({ name }: TaskContainer, path: string, said: string): AppError {
+  if (/no such file|can't cd|nonexistent/i.test(said) && !/not a directory|permission/i.test(said))
+    return new AppError('engine.notFound', `There is no folder ${path} in ${name}.`)
+  return new AppError('engine.invalid', `${path} in ${name} cannot be opened: ${said.trim()}`)
+}
+
+const kinds: Readonly<Record<number, ContainerFile['kind']>> = { 4: 'folder', 8: 'file', 10: 'link' }
+
+/** What the script prints. */
+export function readStat(text: string): ListedFile[] {
+  const end = text.lastIndexOf('\n////\n')
+  const leading = new Set(
+    end === -1
+      ? []
+      : text
+          .slice(end + 6)
+          .split('//')
+          .map(plain),
+  )
+  const record =
+    /([\da-f]+)\|(\d+)\|(-?\d+)\|(\d+)\|(\d+)\|([^|]*)\|([^|]*)\|([^/]*(?:\/[^/]+)?)\/\/([^]*?)\/\/\n/g
+  const found: ListedFile[] = []
+  const listed = end === -1 ? text : text.slice(0, end + 1)
+  for (let match = record.exec(listed); match !== null; match = record.exec(listed)) {
+    const [
+      ,
+      rawMode = '',
+      size = '',
+      time = '',
+      uid = '',
+      gid = '',
+      user = '',
+      group = '',
+      path = '',
+      shown = '',
+    ] = match
+    const mode = Number.parseInt(rawMode, 16)
+    const kind = kinds[mode >> 12] ?? 'other'
+    const name = plain(path)
+    found.push({
+      name,
+      kind,
+      bytes: Number(size),
+      modifiedAt: new Date(Number(time) * 1000).toISOString(),
+      mode: mode & 0o7777,
+      uid: Number(uid),
+      gid: Number(gid),
+      owner: `${named(user, uid)}:${named(group, gid)}`,
+      target: kind === 'link' ? targetIn(shown) : null,
+      opens: kind === 'folder' || (kind === 'link' && leading.has(name)),
+    })
+  }
+  return found
+}
+
+/** Without the `./` that keeps names from being taken for options. */
+const plain = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
+const named = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
+/** As `stat` writes a link: `'./lib' -> 'usr/lib'`. */
+const targetIn = (shown: string): string | null => /' -> '([^]*)'$/.exec(shown)?.[1] ?? null

@@ -1,0 +1,72 @@
+import { execFileSync } from 'node:child_process'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
+import { isWindows } from '../../../../testing/platform/platformFixture.ts'
+import { Intake, moveAll } from './uploads.ts'
+
+const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
+  let text = ''
+  for await (const piece of source) text += Buffer.from(piece).toString()
+  return text
+}
+
+test('what is sent is cut where one file ends and the next begins', async () => {
+  const intake = new Intake()
+  const both = (async () => [
+    await read(intake.take(3)),
+    await read(intake.take(0)),
+    await read(intake.take(5)),
+  ])()
+  await intake.give(Buffer.from('ab'))
+  await intake.give(Buffer.from('cde'))
+  await intake.give(Buffer.from('fgh'))
+  expect(await both).toEqual(['abc', '', 'defgh'])
+})
+
+test('a page that is faster than the engine is held back, and told when it ends', async () => {
+  const intake = new Intake()
+  let isHeld = true
+  const sent = intake.give(Buffer.alloc(3 * 2 ** 20)).finally(() => (isHeld = false))
+  await Promise.resolve()
+  expect(isHeld).toBe(true)
+  intake.end(new AppError('link.lost', 'The link broke.'))
+  await expect(sent).rejects.toMatchObject({ code: 'link.lost' })
+  await expect(intake.give(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
+})
+
+test.skipIf(isWindows)(
+  'a folder that is there already keeps its other files, and the rights of those that are replaced',
+  () => {
+    const folder = mkdtempSync(join(tmpdir(), 'uploads-'))
+    const files = (path: string, content: Readonly<Record<string, string>>): void => {
+      for (const [name, text] of Object.entries(content)) {
+        mkdirSync(join(folder, path, name, '..'), { recursive: true })
+        writeFileSync(join(folder, path, name), text)
+      }
+    }
+    files('-site', { 'index.html': 'old', 'kept.txt': 'kept' })
+    chmodSync(join(folder, '-site/index.html'), 0o600)
+    files('.new-0', { 'index.html': 'new', 'css/a b.css': 'style' })
+    files('', { '.new-1': 'note' })
+    const owner = `${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`
+    const pairs = ['./.new-0', './-site', './.new-1', './note.txt']
+    execFileSync('sh', ['-c', moveAll, 'sh', folder, owner, ...pairs])
+    expect(readdirSync(folder).sort()).toEqual(['-site', 'note.txt'])
+    const text = (path: string): string => readFileSync(join(folder, '-site', path), 'utf8')
+    expect([text('index.html'), text('kept.txt'), text('css/a b.css')]).toEqual(['new', 'kept', 'style'])
+    expect(statSync(join(folder, '-site/index.html')).mode & 0o777).toBe(0o600)
+    rmSync(folder, { recursive: true })
+  },
+)

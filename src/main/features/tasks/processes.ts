@@ -1,0 +1,65 @@
+// The processes of a container. The engine asks the `ps` of its machine, which may be of BusyBox and know few columns.
+import { z } from 'zod'
+import { AppError } from '../../../shared/errors.ts'
+import type { ContainerProcess } from '../../../shared/model/process.ts'
+import { askJson } from '../../core/docker/ask.ts'
+import { parseRecord } from '../../core/docker/fields.ts'
+import type { TaskContainer } from './taskContainer.ts'
+
+const columns = '-eo pid,uid,rss,etimes,cputime,args'
+const answer = z.object({ Titles: z.array(z.string()), Processes: z.array(z.array(z.string())).nullish() })
+
+/** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` where it does not run. */
+export async function listProcesses(
+  { engine, id, name }: TaskContainer,
+  signal: AbortSignal,
+): Promise<ContainerProcess[]> {
+  const ask = (query: Record<string, string>): Promise<unknown> =>
+    askJson(
+      engine,
+      { path: `/containers/${encodeURIComponent(id)}/top`, query, about: `container of ${name}` },
+      signal,
+    )
+  try {
+    return readTop(await ask({ ps_args: columns }))
+  } catch (error) {
+    const isRefused = error instanceof AppError && /^engine\.(?:failed|invalid)$/.test(error.code)
+    if (!isRefused) throw error
+    // Its own choice of columns.
+    return readTop(await ask({}))
+  }
+}
+
+/** What `docker top` answers, whatever columns it has. */
+export function readTop(raw: unknown): ContainerProcess[] {
+  const { Titles: titles, Processes: rows } = parseRecord(answer, raw, 'the processes')
+  const column = (...names: string[]): number => titles.findIndex((title) => names.includes(title))
+  const at = {
+    pid: column('PID'),
+    user: column('UID', 'USER'),
+    memory: column('RSS'),
+    elapsed: column('ELAPSED'),
+    cpu: column('TIME'),
+    command: column('COMMAND', 'CMD'),
+  }
+  return (rows ?? []).map((row) => {
+    const user = row[at.user] ?? ''
+    const kib = Number(row[at.memory] ?? Number.NaN)
+    return {
+      pid: Number(row[at.pid] ?? 0) || 0,
+      user: user === '0' ? 'root' : user,
+      cpuSeconds: secondsIn(row[at.cpu]),
+      elapsedSeconds: secondsIn(row[at.elapsed]),
+      memoryBytes: Number.isNaN(kib) ? null : kib * 1024,
+      command: row[at.command] ?? '',
+    }
+  })
+}
+
+/** `90`, `01:30`, `2-03:04:05`; null for anything else. */
+function secondsIn(text: string | undefined): number | null {
+  const found = /^(?:(\d+)-)?(?:(?:(\d+):)?(\d+):)?(\d+)$/.exec(text?.trim() ?? '')
+  if (found === null) return null
+  const [days, hours, minutes, seconds] = found.slice(1).map((part) => Number(part ?? 0))
+  return (((days ?? 0) * 24 + (hours ?? 0)) * 60 + (minutes ?? 0)) * 60 + (seconds ?? 0)
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest'
+import type { Service } from '../../../shared/model/service.ts'
+import { rawSpec } from '../../core/state/read/rawService.ts'
+import type { ServiceScene } from '../services/scene.ts'
+import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { previewReplacement } from './replaceTask.ts'
+
+function scene(service: Service, template: Record<string, unknown> = {}): ServiceScene {
+  const Spec = rawSpec.parse({ Name: service.name, TaskTemplate: template, Mode: { Replicated: {} } })
+  return {
+    service,
+    raw: { ID: service.id, Version: { Index: 1 }, Spec },
+    tasks: [
+      taskOf('web.1', 'node1', { containerId: 'c1'.repeat(32) }),
+      taskOf('web.2', 'node2', { containerId: 'c2'.repeat(32) }),
+    ],
+    nodes: byId([nodeOf('node1'), nodeOf('node2')]),
+    services: byId([service]),
+    clusterTasks: [],
+  }
+}
+
+test('says what happens, with the times of the service', () => {
+  const web = scene(serviceOf('web', { restart: 'any' }), {
+    RestartPolicy: { Delay: 2e9 },
+    ContainerSpec: { StopGracePeriod: 30e9 },
+  })
+  const { commands, consequences } = previewReplacement(web, 'web.2')
+  expect(commands).toEqual(['# on node2', 'docker stop c2c2c2c2c2c2'])
+  expect(consequences.map(({ text }) => text)).toEqual([
+    'web.2 stops on node2.',
+    'Swarm starts a new task after 2 s.',
+    '1 other task goes on.',
+    'Files written inside its container are removed. Volumes stay.',
+  ])
+  expect(consequences[0]?.detail).toContain('30 s')
+})
+
+test('kills where a task that ends well would not be replaced, and refuses where none would', () => {
+  const onFailure = scene(serviceOf('web', { restart: 'on-failure' }))
+  expect(previewReplacement(onFailure, 'web.1').commands?.[1]).toBe('docker kill c1c1c1c1c1c1')
+  const never = scene(serviceOf('web', { restart: 'none' }))
+  expect(() => previewReplacement(never, 'web.1')).toThrow('would not start another task')
+})
+
+test('warns of data that stays on the node', () => {
+  const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
+  const { consequences } = previewReplacement(scene(serviceOf('web', { restart: 'any', data })), 'web.1')
+  expect(consequences).toContainEqual(
+    expect.objectContaining({ tone: 'warn', text: 'The new task finds its data only on node1.' }),
+  )
+})

@@ -1,0 +1,232 @@
+// Replaces one task. Swarm has no request for that: its container is stopped on its node, and Swarm starts another task in
+// the same slot, as its restart policy says.
+import { z } from 'zod'
+import type { ActionOf } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import type { Service } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
+import type { Accepted, ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import { consequence, listed } from '../../core/actions/consequence.ts'
+import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { readTasks } from '../../core/actions/readTasks.ts'
+import type { Follower } from '../../core/actions/sighting.ts'
+import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { liveTasks, serviceScene, type ServiceScene } from '../services/scene.ts'
+import { specFacts } from '../services/specFacts.ts'
+
+type Wish = ActionOf<'task.replace'>
+
+/** What Swarm does where the spec says nothing; nanoseconds. */
+const usualDelay = 5e9
+const usualGrace = 10e9
+
+const policySpec = z.object({
+  TaskTemplate: z.object({
+    RestartPolicy: z.object({ Delay: z.number().nullish(), MaxAttempts: z.number().nullish() }).nullish(),
+    ContainerSpec: z.object({ StopGracePeriod: z.number().nullish() }).nullish(),
+  }),
+})
+
+interface Chosen {
+  readonly service: Service
+  readonly task: Task & { readonly nodeId: string; readonly containerId: string }
+  readonly node: string
+  readonly container: string
+  /** Seconds that the container has to end by itself; null: it is killed at once. */
+  readonly grace: number | null
+  readonly delay: number
+  readonly maxAttempts: number
+}
+
+/** Errors: `engine.notFound`, `engine.conflict` where it does not run or Swarm would start no other. */
+function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string): Chosen {
+  const named = tasks.filter(({ id, name }) => id === reference || name === reference)
+  const task = named.find(({ phase }) => phase === 'running') ?? named[0]
+  if (task === undefined) throw new AppError('engine.notFound', `${service.name} has no task ${reference}.`)
+  const { nodeId, containerId } = task
+  if (task.phase !== 'running' || nodeId === null || containerId === null)
+    throw new AppError('engine.conflict', `${task.name} is not running.`)
+  if (service.restart === 'none')
+    throw new AppError('engine.conflict', `Swarm would not start another task of ${service.name}.`, {
+      hint: 'Its restart condition is none. Restart the service instead.',
+    })
+  const { RestartPolicy: policy, ContainerSpec: container } = policySpec.parse(raw.Spec).TaskTemplate
+  return {
+    service,
+    task: { ...task, nodeId, containerId },
+    node: nodes.get(nodeId)?.hostname ?? nodeId,
+    container: containerId.slice(0, 12),
+    // One that ends by itself may end well, and then nothing takes its place.
+    grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? usualGrace) / 1e9) : null,
+    delay: Math.round((policy?.Delay ?? usualDelay) / 1e9),
+    maxAttempts: policy?.MaxAttempts ?? 0,
+  }
+}
+
+const commandsOf = ({ node, container, grace }: Chosen): string[] => [
+  `# on ${node}`,
+  shellLine(grace === null ? ['docker', 'kill', container] : ['docker', 'stop', container]),
+]
+
+export function previewReplacement(scene: ServiceScene, reference: string): PreviewBody {
+  const chosen = choose(scene, reference)
+  const { service, task, node, grace, delay, maxAttempts } = chosen
+  const others = liveTasks(scene.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
+  const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
+  const { localVolumes, hostPaths, written } = service.data
+  const mayMove = !isGlobal && fittingNodes(scene.nodes.values(), service.constraints).length > 1
+  // The data guard keeps a task with a local volume on its node.
+  const staysPut = localVolumes.some((volume) => written.includes(volume))
+  const bound = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
+  const startsFirst = specFacts(scene.raw.Spec).update.order === 'start-first'
+  return {
+    title: `Replace ${task.name}?`,
+    intro: '',
+    consequences: [
+      consequence(
+        'hold',
+        `${task.name} stops on ${node}.`,
+        grace === null
+          ? `It is killed at once: ${service.name} restarts only tasks that fail.`
+          : `It has ${grace} s to end by itself, then it is killed.`,
+      ),
+      consequence(
+        'busy',
+        `Swarm starts a new task ${delay === 0 ? 'at once' : `after ${delay} s`}.`,
+        isGlobal ? `On ${node} again.` : staysPut ? '' : 'On any node that fits.',
+      ),
+      others.length === 0
+        ? consequence(
+            'warn',
+            `${service.name} is down until then.`,
+            startsFirst ? 'Restart the service instead: then the new task starts before this one stops.' : '',
+          )
+        : consequence(
+            'ok',
+            `${others.length} ${others.length === 1 ? 'other task goes' : 'other tasks go'} on.`,
+          ),
+      ...(bound.length > 0
+        ? [
+            consequence(
+              'warn',
+              `The new task finds its data only on ${node}.`,
+              `${listed(bound)} ${bound.length === 1 ? 'is' : 'are'} on that node’s own disk.`,
+            ),
+          ]
+        : []),
+      ...(maxAttempts > 0
+        ? [consequence('warn', `It counts as one of ${maxAttempts} restart attempts.`)]
+        : []),
+      consequence('idle', 'Files written inside its container are removed. Volumes stay.'),
+    ],
+    confirm: 'Replace task',
+    destructive: false,
+    typedName: null,
+    note: null,
+    commands: commandsOf(chosen),
+  }
+}
+
+function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'nodeHost'>): Accepted {
+  const chosen = choose(scene, wish.task)
+  const { service, task, node } = chosen
+  let now = `${task.name} still runs on ${node}`
+  const stop: Step = {
+    title: `Stop ${task.name} on ${node}`,
+    take: async function* (_, signal) {
+      yield { detail: 'Stopping' }
+      const host = await tools.nodeHost(task.nodeId, signal)
+      await stopContainer(await host.engine(signal), chosen, signal)
+      now = `${task.name} was stopped; Swarm replaces it by itself`
+      return { state: 'done', detail: 'Stopped' }
+    },
+  }
+  const start: Step = {
+    title: 'Start a new task',
+    take: async function* (steps, signal) {
+      const end = yield* watch(steps, signal, successorOf(chosen, steps))
+      if (end === null) return { state: 'stopped' }
+      if (end.state === 'superseded') return { state: 'superseded', detail: end.detail }
+      if (end.state === 'failed') throw new AppError('engine.failed', end.detail)
+      now = end.detail
+      return { state: 'done', detail: end.detail }
+    },
+  }
+  return {
+    target: { kind: 'service', id: service.id, name: service.name },
+    follow: {
+      kind: 'steps',
+      run: (steps, signal) =>
+        takeSteps([stop, start], { done: () => now, standing: () => now }, steps, signal),
+    },
+    warnings: [],
+    undo: null,
+    action: { ...wish, service: service.name, task: task.name },
+    commands: commandsOf(chosen),
+  }
+}
+
+const stopContainer = (
+  engine: Parameters<typeof engineRequest>[0],
+  { task, grace }: Chosen,
+  signal: AbortSignal,
+): Promise<unknown> =>
+  engineRequest(
+    engine,
+    {
+      method: 'POST',
+      path: `/containers/${encodeURIComponent(task.containerId)}/${grace === null ? 'kill' : 'stop'}`,
+      ...(grace === null ? {} : { query: { t: grace } }),
+      about: `container of ${task.name}`,
+    },
+    signal,
+  )
+
+/** So many new ones may fail before it is given up. */
+const mostFailures = 3
+
+function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
+  return {
+    resume: () => {},
+    look: async (engine, nodes, signal) => {
+      const names = { service: () => service, nodeName: (id: string) => nodes.get(id)?.hostname }
+      const all = await readTasks(engine, { service: [service.id] }, names, signal)
+      const heirs = all
+        .filter(
+          ({ id, slot, nodeId, createdAt }) =>
+            id !== task.id &&
+            slot === task.slot &&
+            (slot !== null || nodeId === task.nodeId) &&
+            createdAt > task.createdAt,
+        )
+        .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))
+      const [newest] = heirs
+      const failures = heirs.filter(({ phase }) => phase === 'failed')
+      const seen = (how: 'running' | 'converged' | 'failed' | 'superseded', detail: string) => ({
+        state: how,
+        progress: null,
+        detail,
+        log: [],
+      })
+      if (newest === undefined)
+        return tools.state().services.has(service.id)
+          ? seen('running', 'Waiting for Swarm')
+          : seen('superseded', 'The service was removed meanwhile')
+      const where = nodes.get(newest.nodeId ?? '')?.hostname
+      if (newest.phase === 'running') return seen('converged', `${newest.name} runs on ${where ?? 'a node'}`)
+      const why = newest.error ?? newest.message
+      if (failures.length >= mostFailures) return seen('failed', `The new tasks fail: ${why}`)
+      return seen('running', `${where === undefined ? 'No node yet' : `On ${where}`}: ${why}`)
+    },
+  }
+}
+
+export const replaceOne = defineAction<'task.replace'>({
+  preview: async ({ service, task }, { engine, tools, signal }) =>
+    previewReplacement(await serviceScene(engine, await tools.picture(signal), service, signal), task),
+  run: async (wish, { engine, tools, signal }) =>
+    replace(await serviceScene(engine, await tools.picture(signal), wish.service, signal), wish, tools),
+})

@@ -1,0 +1,258 @@
+// A task on a worker of a real swarm: its processes, its files up and down byte for byte, and its replacement.
+import { createHash, randomBytes } from 'node:crypto'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { Task } from '../../../shared/model/task.ts'
+import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
+
+const image = 'registry.lab:5000/web:1.0'
+const service = 'files'
+const talkerImage = 'registry.lab:5000/chatty:1.0'
+/** Programs, but no `sh`. */
+const bare = 'bare'
+const bareImage = 'registry.lab:5000/bare:1.0'
+const makeBareImage = `
+cd $(mktemp -d) && mkdir bin www && cp /bin/busybox bin/httpd && cp /bin/busybox . && echo old >www/index.html && ln -s www web
+tar -c . | docker import -c 'CMD ["/bin/httpd","-f","-p","80","-h","/www"]' - ${bareImage} && docker push -q ${bareImage}`
+
+describe.skipIf(!hasLab)('a task on a worker', () => {
+  let lab: LabApp
+  let task: Task
+  let node = 0
+
+  beforeAll(async () => {
+    lab = await labApp()
+    const options = ['--quiet', '--detach', '--restart-delay', '1s', '--constraint', 'node.role==worker']
+    const create = (name: string, ...more: string[]) =>
+      dockerOn(1, 'service', 'create', ...options, '--name', name, ...more)
+    create(
+      service,
+      '--mount',
+      'type=tmpfs,destination=/memory',
+      image,
+      'sh',
+      '-c',
+      // The image has few programs of its own.
+      'busybox --install -s /bin; exec httpd -f -p 80 -h /www',
+    )
+    labScript('exec', 'node1', 'sh', '-c', makeBareImage)
+    create(bare, bareImage)
+    await eventually(async () => void (await Promise.all([present(service), present(bare)])))
+    task = await present(service)
+    const { connectionId, context, app } = lab
+    const nodes = await app.handlers.nodes.list({ connectionId }, context)
+    node = Number(nodes.find(({ id }) => id === task.nodeId)?.hostname.slice(4))
+  })
+  afterAll(async () => {
+    dockerOn(1, 'service', 'rm', service, bare)
+    await lab.close()
+  })
+
+  async function present(service: string): Promise<Task> {
+    const { connectionId, context, app } = lab
+    const tasks = await app.handlers.services.tasks({ connectionId, service }, context)
+    const running = tasks.find(({ phase }) => phase === 'running')
+    if (running === undefined) throw new Error('no task runs')
+    return running
+  }
+  const asked = () => ({ connectionId: lab.connectionId, task: task.id })
+  const inside = (...words: string[]): string => dockerOn(node, 'exec', task.containerId ?? '', ...words)
+  const list = async (path: string) => {
+    const { files } = await lab.app.handlers.tasks.files({ ...asked(), path }, lab.context)
+    return files
+  }
+
+  async function put(folder: string, name: string, bytes: Buffer, replace = false): Promise<void> {
+    const { tasks } = lab.app.handlers
+    const files = [{ name, bytes: bytes.length }]
+    const { id } = await tasks.upload({ ...asked(), folder, files, replace }, lab.context)
+    if (id === null) throw new Error('it is there already')
+    for (let at = 0; at < bytes.length; at += 768 * 1024) {
+      const base64 = bytes.subarray(at, at + 768 * 1024).toString('base64')
+      await tasks.uploadPiece({ id, base64 }, lab.context)
+    }
+    await tasks.uploadEnd({ id }, lab.context)
+  }
+  async function get(path: string): Promise<Buffer> {
+    const pieces: Buffer[] = []
+    for await (const item of lab.app.handlers.tasks.download({ ...asked(), path }, lab.context))
+      if (item.kind === 'piece') pieces.push(Buffer.from(item.base64, 'base64'))
+    return Buffer.concat(pieces)
+  }
+
+  it('takes a file and gives it back byte for byte', async () => {
+    const bytes = randomBytes(10_000_001)
+    const sum = createHash('sha256').update(bytes).digest('hex')
+    const name = `it's a "file" $(id).bin`
+    await put('/tmp', name, bytes)
+    expect(inside('sha256sum', `/tmp/${name}`)).toContain(sum)
+    expect((await get(`/tmp/${name}`)).equals(bytes)).toBe(true)
+    expect(await list('/tmp')).toMatchObject([{ name, kind: 'file', bytes: bytes.length }])
+  })
+
+  it('replaces a file with its owner and rights, and only as a whole', async () => {
+    inside('sh', '-c', 'echo before >/tmp/conf; chown 12:34 /tmp/conf; chmod 600 /tmp/conf')
+    await expect(put('/tmp', 'conf', Buffer.from('x'))).rejects.toThrow('there already')
+    await put('/tmp', 'conf', Buffer.from('after\n'), true)
+    expect(inside('stat', '-c', '%u %g %a', '/tmp/conf')).toBe('12 34 600')
+    const files = [{ name: 'conf', bytes: 2_000_000 }]
+    const wish = { ...asked(), folder: '/tmp', files, replace: true }
+    const { id } = await lab.app.handlers.tasks.upload(wish, lab.context)
+    const base64 = randomBytes(500_000).toString('base64')
+    await lab.app.handlers.tasks.uploadPiece({ id: id ?? '', base64 }, lab.context)
+    await lab.app.handlers.tasks.uploadCancel({ id: id ?? '' }, lab.context)
+    expect(inside('cat', '/tmp/conf')).toBe('after')
+    expect(inside('ls', '-A', '/tmp')).not.toContain('swarmdeck')
+  })
+
+  it('takes a folder, and merges it into one that is there', async () => {
+    inside(
+      'sh',
+      '-c',
+      'mkdir /srv /srv/site; echo kept >/srv/site/kept; echo old >/srv/site/conf; chmod 600 /srv/site/conf',
+    )
+    inside('chown', '12:34', '/srv')
+    const files = ['site/conf', 'site/css/main.css', 'new/one'].map((name) => ({ name, bytes: 1 }))
+    const wish = { ...asked(), folder: '/srv', files }
+    const { upload, uploadPiece, uploadEnd } = lab.app.handlers.tasks
+    const first = await upload({ ...wish, replace: false }, lab.context)
+    expect(first).toEqual({ id: null, existing: ['site'] })
+    const { id } = await upload({ ...wish, replace: true }, lab.context)
+    await uploadPiece({ id: id ?? '', base64: btoa('abc') }, lab.context)
+    await uploadEnd({ id: id ?? '' }, lab.context)
+    const told = inside(
+      'sh',
+      '-c',
+      'cd /srv; cat site/kept site/conf site/css/main.css new/one; echo; stat -c "%a %u" site/conf site/css new',
+    )
+    expect(told.split(/\s+/)).toEqual(['kept', 'abc', '600', '0', '755', '12', '755', '12'])
+    expect(inside('ls', '-A', '/srv').split(/\s+/)).toEqual(['new', 'site'])
+  })
+
+  it('lists 10,000 files quickly', async () => {
+    inside('sh', '-c', 'mkdir /many; cd /many; i=0; while [ $i -lt 10000 ]; do : >f$i; i=$((i+1)); done')
+    const from = Date.now()
+    expect(await list('/many')).toHaveLength(10_000)
+    expect(Date.now() - from).toBeLessThan(5_000)
+  })
+
+  it('reads what is in memory only, and says that nothing can be uploaded there', async () => {
+    inside('sh', '-c', 'echo kept >/memory/note')
+    expect((await get('/memory/note')).toString()).toBe('kept\n')
+    await expect(put('/memory', 'x', Buffer.from('x'))).rejects.toMatchObject({ code: 'engine.invalid' })
+    await expect(get('/memory/none')).rejects.toMatchObject({ code: 'engine.notFound' })
+  })
+
+  it('works where there is no shell', async () => {
+    const { connectionId, context, app } = lab
+    const there = { connectionId, task: (await present(bare)).id }
+    const { files, missing } = await app.handlers.tasks.files({ ...there, path: '/' }, context)
+    expect([files.map(({ name }) => name), missing]).toEqual([
+      expect.arrayContaining(['bin', 'web', 'www']),
+      null,
+    ])
+    const linked = await app.handlers.tasks.files({ ...there, path: '/web' }, context)
+    expect(linked.files.map(({ name }) => name)).toEqual(['index.html'])
+    const wish = { ...there, folder: '/www', files: [{ name: 'index.html', bytes: 3 }] }
+    expect(await app.handlers.tasks.upload({ ...wish, replace: false }, context)).toEqual({
+      id: null,
+      existing: ['index.html'],
+    })
+    const { id } = await app.handlers.tasks.upload({ ...wish, replace: true }, context)
+    await app.handlers.tasks.uploadPiece(
+      { id: id ?? '', base64: Buffer.from('new').toString('base64') },
+      context,
+    )
+    await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
+    const now = await app.handlers.tasks.files({ ...there, path: '/www' }, context)
+    expect(now.files).toMatchObject([{ name: 'index.html', bytes: 3, mode: 0o644 }])
+  })
+
+  it('lists its processes and replaces it', async () => {
+    const processes = await lab.app.handlers.tasks.processes(asked(), lab.context)
+    expect(processes).toContainEqual(
+      expect.objectContaining({ user: 'root', command: expect.stringContaining('httpd') }),
+    )
+    const done = await lab.ended({ kind: 'task.replace', service, task: task.id })
+    expect(done.state).toBe('converged')
+    const next = await present(service)
+    expect([next.id === task.id, next.slot]).toEqual([false, task.slot])
+    // The container of the one before is still there, but has ended.
+    expect(await list('/many')).toHaveLength(10_000)
+    dockerOn(node, 'rm', task.containerId ?? '')
+    await expect(list('/')).rejects.toMatchObject({ details: { containerGone: true } })
+  })
+
+  it('without a shell runs a program with arguments in a terminal, and ends it with that', async () => {
+    const { connectionId, context, app } = lab
+    const { terminals } = app.handlers
+    const { id: taskId, nodeId, containerId } = await present(bare)
+    const nodes = await app.handlers.nodes.list({ connectionId }, context)
+    const place = Number(nodes.find(({ id }) => id === nodeId)?.hostname.slice(4))
+    const target = { kind: 'task', id: taskId } as const
+    const size = { cols: 100, rows: 30 }
+    const { id } = await terminals.open({ connectionId, target, shell: '', user: '', size }, context)
+    const state = async () => {
+      for await (const all of terminals.watch(undefined, context))
+        return all.find((each) => each.id === id)?.state
+      return undefined
+    }
+    await eventually(async () => expect(await state()).toMatchObject({ error: { code: 'terminal.noShell' } }))
+    await terminals.restart({ id, shell: '/busybox sh' }, context)
+    await eventually(async () => expect(await state()).toEqual({ state: 'running' }))
+    await terminals.write({ id, text: 'echo answer-$((6*7))\r' }, context)
+    let text = ''
+    for await (const item of terminals.read({ id }, context)) {
+      text += item.text
+      if (text.includes('answer-42')) break
+    }
+    const processes = () => dockerOn(place, 'top', containerId ?? '', '-o', 'pid,args')
+    expect(processes()).toContain('/busybox sh')
+    await terminals.close({ id }, context)
+    await eventually(() => expect(processes()).not.toContain('/busybox sh'))
+  })
+
+  it('has its lines in the log of its node, also those from a time when that was cut off', async () => {
+    const { connectionId, context, app } = lab
+    const name = `node${node}`
+    const place = ['--constraint', `node.hostname==${name}`, '--env', 'RATE=5']
+    dockerOn(1, 'service', 'create', '--quiet', '--detach', ...place, '--name', 'talker', talkerImage)
+    try {
+      await eventually(async () => void (await present('talker')))
+      const talker = await present('talker')
+      const nodeId = task.nodeId ?? ''
+      const lines = async (follow: boolean, most: number): Promise<string[]> => {
+        const found: string[] = []
+        const stop = new AbortController()
+        const query = {
+          connectionId,
+          target: { kind: 'node', id: nodeId },
+          tail: 'all',
+          since: '15m',
+        } as const
+        const asked = { ...context, signal: stop.signal }
+        for await (const item of app.handlers.logs.read({ ...query, follow }, asked)) {
+          expect(item.kind === 'note' ? item.text : '').toBe('')
+          // Swarm replaces the task of a node that was away for long.
+          if (item.kind === 'lines')
+            for (const { text, taskId } of item.lines)
+              if (taskId === talker.id) found.push(/^line \d+/.exec(text)?.[0] ?? text)
+          if (found.length >= most) stop.abort()
+        }
+        return found
+      }
+      const whole = (count: number) => Array.from({ length: count }, (_, index) => `line ${index + 1}`)
+      const followed = lines(true, 50)
+      labScript('cut', name)
+      await new Promise((resolve) => setTimeout(resolve, 12_000))
+      labScript('heal', name)
+      const read = await lines(false, Infinity)
+      expect(read.length).toBeGreaterThan(50)
+      expect(read).toEqual(whole(read.length))
+      expect((await followed).slice(0, 50)).toEqual(whole(50))
+    } finally {
+      dockerOn(1, 'service', 'rm', 'talker')
+    }
+  })
+})

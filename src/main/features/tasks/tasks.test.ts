@@ -1,0 +1,111 @@
+// A task's page on the demo engine, whose containers have no `stat`: files go by the engine's archives there.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { HandlerContext } from '../../../shared/contract/index.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { App } from '../../app.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+
+const context: HandlerContext = {
+  signal: new AbortController().signal,
+  caller: { via: 'desktop', user: 'ana' },
+}
+let app: App
+let connectionId = ''
+let task: Task
+
+beforeAll(async () => {
+  app = await testApp()
+  connectionId = (await app.handlers.connections.openDemo(undefined, context)).id
+  const tasks = await app.handlers.services.tasks({ connectionId, service: 'shop_web' }, context)
+  const running = tasks.find(({ phase }) => phase === 'running')
+  if (running === undefined) throw new Error('no task runs')
+  task = running
+})
+afterAll(async () => {
+  await app.close()
+})
+
+const asked = () => ({ connectionId, task: task.id })
+const namesIn = async (path: string) =>
+  (await app.handlers.tasks.files({ ...asked(), path }, context)).files.map(({ name }) => name)
+async function fetched(path: string): Promise<{ name: string; bytes: Buffer }> {
+  const pieces: Buffer[] = []
+  let name = ''
+  for await (const item of app.handlers.tasks.download({ ...asked(), path }, context)) {
+    if (item.kind === 'begin') name = item.name
+    else pieces.push(Buffer.from(item.base64, 'base64'))
+  }
+  return { name, bytes: Buffer.concat(pieces) }
+}
+async function put(name: string, bytes: Buffer, replace = false): Promise<readonly string[]> {
+  const files = [{ name, bytes: bytes.length }]
+  const { id, existing } = await app.handlers.tasks.upload(
+    { ...asked(), folder: '/app', files, replace },
+    context,
+  )
+  if (id === null) return existing
+  await app.handlers.tasks.uploadPiece({ id, base64: bytes.toString('base64') }, context)
+  await app.handlers.tasks.uploadEnd({ id }, context)
+  return []
+}
+
+test('lists folders, and opens those that links lead to', async () => {
+  expect(await namesIn('/')).toEqual(expect.arrayContaining(['app', 'bin', 'etc', 'usr']))
+  expect(await namesIn('/bin')).toContain('cat')
+  const opening = async (path: string) => {
+    const { files } = await app.handlers.tasks.files({ ...asked(), path }, context)
+    return files.flatMap(({ name, kind, opens }) => (kind === 'link' ? [[name, opens]] : []))
+  }
+  expect(await opening('/')).toEqual([
+    ['bin', true],
+    ['lib', true],
+  ])
+  expect(await opening('/usr/bin')).toEqual([['sh', false]])
+  await expect(namesIn('/nowhere')).rejects.toMatchObject({ code: 'engine.notFound' })
+})
+
+test('a file goes up and comes back as it was; one that is there is replaced only when asked', async () => {
+  const bytes = Buffer.from([...Array(300_000).keys()].map((at) => at % 251))
+  expect(await put('data.bin', bytes)).toEqual([])
+  expect((await fetched('/app/data.bin')).bytes.equals(bytes)).toBe(true)
+  const other = Buffer.from('other')
+  expect(await put('data.bin', other)).toEqual(['data.bin'])
+  expect((await fetched('/app/data.bin')).bytes.equals(bytes)).toBe(true)
+  expect(await put('data.bin', other, true)).toEqual([])
+  expect(await fetched('/app/data.bin')).toEqual({ name: 'data.bin', bytes: other })
+  const audit = await app.handlers.actions.audit({ limit: 20 }, context)
+  expect(audit).toContainEqual(
+    expect.objectContaining({ what: 'task.upload', target: task.name, text: 'upload data.bin to /app' }),
+  )
+})
+
+test('a folder goes up with all below it', async () => {
+  const files = ['site/index.html', 'site/css/main.css'].map((name) => ({ name, bytes: 1 }))
+  const wish = { ...asked(), folder: '/app', files, replace: false }
+  const { id } = await app.handlers.tasks.upload(wish, context)
+  await app.handlers.tasks.uploadPiece({ id: id ?? '', base64: btoa('ab') }, context)
+  await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
+  expect((await fetched('/app/site/css/main.css')).bytes.toString()).toBe('b')
+  expect((await app.handlers.tasks.upload(wish, context)).existing).toEqual(['site'])
+})
+
+test('a folder comes as an archive', async () => {
+  const { name, bytes } = await fetched('/app/public')
+  expect(name).toBe('public.tar')
+  expect(bytes.toString('latin1')).toContain('public/index.html')
+})
+
+test('nothing is uploaded over a read-only connection', async () => {
+  await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
+  await expect(put('x', Buffer.from('x'))).rejects.toMatchObject({ code: 'connection.readOnly' })
+  await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
+})
+
+test('tells processes and addresses', async () => {
+  const processes = await app.handlers.tasks.processes(asked(), context)
+  expect(processes[0]).toMatchObject({ user: '1000', command: expect.stringContaining('server.js') })
+  expect(await app.handlers.tasks.addresses(asked(), context)).toContainEqual({
+    network: 'shop_frontend',
+    address: expect.stringMatching(/^10\./),
+  })
+})

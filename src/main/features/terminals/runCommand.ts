@@ -1,0 +1,182 @@
+// Runs one command in a container, without a terminal. It is started exactly once, and its end is always confirmed with Docker.
+import { randomBytes } from 'node:crypto'
+import type { Duplex } from 'node:stream'
+import { z } from 'zod'
+import type { ExecAction } from '../../../shared/actions/exec.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { demultiplexed, execIn } from '../../core/docker/execIn.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import { inspectExec } from './place.ts'
+import { stopCommandScript } from './shellScripts.ts'
+
+const REQUEST_TIMEOUT_MS = 20_000
+const STOP_TIMEOUT_MS = 25_000
+const POLL_INTERVAL_MS = 100
+const RECONNECT_INTERVAL_MS = 2_000
+/** Docker closes the output a moment before it records the exit code. */
+const EXIT_CODE_POLLS = 20
+const STOP_ATTEMPTS = 3
+
+export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'workdir'> {
+  readonly reach: (signal: AbortSignal) => Promise<Pick<Host, 'engine' | 'shell'>>
+  readonly container: string
+  readonly timeoutMs: number
+  readonly onOutput: (bytes: Buffer) => void
+  readonly onDisconnect: () => void
+}
+
+export type CommandEnd =
+  | { readonly kind: 'exited'; readonly exitCode: number }
+  /** The output is incomplete. `exitCode` is null if Docker no longer knows the command. */
+  | { readonly kind: 'disconnected'; readonly exitCode: number | null }
+  | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean }
+
+interface StartedCommand extends CommandOptions {
+  readonly execId: string
+  readonly mark: string
+}
+
+/** The outer shell stays, so that the mark can still be read after the line has changed its user or its environment. */
+const argumentsOf = (command: ExecAction['command']): readonly string[] =>
+  typeof command === 'string' ? ['sh', '-c', 'sh -c "$1"; exit $?', 'sh', command] : command
+
+/** Throws only if the command was not started. Errors: `engine.notFound`, `engine.conflict`, `terminal.tooMany`, `ssh.*`. */
+export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
+  const { reach, container, command, user, workdir, timeoutMs } = options
+  const preparing = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const engine = await (await reach(preparing)).engine(preparing)
+  if (engine.hasRoom?.() === false)
+    throw new AppError('terminal.tooMany', 'The SSH server of the node allows no more sessions.')
+  const mark = randomBytes(12).toString('hex')
+  const body = {
+    AttachStdout: true,
+    AttachStderr: true,
+    Cmd: argumentsOf(command),
+    Env: [`SWARMDECK_COMMAND=${mark}`],
+    ...(user !== undefined && { User: user }),
+    ...(workdir !== undefined && { WorkingDir: workdir }),
+  }
+  const path = `/containers/${encodeURIComponent(container)}/exec`
+  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, preparing)
+  signal.throwIfAborted()
+
+  const started = { ...options, mark, execId: z.object({ Id: z.string() }).parse(created).Id }
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), timeoutMs)
+  const detach = new AbortController()
+  try {
+    const interrupt = AbortSignal.any([signal, timeout.signal])
+    const end = await waitForEnd(engine, started, interrupt, detach.signal)
+    if (end !== null) return end
+    return { kind: signal.aborted ? 'canceled' : 'timedOut', isStopped: await stopCommand(started) }
+  } finally {
+    clearTimeout(timer)
+    detach.abort()
+  }
+}
+
+/** @returns null if `interrupt` fires first. The output is then still read until `detach` fires. */
+async function waitForEnd(
+  engine: Engine,
+  started: StartedCommand,
+  interrupt: AbortSignal,
+  detach: AbortSignal,
+): Promise<CommandEnd | null> {
+  const interrupted = new Promise<false>((resolve) =>
+    interrupt.addEventListener('abort', () => resolve(false), { once: true, signal: detach }),
+  )
+  if (await Promise.race([readOutput(engine, started, detach), interrupted])) {
+    // A broken connection can look like the end of the output. The same connection answers only if it was not.
+    const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
+    if (exitCode !== null) return { kind: 'exited', exitCode }
+  }
+  if (!interrupt.aborted) started.onDisconnect()
+  while (!interrupt.aborted) {
+    const limit = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const state = await inspect(started, limit).catch(() => null)
+    if (state?.Running === false) return { kind: 'disconnected', exitCode: state.ExitCode }
+    await pause(RECONNECT_INTERVAL_MS, interrupt)
+  }
+  return null
+}
+
+/** Throws if Docker refuses to start the command. @returns whether the output ended without an error */
+async function readOutput(
+  engine: Engine,
+  { execId, onOutput }: StartedCommand,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let stream: Duplex | undefined
+  try {
+    stream = await engine.docker.getExec(execId).start({ abortSignal: signal })
+    for await (const { bytes } of demultiplexed(stream)) onOutput(bytes)
+    return true
+  } catch (thrown) {
+    const error = toAppError(thrown, 'The container')
+    if (stream === undefined && (error.code === 'engine.conflict' || error.code === 'engine.notFound'))
+      throw error
+    return false
+  } finally {
+    stream?.destroy()
+  }
+}
+
+async function pollExitCode(engine: Engine, execId: string): Promise<number | null> {
+  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+  for (let poll = 0; poll < EXIT_CODE_POLLS; poll += 1) {
+    const { Running: isRunning, ExitCode: exitCode } = await inspectExec(engine, execId, signal)
+    if (!isRunning) return exitCode
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return null
+}
+
+/** Reconnects if necessary. Docker forgets a command together with its container. */
+async function inspect({ reach, execId }: StartedCommand, signal: AbortSignal) {
+  const engine = await (await reach(signal)).engine(signal)
+  return inspectExec(engine, execId, signal).catch((error: unknown) => {
+    if (error instanceof AppError && error.code === 'engine.notFound')
+      return { Running: false, ExitCode: null, Pid: 0 }
+    throw error
+  })
+}
+
+/**
+ * Docker has no request that ends an exec, so a script does it: in the container, or as root on the node if that fails.
+ * @returns whether the command is confirmed to have ended
+ */
+async function stopCommand(started: StartedCommand): Promise<boolean> {
+  const { reach, container, user, mark } = started
+  const signal = AbortSignal.timeout(STOP_TIMEOUT_MS)
+  try {
+    const host = await reach(signal)
+    const inContainer = async (): Promise<string> => {
+      const script = ['sh', '-c', stopCommandScript(mark)]
+      const options = { signal, ...(user !== undefined && { user }) }
+      return (await execIn(await host.engine(signal), container, script, options)).stdout.toString().trim()
+    }
+    const onNode = async (pid: number): Promise<string> => {
+      const shell = await host.shell(signal)
+      return (await shell.must(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })).trim()
+    }
+    // More than one attempt, because the process may not exist yet right after its start.
+    for (let attempt = 0; attempt < STOP_ATTEMPTS; attempt += 1) {
+      let outcome = await inContainer().catch(() => 'none')
+      const state = await inspect(started, signal)
+      if (outcome === 'survived') return false
+      if (!state.Running && (state.ExitCode !== null || attempt === STOP_ATTEMPTS - 1)) return true
+      if (outcome !== 'stopped' && state.Pid > 0) outcome = await onNode(state.Pid).catch(() => 'none')
+      if (outcome === 'survived') return false
+      if (outcome === 'stopped')
+        return (await pollExitCode(await host.engine(signal), started.execId)) !== null
+      await pause(POLL_INTERVAL_MS * (attempt + 1), signal)
+    }
+    return false
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,144 @@
+// A session with a real shell of this machine, and with one whose link breaks.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { afterAll, expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { endpoint } from '../../../shared/model/connection.ts'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { openHost } from '../../core/hosts/openHost.ts'
+import { machinePlace, type Place, type Pty } from './place.ts'
+import { Session } from './session.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'session-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+const events = { changed: () => {}, began: () => {}, over: () => {}, lifetime: new AbortController().signal }
+const size = { cols: 80, rows: 24 }
+
+/** Follows what it shows. */
+function watch(session: Session): () => string {
+  let text = ''
+  void (async () => {
+    for await (const item of session.read(new AbortController().signal)) {
+      text = item.kind === 'screen' ? item.text : text + item.text
+    }
+  })()
+  return () => text
+}
+
+test.runIf(process.platform === 'linux')('a shell with a terminal: size, program, hang up', async () => {
+  const host = openHost(localDeps(folder))(
+    endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),
+    { hops: [] },
+  )
+  const session = new Session('here', size, events)
+  const text = watch(session)
+  void session.start(
+    machinePlace(async () => host),
+    '',
+  )
+  await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
+  await session.write('stty size\r')
+  await vi.waitFor(() => expect(text()).toContain('24 80'), 10_000)
+  await session.resize({ cols: 100, rows: 30 })
+  await session.write('stty size\r')
+  await vi.waitFor(() => expect(text()).toContain('30 100'), 10_000)
+  expect(await session.program()).toBeNull()
+  await session.write('sleep 987\r')
+  await vi.waitFor(async () => expect(await session.program()).toBe('sleep'), 10_000)
+  const pid = Number(session.shell?.pid)
+  expect(() => process.kill(pid, 0)).not.toThrow()
+  await session.close()
+  await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+  await host.close()
+})
+
+const noPlace: Pick<Place, 'program' | 'isBusy' | 'hangUp' | 'afterLoss'> = {
+  program: async () => null,
+  isBusy: async () => false,
+  hangUp: async () => {},
+  afterLoss: 'It goes on there.',
+}
+
+test('tells that its node is silent, keeps its text when the link breaks, and ends the shell left behind once nothing runs in it', async () => {
+  const broken = Promise.withResolvers<number | null>()
+  const stream = new PassThrough()
+  const hangUp = vi.fn<Place['hangUp']>(async () => {})
+  const isBusy = vi.fn<Place['isBusy']>(async () => false).mockResolvedValueOnce(true)
+  const place: Place = {
+    ...noPlace,
+    start: async (mark) => {
+      setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07last words`))
+      return { stream, resize: async () => {}, ended: broken.promise, close: () => stream.destroy() }
+    },
+    isBusy,
+    hangUp,
+  }
+  const session = new Session('web.1', size, events)
+  const text = watch(session)
+  vi.useFakeTimers({ toFake: ['setTimeout'], shouldAdvanceTime: true })
+  const over = session.start(place, '')
+  await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }))
+  stream.emit('silent', true)
+  expect(session.state).toEqual({ state: 'running', silentSince: expect.any(String) })
+  stream.emit('silent', false)
+  expect(session.state).toEqual({ state: 'running' })
+  stream.end()
+  broken.reject(new AppError('link.lost', 'The link to the node broke.'))
+  await over
+  expect(session.state).toMatchObject({
+    state: 'failed',
+    error: { code: 'link.lost', hint: 'It goes on there.' },
+  })
+  expect(text()).toContain('last words')
+  await vi.advanceTimersByTimeAsync(3_000)
+  expect(isBusy).toHaveBeenCalledOnce()
+  expect(hangUp).not.toHaveBeenCalled()
+  await vi.advanceTimersByTimeAsync(11_000)
+  vi.useRealTimers()
+  expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12', since: '34' }), expect.anything())
+})
+
+test('gives a shell what was typed while it started, and a later one nothing that was meant for one that failed', async () => {
+  const stream = new PassThrough()
+  let isReachable = false
+  const start = async (): Promise<Pty> => {
+    await new Promise((resolve) => setImmediate(resolve))
+    if (!isReachable) throw new AppError('link.lost', 'The link to the node broke.')
+    return { stream, resize: async () => {}, ended: Promise.resolve(0), close: () => stream.destroy() }
+  }
+  const place: Place = { ...noPlace, start }
+  const session = new Session('web.1', size, events)
+  const text = watch(session)
+  const failed = session.start(place, '')
+  await session.write('rm -r data\r')
+  await failed
+  isReachable = true
+  void session.start(place, '')
+  for (const key of 'date') await session.write(key)
+  // The stream gives back what it gets.
+  await vi.waitFor(() => expect(text()).toContain('date'))
+  expect(text()).not.toContain('rm')
+  await session.close()
+})
+
+test('ends a shell that was closed before it said which it is', async () => {
+  const stream = new PassThrough()
+  let mark = ''
+  const hangUp = vi.fn<Place['hangUp']>(async () => {})
+  const start = async (given: string): Promise<Pty> => {
+    mark = given
+    return { stream, resize: async () => {}, ended: new Promise(() => {}), close: () => stream.destroy() }
+  }
+  const session = new Session('web.1', size, events)
+  void session.start({ ...noPlace, start, hangUp }, '')
+  await vi.waitFor(() => expect(stream.listenerCount('data')).toBe(1))
+  const closed = session.close()
+  expect(session.state).toEqual({ state: 'ended', code: null })
+  stream.write(`\x1b]${shellIntroduction};${mark};12;34;ash;root;/dev/pts/0;ash\x07`)
+  await closed
+  expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12' }), expect.anything())
+  expect(session.state).toEqual({ state: 'ended', code: null })
+})

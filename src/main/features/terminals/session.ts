@@ -1,0 +1,265 @@
+// One terminal: its screen, and the shell that runs in it now. The shell may end, and another begin below what it left.
+import { randomBytes } from 'node:crypto'
+import { StringDecoder } from 'node:string_decoder'
+import { AppError } from '../../../shared/errors.ts'
+import type { TerminalSize, TerminalState } from '../../../shared/model/terminal.ts'
+import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { shellWords } from '../../../shared/text/shellWords.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { Place, Pty } from './place.ts'
+import { Screen, type ScreenItem } from './screen.ts'
+import { readIntroduction, type ShellFacts } from './shellScripts.ts'
+import { pause } from '../../../shared/util/pause.ts'
+
+/** Output that waits to be drawn, in UTF-16 units, before the far side is held back. */
+const mostUndrawn = 256 * 1024
+/** Enough of what came instead of a shell to say why. */
+const mostSaid = 2000
+/** How long a short script beside the shell may take, milliseconds. */
+const askMs = 5_000
+/** A shell that was left behind is ended once its node answers: tried after so many milliseconds each. */
+const tidyAfterMs = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000]
+
+/** Ends the modes that a program may have left the terminal in, and leaves a line between two shells. */
+const fresh = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
+
+export interface SessionEvents {
+  /** After each change of `state` or `shell`. */
+  changed(): void
+  /** A shell began. */
+  began(shell: ShellFacts): void
+  /** The one that began is over, or none did: `error` says why. */
+  over(error: AppError | null): void
+  /** Aborts when the program ends: nothing is tried after that. */
+  readonly lifetime: AbortSignal
+}
+
+interface Run {
+  readonly place: Place
+  readonly stop: AbortController
+  pty: Pty | null
+  shell: ShellFacts | null
+  /** Called once `shell` is known. */
+  onShell: () => void
+}
+
+export class Session {
+  state: TerminalState = { state: 'starting' }
+  readonly #screen: Screen
+  readonly #name: string
+  readonly #events: SessionEvents
+  readonly #closed = new AbortController()
+  #run: Run | null = null
+  /** What the present shell introduces itself with. */
+  #mark = ''
+  /** The image has no shell: what is asked for is started by itself. */
+  #isBare = false
+  /** Typed before the shell could take it. */
+  #early = ''
+
+  constructor(name: string, size: TerminalSize, events: SessionEvents) {
+    this.#name = name
+    this.#events = events
+    this.#screen = new Screen(size, (text) => this.#run?.pty?.stream.write(text))
+    this.#screen.onSequence(shellIntroduction, (text) => this.#introduced(text))
+  }
+
+  /** What is known of the shell that runs, or ran last. */
+  get shell(): ShellFacts | null {
+    return this.#run?.shell ?? null
+  }
+
+  read(signal: AbortSignal): AsyncIterable<ScreenItem> {
+    return this.#screen.read(AbortSignal.any([signal, this.#closed.signal]))
+  }
+
+  /** Starts a shell; one that runs is ended. Resolves when it is over. */
+  async start(place: Place, shell: string): Promise<void> {
+    const before = this.#run
+    if (before !== null) {
+      void this.#end(before)
+      void this.#screen.write(fresh)
+    }
+    const run: Run = { place, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
+    this.#run = run
+    this.#mark = randomBytes(12).toString('hex')
+    this.#become({ state: 'starting' })
+    let said = ''
+    try {
+      const { size } = this.#screen
+      const words = this.#isBare || /\s/.test(shell) ? wordsOf(shell) : []
+      const pty =
+        place.startProgram === undefined || words.length === 0
+          ? await place.start(this.#mark, shell, size, run.stop.signal)
+          : await place.startProgram(words, size, run.stop.signal)
+      if (run.stop.signal.aborted) return pty.close()
+      run.pty = pty
+      pty.stream.on('silent', (isSilent: boolean) => this.#tellSilence(run, isSilent))
+      if (this.#early !== '') pty.stream.write(this.#early)
+      this.#early = ''
+      if (pty.facts) this.#began(run, pty.facts)
+      await this.#show(pty, (text) => {
+        if (run.shell === null && said.length < mostSaid) said += text
+      })
+      const code = await pty.ended
+      if (this.#run !== run || run.stop.signal.aborted) return
+      if (run.shell === null) throw noShell(this.#name, said)
+      this.#become({ state: 'ended', code })
+      this.#events.over(null)
+    } catch (thrown) {
+      if (this.#run !== run || run.stop.signal.aborted) return
+      // Typed into nothing: sent to a later shell, it would surprise.
+      this.#early = ''
+      const error = lossOr(toAppError(thrown, this.#name), run)
+      this.#isBare ||= error.code === 'terminal.noShell'
+      if (run.shell !== null) void this.#tidy(run.place, run.shell, true)
+      this.#become({ state: 'failed', error: error.toData() })
+      this.#events.over(error)
+    }
+  }
+
+  /** Resolves once it may be given more. */
+  async write(text: string): Promise<void> {
+    const stream = this.#run?.pty?.stream
+    if (this.state.state === 'starting' && stream === undefined) this.#early += text
+    if (stream === undefined || !stream.writable || stream.write(text)) return
+    await new Promise<void>((resolve) => {
+      for (const event of ['drain', 'close', 'error']) stream.once(event, () => resolve())
+    })
+  }
+
+  async resize(size: TerminalSize): Promise<void> {
+    const { cols, rows } = this.#screen.size
+    if (size.cols === cols && size.rows === rows) return
+    this.#screen.resize(size)
+    const { pty, shell } = this.#run ?? {}
+    // One that ends in this moment needs no size.
+    if (pty && shell && this.state.state === 'running') await pty.resize(size, shell).catch(() => {})
+  }
+
+  /** What runs in the foreground; null where nothing does, or nobody can tell. */
+  async program(): Promise<string | null> {
+    if (this.state.state !== 'running' || !this.#run?.shell) return null
+    return this.#run.place.program(this.#run.shell, AbortSignal.timeout(askMs)).catch(() => null)
+  }
+
+  /** Ends the shell and keeps what it showed. Resolves once it is told, or cannot be. */
+  async hangUp(): Promise<void> {
+    const run = this.#run
+    if (run === null || (this.state.state !== 'running' && this.state.state !== 'starting')) return
+    const ended = this.#end(run)
+    this.#become({ state: 'ended', code: null })
+    this.#events.over(null)
+    await ended
+  }
+
+  async close(): Promise<void> {
+    const ended = this.hangUp()
+    this.#closed.abort()
+    await ended
+    this.#screen.dispose()
+  }
+
+  async #end(run: Run): Promise<void> {
+    const { place, stop, pty } = run
+    stop.abort(new AppError('cancelled', 'The terminal was closed.'))
+    const isOver = this.state.state === 'ended' || this.state.state === 'failed'
+    // Letting go alone leaves a shell running in its container, also one that has not said yet which it is.
+    if (run.shell === null && pty !== null && !isOver) {
+      const isKnown = new Promise<void>((resolve) => {
+        run.onShell = resolve
+      })
+      await Promise.race([isKnown, pty.ended.catch(() => null), pause(askMs, this.#events.lifetime)])
+    }
+    const { shell } = run
+    if (shell !== null && !isOver)
+      await place.hangUp(shell, AbortSignal.timeout(askMs)).catch(() => void this.#tidy(place, shell, false))
+    pty?.close()
+  }
+
+  /** @param onlyIdle leaves one alone in which something runs, and looks again later */
+  async #tidy(place: Place, shell: ShellFacts, onlyIdle: boolean): Promise<void> {
+    let isBusy = false
+    for (let tries = 0; tries < tidyAfterMs.length || isBusy; tries += 1) {
+      await pause(tidyAfterMs[tries] ?? tidyAfterMs.at(-1) ?? 0, this.#events.lifetime)
+      if (this.#events.lifetime.aborted) return
+      try {
+        isBusy = onlyIdle && (await place.isBusy(shell, AbortSignal.timeout(askMs)))
+        if (isBusy) continue
+        await place.hangUp(shell, AbortSignal.timeout(askMs))
+        return
+      } catch (error) {
+        // The container went, and the shell with it.
+        if (error instanceof AppError && error.code === 'engine.notFound') return
+      }
+    }
+  }
+
+  #tellSilence(run: Run, isSilent: boolean): void {
+    if (this.#run !== run || this.state.state !== 'running') return
+    this.#become({ state: 'running', ...(isSilent && { silentSince: new Date().toISOString() }) })
+  }
+
+  async #show({ stream }: Pty, heard: (text: string) => void): Promise<void> {
+    const decoder = new StringDecoder('utf8')
+    let undrawn = 0
+    const show = async (text: string): Promise<void> => {
+      if (text === '') return
+      heard(text)
+      undrawn += text.length
+      if (undrawn > mostUndrawn) stream.pause()
+      await this.#screen.write(text)
+      undrawn -= text.length
+      if (undrawn <= mostUndrawn && stream.isPaused()) stream.resume()
+    }
+    stream.on('data', (chunk: Buffer) => void show(decoder.write(chunk)))
+    await new Promise<void>((resolve) => {
+      for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
+    })
+    await show(decoder.end())
+  }
+
+  #introduced(text: string): void {
+    const shell = readIntroduction(text, this.#mark)
+    if (shell !== null && this.#run !== null && this.#run.shell === null) this.#began(this.#run, shell)
+  }
+
+  #began(run: Run, shell: ShellFacts): void {
+    run.shell = shell
+    run.onShell()
+    if (run.stop.signal.aborted) return
+    this.#become({ state: 'running' })
+    this.#events.began(shell)
+  }
+
+  #become(state: TerminalState): void {
+    this.state = state
+    this.#events.changed()
+  }
+}
+
+function wordsOf(line: string): readonly string[] {
+  const read = shellWords(line)
+  if ('problem' in read) throw new AppError('input.invalid', read.problem, { field: 'shell' })
+  return read.words
+}
+
+/** A link that broke does not come back to its terminal: says what became of the shell. */
+function lossOr(error: AppError, { shell, place }: Run): AppError {
+  if (error.code !== 'link.lost') return error
+  const hint = shell === null ? 'No shell had started yet.' : place.afterLoss
+  return new AppError('link.lost', error.message, { hint, cause: error })
+}
+
+/** What came in the place of a shell: the engine's own words. */
+function noShell(name: string, said: string): AppError {
+  const words = said.replace(/\s+/g, ' ').trim()
+  if (
+    /no such file|not found|executable file/i.test(words) &&
+    !/no matching entries|There is no/i.test(words)
+  )
+    return new AppError('terminal.noShell', `The image of ${name} has no shell.`, {
+      details: { said: words },
+    })
+  return new AppError('engine.invalid', `${name}: no shell started. ${words}`.trim())
+}

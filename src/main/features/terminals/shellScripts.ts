@@ -1,0 +1,102 @@
+// The scripts behind a terminal: they start the shell, tell what runs in it, and end it. POSIX sh, also in the smallest
+// container. The first one is a single line without a single quote or `!`, because it passes through the login's own shell.
+import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
+
+/** What a shell said of itself. */
+export interface ShellFacts {
+  readonly pid: string
+  /** When its process began: tells it from a later one with the same number. */
+  readonly since: string
+  readonly shell: string
+  readonly user: string
+  /** The terminal's device, as in `/dev/pts/0`. */
+  readonly device: string
+  readonly shells: readonly string[]
+  /** The exec of a program that was started by itself, and so said nothing of itself. */
+  readonly exec?: string
+}
+
+/** Arguments: a mark, the wanted shell (`login` for the login's own, or empty), rows, columns. */
+const start = [
+  'm=$1; w=$2',
+  // Terminals that the ssh command opens have neither size nor modes.
+  'stty sane 2>/dev/null; stty iutf8 2>/dev/null; stty rows $3 cols $4 2>/dev/null',
+  'TERM=xterm-256color; export TERM',
+  // Without a locale, shells take letters such as ü for commands.
+  '[ -n "$LC_ALL$LC_CTYPE$LANG" ] || { LANG=C.UTF-8; export LANG; }',
+  'a=; for s in bash ash sh zsh fish; do f=$(command -v $s 2>/dev/null) && a="$a $f"; done; a=${a# }',
+  'case $w in "") p=${a%% *};; login) p=${SHELL:-/bin/sh};; *) p=$(command -v "$w") || { echo "There is no $w here."; exit 127; };; esac',
+  'u=$(id -un 2>/dev/null || id -u 2>/dev/null)',
+  't=; read -r t 2>/dev/null </proc/$$/stat; set -- ${t##*) }',
+  `printf "\\033]${shellIntroduction};%s;%s;%s;%s;%s;%s;%s\\007" "$m" $$ "\${20}" "$p" "$u" "$(tty 2>/dev/null)" "$a"`,
+  'if [ "$w" = login ]; then exec "$p" -l; else exec "$p"; fi',
+].join('; ')
+
+/** For /bin/sh. */
+export const startWords = (mark: string, wanted: string, { cols, rows }: TerminalSize): readonly string[] => [
+  '-c',
+  start,
+  'sh',
+  mark,
+  wanted,
+  String(rows),
+  String(cols),
+]
+
+/** null where it is not from the shell that was started with this mark. */
+export function readIntroduction(text: string, mark: string): ShellFacts | null {
+  const [said, pid = '', since = '', shell = '', user = '', device = '', shells = ''] = text.split(';')
+  if (said !== mark || !/^\d+$/.test(pid) || !/^\d*$/.test(since)) return null
+  return { pid, since, shell, user, device, shells: shells.split(' ').filter(Boolean) }
+}
+
+/** Ends the script where the shell is no longer there; then its fields of /proc/PID/stat are $1 (state) and on. */
+const find = ({ pid, since }: ShellFacts): string =>
+  `t=; read -r t 2>/dev/null </proc/${pid}/stat; set -- \${t##*) }; [ "\${20}" = "${since}" ] || exit 0`
+
+/** Prints the name of the program in the foreground; nothing where the shell waits for a command. */
+export const programScript = (facts: ShellFacts): string =>
+  `${find(facts)}; [ "\${6:--1}" -gt 0 ] && [ "$6" != "$3" ] || exit 0; c=; read -r c 2>/dev/null </proc/$6/comm; echo "\${c:-a program}"`
+
+/** Prints a word where the shell has any child. */
+export const busyScript = (facts: ShellFacts): string =>
+  `${find(facts)}; for f in /proc/[0-9]*/stat; do t=; read -r t 2>/dev/null <$f; set -- \${t##*) }; [ "$2" != ${facts.pid} ] || { echo busy; exit; }; done`
+
+/** For terminals that cannot be told their size from here. */
+export const sizeScript = ({ device }: ShellFacts, { cols, rows }: TerminalSize): string =>
+  /^\/dev\/[\w/]+$/.test(device) ? `stty -F ${device} rows ${rows} cols ${cols}` : ':'
+
+/** As closing a terminal's window does; a shell that does not heed that is killed. */
+export const hangUpScript = (facts: ShellFacts): string =>
+  `${find(facts)}; kill -HUP ${facts.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${find(facts)}; i=$((i+1)); done; kill -KILL ${facts.pid}) </dev/null >/dev/null 2>&1 &`
+
+/**
+ * Stops a command with everything that it started: SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`, or
+ * `none` if it found no process. A process belongs to the command if it has `mark` in its environment, or if its parent or its
+ * session leader belongs to it.
+ * @param onNode for a script that runs outside the container: the command's process there, which must be in that container
+ */
+export const stopCommandScript = (
+  mark: string,
+  onNode?: { readonly pid: number; readonly container: string },
+): string =>
+  [
+    // The shell's `read` skips NUL bytes, so this needs no grep.
+    'has() (while IFS= read -r l || [ -n "$l" ]; do case $l in *"$2"*) exit 0;; esac; l=; done <"$1"; exit 1)',
+    'own=" "',
+    onNode === undefined
+      ? `for d in /proc/[0-9]*; do has $d/environ ${mark} && own="$own\${d#/proc/} "; done`
+      : `d=/proc/${onNode.pid}; { has $d/environ ${mark} || has $d/cgroup ${shellQuote(onNode.container)}; } && own=" ${onNode.pid} "`,
+    '[ "$own" != " " ] || { echo none; exit; }',
+    // Three passes, because a child can be listed before its parent. Fields after the name: state, parent, group, session.
+    'scan() { for pass in 1 2 3; do alive=; for f in /proc/[0-9]*/stat; do',
+    '  t=; read -r t <$f || continue; p=${t%% *}; set -- ${t##*) }',
+    '  case $own in *" $p "*) ;; *" $2 "*|*" $4 "*) own="$own$p ";; *) continue;; esac',
+    '  [ "$1" = Z ] || alive="$alive $p"',
+    'done; done; [ -n "$alive" ]; }',
+    'scan && kill -TERM $alive',
+    'for i in 1 2 3 4 5 6 7 8; do scan || { echo stopped; exit; }; [ $i -le 5 ] || kill -KILL $alive; sleep 1; done',
+    'echo survived',
+  ].join('\n')

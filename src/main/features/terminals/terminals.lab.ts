@@ -1,0 +1,181 @@
+// Terminals on a real swarm: in a task on each of three nodes, one of them behind a jump host, and on a node.
+import { rmSync } from 'node:fs'
+import { setTimeout as pause } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import type { HandlerContext } from '../../../shared/contract/index.ts'
+import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
+import type { App } from '../../app.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
+import type { LinkDeps } from '../../core/docker/linkDeps.ts'
+import { eventually } from '../../../testing/lab/eventually.ts'
+
+const context: HandlerContext = {
+  signal: new AbortController().signal,
+  caller: { via: 'desktop', user: 'ana' },
+}
+const service = 'terminals'
+
+describe.skipIf(!hasLab)('terminals on the lab', () => {
+  let deps: LinkDeps
+  let app: App
+  let connectionId = ''
+  let list: readonly Terminal[] = []
+
+  beforeAll(async () => {
+    deps = await labDeps()
+    app = await testApp(deps)
+    const added = await app.handlers.connections.add(
+      { name: 'lab', readOnly: false, endpoint: sshTo(1) },
+      context,
+    )
+    connectionId = added.id
+    void (async () => {
+      for await (const all of app.handlers.terminals.watch(undefined, context)) list = all
+    })()
+    await app.handlers.cluster.statistics({ connectionId }, context)
+    // node3 is reached through node2 alone.
+    const { host, port, user, auth, hostKey } = sshTo(2)
+    const endpoint = sshTo(3, { jump: [{ host, port, user, auth, hostKey }] })
+    const nodes = await app.handlers.nodes.list({ connectionId }, context)
+    const node = nodes.find(({ hostname }) => hostname === 'node3')?.id ?? ''
+    await app.handlers.nodes.setLink({ connectionId, node, endpoint }, context)
+    tryOn(1, 'docker', 'service', 'rm', service)
+    // Swarm replaces the tasks of a node that misses three heartbeats: usually after 15 s, which a busy machine makes of ten.
+    tryOn(1, 'docker', 'swarm', 'update', '--dispatcher-heartbeat', '30s')
+    labScript(
+      'exec',
+      'node1',
+      'docker',
+      'service',
+      'create',
+      '--quiet',
+      '--detach',
+      // Another run's containers would be taken for this one's.
+      '--stop-grace-period',
+      '0s',
+      '--name',
+      service,
+      '--mode',
+      'global',
+      'registry.lab:5000/web:1.0',
+    )
+    await eventually(async () => expect(await running()).toHaveLength(3))
+  })
+  afterAll(async () => {
+    tryOn(1, 'docker', 'swarm', 'update', '--dispatcher-heartbeat', '5s')
+    tryOn(1, 'docker', 'service', 'rm', service)
+    await app.close()
+    rmSync(deps.homeDir, { recursive: true, force: true })
+  })
+
+  const running = async () =>
+    (await app.handlers.services.tasks({ connectionId, service }, context)).filter(
+      ({ phase }) => phase === 'running',
+    )
+  const open = (target: TerminalTarget): Promise<Terminal> =>
+    app.handlers.terminals.open(
+      { connectionId, target, shell: '', user: '', size: { cols: 120, rows: 30 } },
+      context,
+    )
+  const stateOf = (id: string) => list.find((each) => each.id === id)?.state
+
+  /** Types a command whose output differs from its text, before the shell has started, and waits for that. */
+  async function answers(id: string): Promise<void> {
+    asked += 1
+    await app.handlers.terminals.write({ id, text: `echo answer-$((${asked}*7))\r` }, context)
+    await shows(id, `answer-${asked * 7}`)
+  }
+  let asked = 0
+  async function shows(id: string, wanted: string): Promise<void> {
+    const stop = new AbortController()
+    let text = ''
+    for await (const item of app.handlers.terminals.read({ id }, { ...context, signal: stop.signal })) {
+      text += item.text
+      if (text.includes(wanted)) break
+    }
+    stop.abort()
+  }
+  const processesIn = (node: number): string =>
+    tryOn(
+      node,
+      'sh',
+      '-c',
+      `docker top $(docker ps -q --filter name=${service}.) -o pid,args | tail -n +2`,
+    ).trim()
+
+  it('take a command in a task on each of three nodes, and leave no shell behind', async () => {
+    for (const task of await running()) {
+      const { id, node } = await open({ kind: 'task', id: task.id })
+      await answers(id)
+      const number = Number(node.slice(-1))
+      expect(processesIn(number).split('\n').length).toBeGreaterThan(1)
+      await app.handlers.terminals.close({ id }, context)
+      await eventually(() => expect(processesIn(number).split('\n')).toHaveLength(1))
+    }
+  })
+
+  it('live through a cut of ten seconds with what runs in them, in a task and on its node', async () => {
+    const task = (await running()).find(({ name }) => name.endsWith('node2'))
+    const targets: readonly TerminalTarget[] = [
+      { kind: 'task', id: task?.id ?? '' },
+      { kind: 'node', id: task?.nodeId ?? '' },
+    ]
+    const opened = await Promise.all(targets.map(open))
+    for (const { id } of opened) {
+      await answers(id)
+      const count = 'i=0; while [ $i -lt 25 ]; do i=$((i+1)); echo count-$i; sleep 1; done\r'
+      await app.handlers.terminals.write({ id, text: count }, context)
+    }
+    labScript('cut', 'node2')
+    try {
+      await pause(10_000)
+      for (const { id } of opened)
+        expect(stateOf(id)).toEqual({ state: 'running', silentSince: expect.any(String) })
+      // Others use another connection meanwhile, and that one fails at once.
+      await expect(app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)).rejects.toThrow()
+    } finally {
+      labScript('heal', 'node2')
+    }
+    for (const { id } of opened) {
+      await shows(id, 'count-25')
+      await eventually(() => expect(stateOf(id)).toEqual({ state: 'running' }))
+      await answers(id)
+      await app.handlers.terminals.close({ id }, context)
+    }
+    await eventually(() => expect(processesIn(2).split('\n')).toHaveLength(1))
+  })
+
+  it('are few where the SSH server forwards nothing, which is told, and leave room for all else', async () => {
+    const node = 'node2'
+    await app.handlers.nodes.setLink({ connectionId, node, endpoint: sshTo(2, { port: 2222 }) }, context)
+    const openTask = async (): Promise<Terminal> =>
+      open({ kind: 'task', id: (await running()).find(({ name }) => name.endsWith(node))?.id ?? '' })
+    // A node that was cut off may get a new task.
+    await eventually(async () => answers((await openTask()).id))
+    const first = list.find(({ name }) => name.endsWith(node))
+    const second = await openTask()
+    await eventually(() =>
+      expect(stateOf(second.id)).toMatchObject({ state: 'failed', error: { code: 'terminal.tooMany' } }),
+    )
+    await expect(app.handlers.nodes.machine({ connectionId, node }, context)).resolves.toBeDefined()
+    for (const id of [first?.id ?? '', second.id]) await app.handlers.terminals.close({ id }, context)
+    await app.handlers.nodes.clearLink({ connectionId, node }, context)
+  })
+
+  it('give a login shell on a node', async () => {
+    const nodes = await app.handlers.nodes.list({ connectionId }, context)
+    const node = nodes.find(({ hostname }) => hostname === 'node3')
+    const { id } = await open({ kind: 'node', id: node?.id ?? '' })
+    await answers(id)
+    await eventually(() =>
+      expect(list.find((each) => each.id === id)).toMatchObject({ user: 'root', node: 'node3' }),
+    )
+    await app.handlers.terminals.write({ id, text: 'sleep 4321\r' }, context)
+    await eventually(async () =>
+      expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: 'sleep' }),
+    )
+    await app.handlers.terminals.close({ id }, context)
+    await eventually(() => expect(tryOn(3, 'pgrep', '-f', 'sleep 4321').trim()).toBe(''))
+  })
+})

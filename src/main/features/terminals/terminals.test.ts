@@ -1,0 +1,133 @@
+// Terminals in tasks, through the whole program, against the demo's engine.
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import type { HandlerContext } from '../../../shared/contract/index.ts'
+import type { Terminal } from '../../../shared/model/terminal.ts'
+import type { Task } from '../../../shared/model/task.ts'
+import type { App } from '../../app.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+
+const context: HandlerContext = {
+  signal: new AbortController().signal,
+  caller: { via: 'desktop', user: 'ana' },
+}
+const size = { cols: 80, rows: 24 }
+let app: App
+let connectionId = ''
+let list: readonly Terminal[] = []
+const watching = new AbortController()
+
+beforeAll(async () => {
+  app = await testApp()
+  connectionId = (await app.handlers.connections.openDemo(undefined, context)).id
+  void (async () => {
+    const context = { signal: watching.signal, caller: { via: 'desktop', user: 'ana' } } as const
+    for await (const all of app.handlers.terminals.watch(undefined, context)) list = all
+  })()
+})
+afterAll(async () => {
+  watching.abort()
+  await app.close()
+})
+
+async function taskOf(service: string): Promise<Task> {
+  const tasks = await app.handlers.services.tasks({ connectionId, service }, context)
+  const running = tasks.find(({ phase }) => phase === 'running')
+  if (running === undefined) throw new Error(`${service} has no running task`)
+  return running
+}
+
+const openIn = async (service: string, more: { shell?: string; user?: string } = {}): Promise<Terminal> => {
+  const target = { kind: 'task', id: (await taskOf(service)).id } as const
+  return app.handlers.terminals.open({ connectionId, target, shell: '', user: '', size, ...more }, context)
+}
+const stateOf = (id: string) => list.find((each) => each.id === id)?.state
+
+/** What a page that opens now gets to see, without colours. */
+async function seen(id: string, until: RegExp): Promise<string> {
+  const stop = new AbortController()
+  let text = ''
+  for await (const item of app.handlers.terminals.read({ id }, { ...context, signal: stop.signal })) {
+    text = item.kind === 'screen' ? item.text : text + item.text
+    // oxlint-disable-next-line no-control-regex
+    if (until.test(text.replace(/\x1b\[[\d;?]*[A-Za-z]/g, ''))) break
+  }
+  stop.abort()
+  return text
+}
+
+test('runs what is typed, in the order of the keys, and shows it again to a page that opens later', async () => {
+  const { id, name, node } = await openIn('shop_web', { user: 'web' })
+  expect([name, node]).toEqual([expect.stringMatching(/^shop_web\.\d$/), expect.stringMatching(/^demo-node/)])
+  await seen(id, /\/app \$ $/)
+  await vi.waitFor(() =>
+    expect(list.find((each) => each.id === id)).toMatchObject({ shell: '/bin/ash', user: 'web' }),
+  )
+  const keys = 'echo 0123456789abcdefghijklmnopqrstuvwxyz\r'
+  await Promise.all(keys.split('').map((text) => app.handlers.terminals.write({ id, text }, context)))
+  await seen(id, /\n0123456789abcdefghijklmnopqrstuvwxyz\r?\n/)
+  expect(await seen(id, /\$ $/)).toContain('simulated')
+  await app.handlers.terminals.close({ id }, context)
+})
+
+test('tells what runs in it, and leaves no shell behind when it is closed', async () => {
+  const { id } = await openIn('shop_api')
+  await seen(id, /# $/)
+  expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: null })
+  await app.handlers.terminals.write({ id, text: 'sleep 600\r' }, context)
+  await vi.waitFor(async () =>
+    expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: 'sleep' }),
+  )
+  await app.handlers.terminals.close({ id }, context)
+  await vi.waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
+  await expect(app.handlers.terminals.write({ id, text: 'x' }, context)).rejects.toMatchObject({
+    code: 'terminal.notFound',
+  })
+})
+
+test('says how a shell ended, and starts another one below what it left', async () => {
+  const { id } = await openIn('shop_web')
+  await seen(id, /# $/)
+  await app.handlers.terminals.write({ id, text: 'echo first\rexit 3\r' }, context)
+  await vi.waitFor(() => expect(stateOf(id)).toEqual({ state: 'ended', code: 3 }))
+  await app.handlers.terminals.restart({ id, user: 'deploy' }, context)
+  // The cursor goes down from there, or a new line follows.
+  // oxlint-disable-next-line no-control-regex
+  expect(await seen(id, /\/app \$ $/)).toMatch(/first\r\n[^]*exit 3(?:\r\n|\x1b\[\dB)[^]*simulated/)
+  await app.handlers.terminals.close({ id }, context)
+})
+
+test('says so where the image has no shell, and on a node without a machine', async () => {
+  const { id } = await openIn('shop_checkout')
+  await vi.waitFor(() =>
+    expect(stateOf(id)).toMatchObject({ state: 'failed', error: { code: 'terminal.noShell' } }),
+  )
+  const [node] = await app.handlers.nodes.list({ connectionId }, context)
+  const target = { kind: 'node', id: node?.id ?? '' } as const
+  const onNode = await app.handlers.terminals.open(
+    { connectionId, target, shell: '', user: '', size },
+    context,
+  )
+  await vi.waitFor(() =>
+    expect(stateOf(onNode.id)).toMatchObject({ state: 'failed', error: { code: 'host.noShell' } }),
+  )
+})
+
+test('notes who opened it and where, never what was typed', async () => {
+  const { id, name } = await openIn('shop_web')
+  await seen(id, /# $/)
+  await app.handlers.terminals.write({ id, text: 'echo hunter2\r' }, context)
+  await seen(id, /\nhunter2/)
+  await app.handlers.terminals.close({ id }, context)
+  const audit = await app.handlers.actions.audit({ limit: 50 }, context)
+  expect(audit[0]).toMatchObject({ what: 'terminal.open', who: 'ana', target: name, outcome: 'done' })
+  expect(JSON.stringify(audit)).not.toContain('hunter2')
+})
+
+test('is refused on a read-only connection, and ends where one becomes that', async () => {
+  const { id } = await openIn('shop_web')
+  await seen(id, /# $/)
+  await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
+  await vi.waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
+  await expect(openIn('shop_web')).rejects.toMatchObject({ code: 'connection.readOnly' })
+  await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
+})

@@ -1,9 +1,0 @@
-// For tests, which need not give anybody a turn.
-import type { Work } from './inPortions.ts'
-
-export function atOnce<Result>(work: Work<Result>): Result {
-  for (;;) {
-    const step = work.next()
-    if (step.done === true) return step.value
-  }
-}

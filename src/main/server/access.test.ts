@@ -1,0 +1,574 @@
+// Named tokens over real HTTP and real wires, on the demo swarm: what each role and each choice of clusters and stacks lets through.
+import { existsSync, readFileSync } from 'node:fs'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { WebSocket } from 'ws'
+import type { Role } from '../../shared/access/access.ts'
+import { action, roleOf } from '../../shared/actions/index.ts'
+import { contract, type Client } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import { personDraft, type PersonDraft } from '../../shared/model/person.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { testApp, type TestApp } from '../../testing/appFixture.ts'
+import { routes } from './rest/rest.ts'
+import type { WebHost } from './webHost.ts'
+import { askHost, startTestHost } from '../../testing/server/webHostFixture.ts'
+
+let app: TestApp
+let host: WebHost
+let admin: Client
+let demo = ''
+let other = ''
+beforeAll(async () => {
+  app = await testApp({ user: 'ada' })
+  host = await startTestHost(app.handlers, { people: app.people })
+  admin = localClient(contract, app.handlers, app.context.caller)
+  ;({ id: demo } = await admin.connections.openDemo(undefined))
+  const endpoint = { kind: 'local', socket: `${app.home}/none.sock` } as const
+  ;({ id: other } = await admin.connections.add({ name: 'other', endpoint }))
+}, 30_000)
+afterAll(async () => {
+  await host.close()
+  await app.close()
+})
+
+let made = 0
+async function person(role: Role, draft: Partial<PersonDraft> = {}) {
+  made += 1
+  const { person: added, token } = await admin.people.add(
+    personDraft.parse({ name: `${role} ${made}`, role, ...draft }),
+  )
+  const ask = (method: string, path: string, body?: unknown) =>
+    askHost(host, method, path, body, { authorization: `Bearer ${token}` })
+  const visit = app.people.enter(token, 'a test', () => {})
+  if (visit === null) throw new Error('The token does not let in.')
+  return {
+    ...added,
+    token,
+    ask,
+    client: localClient(contract, app.handlers, { via: 'browser', ...visit.caller }),
+  }
+}
+
+const methods = Object.entries(contract).flatMap(([domain, verbs]) =>
+  Object.entries(verbs).map(([verb, method]) => ({ name: `${domain}.${verb}`, method })),
+)
+/** Calls any method; what it needs is checked before its input. */
+async function codeOf(client: Client, name: string, input?: unknown): Promise<string> {
+  const [domain = '', verb = ''] = name.split('.')
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const call = (client as unknown as Record<string, Record<string, (given: unknown) => unknown>>)[domain]?.[
+    verb
+  ]
+  try {
+    const answer = call?.(input)
+    if (answer instanceof Promise) await answer
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    else await (answer as AsyncIterable<unknown>)[Symbol.asyncIterator]().next()
+    return 'done'
+  } catch (error) {
+    return error instanceof AppError ? error.code : String(error)
+  }
+}
+
+describe('a viewer', () => {
+  test('is refused by every command of the contract', async () => {
+    const { client } = await person('viewer')
+    const commands = methods.filter(({ method }) => method.kind === 'command')
+    expect(commands.length).toBeGreaterThan(70)
+    for (const { name } of commands)
+      expect([name, await codeOf(client, name)]).toEqual([name, 'access.denied'])
+  })
+
+  test('reads all but secrets, files, terminals, other machines and what belongs to changes', async () => {
+    const { client } = await person('viewer')
+    const reads = methods.filter(({ method }) => method.kind !== 'command')
+    const refused: string[] = []
+    for (const { name } of reads) if ((await codeOf(client, name, {})) === 'access.denied') refused.push(name)
+    expect(refused).toMatchInlineSnapshot(`
+      [
+        "connections.found",
+        "connections.configuredUsers",
+        "connections.keyFiles",
+        "tasks.files",
+        "tasks.download",
+        "stacks.plan",
+        "stacks.planRevision",
+        "stacks.readFolder",
+        "templates.files",
+        "apps.refs",
+        "apps.plan",
+        "webhooks.secret",
+        "swarm.joinToken",
+        "swarm.unlockKey",
+        "swarm.readBackup",
+        "volumes.exports",
+        "volumes.test",
+        "setup.get",
+        "setup.watch",
+        "setup.unlockKey",
+        "alwaysOn.get",
+        "alwaysOn.wire",
+        "alwaysOn.plan",
+        "alwaysOn.urlDigests",
+        "alwaysOn.newestRevisions",
+        "heartbeat.get",
+      ]
+    `)
+  })
+
+  test('is refused by every route that changes something', async () => {
+    const { ask } = await person('viewer')
+    const others: unknown[] = []
+    for (const { method, path } of routes.filter((route) => route.method !== 'GET')) {
+      const place = path.replace(/:\w+/g, (param) => things[param] ?? demo)
+      const body = bodies[`${method} ${path}`] ?? {}
+      const { status, json } = await ask(method, `${place}?connection=${demo}`, body)
+      if (status !== 403 || json?.['code'] !== 'access.denied') others.push({ method, path, ...json })
+    }
+    expect(others).toEqual([])
+  }, 60_000)
+
+  test('gets figures, and cannot change the list of people', async () => {
+    const { ask, name } = await person('viewer')
+    expect(await ask('GET', '/metrics')).toMatchObject({ status: 200 })
+    expect(await ask('GET', '/api/people')).toMatchObject({
+      json: { count: 1, data: [{ name, isYou: true }] },
+    })
+  })
+})
+
+describe('an operator', () => {
+  test('does all but what is for admins', async () => {
+    const kinds = action.options.map(({ shape }) => shape.kind.value)
+    expect(kinds.filter((kind) => roleOf({ kind }) === 'admin')).toMatchInlineSnapshot(`
+      [
+        "node.remove",
+        "swarm.init",
+        "swarm.forceNew",
+        "swarm.join",
+        "swarm.addMachines",
+        "swarm.removeMachines",
+        "swarm.leave",
+        "swarm.settings",
+        "swarm.autolock",
+        "swarm.rotateToken",
+        "swarm.rotateUnlockKey",
+        "swarm.rotateCa",
+        "swarm.renewAddress",
+        "swarm.restore",
+        "alwaysOn.move",
+      ]
+    `)
+    const { ask } = await person('operator')
+    const run = async (wish: unknown) => ask('POST', `/api/actions?connection=${demo}`, wish)
+    expect(await run({ kind: 'service.restart', service: 'shop_web' })).toMatchObject({ status: 200 })
+    const rotation = { kind: 'swarm.rotateCa' }
+    expect(await run({ ...rotation, dryRun: true })).toMatchObject({ status: 200 })
+    expect(await run(rotation)).toMatchObject({
+      status: 403,
+      json: { error: 'This needs the role Admin.' },
+    })
+  })
+
+  test('neither makes nor runs a rule that does what is for admins', async () => {
+    const { client } = await person('operator')
+    const rule = { connectionId: demo, name: 'New CA', on: false, overlap: 'skip' } as const
+    const when = { kind: 'alert', rule: 'disk' } as const
+    const forAdmins = { ...rule, when, actions: [{ kind: 'swarm.rotateCa' as const }] }
+    await expect(client.automation.add(forAdmins)).rejects.toMatchObject({ code: 'access.denied' })
+    const { id } = await admin.automation.add(forAdmins)
+    await expect(client.automation.run({ id })).rejects.toMatchObject({ code: 'access.denied' })
+    await expect(client.automation.change({ id, to: { on: true } })).rejects.toMatchObject({
+      code: 'access.denied',
+    })
+    const allowed = { ...rule, when, actions: [{ kind: 'service.restart' as const, service: 'shop_web' }] }
+    const own = await client.automation.add(allowed)
+    const edit = client.automation.change({ id: own.id, to: { actions: forAdmins.actions } })
+    await expect(edit).rejects.toMatchObject({ code: 'access.denied' })
+    await client.automation.remove({ id: own.id })
+    const claim = client.automation.add({ ...allowed, keepId: own.id })
+    await expect(claim).rejects.toMatchObject({ code: 'access.denied' })
+    await admin.automation.remove({ id })
+  })
+
+  test('is named in the audit log for what it does to rules', async () => {
+    const { client, name } = await person('operator')
+    const actions = [{ kind: 'service.restart', service: 'shop_web' } as const]
+    const when = { kind: 'alert', rule: 'disk' } as const
+    const { id } = await client.automation.add({ connectionId: demo, name: 'Again', on: true, when, actions })
+    await client.automation.change({ id, to: { on: false } })
+    await client.automation.remove({ id })
+    const texts = ['rule removed', 'rule switched off', 'rule created']
+    expect(await admin.actions.audit({ limit: 3 })).toMatchObject(
+      texts.map((text) => ({ who: name, target: 'Again', text })),
+    )
+  })
+
+  test('opens terminals in tasks, not on nodes, and does not see those', async () => {
+    const { client } = await person('operator')
+    const [node] = await admin.nodes.list({ connectionId: demo })
+    const wish = {
+      connectionId: demo,
+      target: { kind: 'node', id: node?.id ?? '' },
+      size: { cols: 80, rows: 24 },
+    } as const
+    await expect(client.terminals.open(wish)).rejects.toMatchObject({ code: 'access.denied' })
+    const { id } = await admin.terminals.open(wish)
+    expect(await first(client.terminals.watch())).toEqual([])
+    expect(await first(admin.terminals.watch())).toMatchObject([{ id }])
+    await expect(client.terminals.write({ id, text: 'x' })).rejects.toMatchObject({ code: 'access.denied' })
+    await admin.terminals.close({ id })
+  })
+})
+
+describe('a token for one cluster', () => {
+  test('shows that cluster alone, in every list that spans several', async () => {
+    const { client, ask } = await person('operator', { clusters: [other] })
+    await admin.actions.run({ connectionId: demo, action: { kind: 'service.restart', service: 'shop_web' } })
+    expect((await client.connections.list()).map(({ id }) => id)).toEqual([other])
+    expect((await first(client.connections.watch())).map(({ connection }) => connection.id)).toEqual([other])
+    expect((await first(client.actions.watch())).operations).toEqual([])
+    expect((await client.actions.audit({})).map(({ connectionId }) => connectionId)).toEqual([other])
+    expect((await first(admin.actions.watch())).operations).not.toEqual([])
+    // The only one there is, for this token.
+    expect(await ask('GET', '/api/swarm/services')).toMatchObject({
+      json: { code: expect.not.stringMatching(/^connection.ambiguous/) },
+    })
+    expect(await ask('GET', `/api/swarm/services?connection=${demo}`)).toMatchObject({ status: 404 })
+  })
+
+  test('reaches nothing of another cluster by any method, nor what all share', async () => {
+    const { client } = await person('admin', { clusters: [other] })
+    const [operation] = (await first(admin.actions.watch())).operations
+    const codes = await Promise.all([
+      codeOf(client, 'cluster.watch', { connectionId: demo }),
+      codeOf(client, 'connections.connect', { id: demo }),
+      codeOf(client, 'actions.get', { operationId: operation?.id }),
+      codeOf(client, 'actions.clear', { operationIds: [operation?.id] }),
+    ])
+    expect(new Set(codes)).toEqual(new Set(['connection.notFound']))
+    const copy = { destination: 'nas', copy: 'prod/db/1.json', name: 'db' }
+    const shared = [
+      ['connections.found', undefined],
+      ['setup.create', {}],
+      ['stacks.readFolder', { path: '/' }],
+      ['alerts.removeRule', { id: 'x' }],
+      // Copies of all clusters lie together.
+      ['actions.run', { connectionId: other, action: { kind: 'backup.remove', copies: [copy] } }],
+    ] as const
+    for (const [name, input] of shared)
+      expect([name, await codeOf(client, name, input)]).toEqual([name, 'access.denied'])
+    const draft = personDraft.parse({ name: 'friend', role: 'admin' })
+    await expect(client.people.add(draft)).rejects.toMatchObject({ code: 'access.denied' })
+  })
+})
+
+describe('a token for one stack', () => {
+  const ofShop = (role: Role = 'operator') => person(role, { clusters: [demo], stacks: ['shop'] })
+  const foreign = async () => {
+    const services = await admin.services.list({ connectionId: demo })
+    const found = services.find(({ stack, running }) => stack !== null && stack !== 'shop' && running > 0)
+    if (found === undefined) throw new Error('The demo has no other stack.')
+    return { ...found, stack: found.stack ?? '', others: services.filter(({ stack }) => stack !== 'shop') }
+  }
+
+  test('is refused by every method and action that does not say which stack it concerns', async () => {
+    const { client } = await ofShop()
+    const closed = methods.filter(({ method }) => method.rules.stacks === undefined).map(({ name }) => name)
+    expect(closed).toEqual(
+      expect.arrayContaining(['nodes.inspect', 'images.read', 'backups.read', 'apps.list']),
+    )
+    for (const name of closed)
+      expect([name, await codeOf(client, name, { connectionId: demo })]).toEqual([name, 'access.denied'])
+    const moved = { field: 'labels', name: 'com.docker.stack.namespace', to: 'other' }
+    for (const wish of [
+      { kind: 'node.drain', node: 'demo-node5' },
+      { kind: 'service.create', draft: { name: 'shop_more', image: 'nginx', mode: { kind: 'global' } } },
+      { kind: 'service.edit', service: 'shop_web', changes: [moved] },
+    ])
+      for (const name of ['actions.preview', 'actions.run'])
+        expect([wish.kind, await codeOf(client, name, { connectionId: demo, action: wish })]).toEqual([
+          wish.kind,
+          'access.denied',
+        ])
+  })
+
+  test('finds no name of another stack’s service in any list, stream or figure', async () => {
+    const { client, ask, token } = await ofShop()
+    const { name, others } = await foreign()
+    const restart = { kind: 'service.restart', service: name } as const
+    await admin.actions.run({ connectionId: demo, action: restart })
+    const when = { kind: 'schedule', words: 'yearly', cron: '0 0 1 1 *', timeZone: 'UTC' } as const
+    await admin.automation.add({ connectionId: demo, name: 'Yearly', on: false, when, actions: [restart] })
+    const at = { connectionId: demo }
+    const everything = async (asks: Client, bearer: string) => ({
+      picture: await first(asks.cluster.watch(at)),
+      glance: await first(asks.connections.watch()),
+      health: await asks.cluster.health(at),
+      events: await asks.cluster.events(at),
+      services: await asks.services.list(at),
+      stacks: await asks.stacks.list(at),
+      secrets: await asks.secrets.list(at),
+      configs: await asks.configs.list(at),
+      networks: await Promise.all(
+        (await asks.cluster.networks(at)).map(({ id }) => asks.networks.get({ ...at, network: id })),
+      ),
+      volumes: await last(asks.volumes.read(at)),
+      figures: await asks.metrics.now({ ...at, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
+      operations: await first(asks.actions.watch()),
+      audit: await asks.actions.audit({}),
+      rules: await first(asks.automation.watch(at)),
+      prometheus: await askHost(host, 'GET', `/metrics?connection=${demo}`, undefined, {
+        authorization: `Bearer ${bearer}`,
+      }),
+    })
+    const telling = (all: object): string[] =>
+      Object.entries(all).flatMap(([list, value]) => {
+        const text = JSON.stringify(value)
+        return others.some(
+          (each) => text.includes(each.id) || (each.stack !== null && text.includes(each.name)),
+        )
+          ? list
+          : []
+      })
+    const own = await everything(client, token)
+    expect(telling(own)).toEqual([])
+    const whole = await person('viewer')
+    expect(telling(await everything(whole.client, whole.token)).length).toBeGreaterThan(10)
+    expect(own.stacks).toMatchObject([{ name: 'shop' }])
+    expect(JSON.stringify(own.prometheus)).toContain('shop_web')
+    for (const list of [own.secrets, own.networks, own.figures.services, own.audit])
+      expect(list).not.toEqual([])
+    expect(await ask('GET', '/api/swarm/services')).toMatchObject({
+      json: { count: own.stacks[0]?.services },
+    })
+    expect((await client.cluster.statistics(at)).services.total).toBe(own.services.length)
+  }, 60_000)
+
+  test('reaches nothing of another stack, by name or by id', async () => {
+    const { client } = await ofShop()
+    const { id, name, stack } = await foreign()
+    const at = { connectionId: demo }
+    const [task] = await admin.services.tasks({ ...at, service: id })
+    const restart = { kind: 'service.restart', service: name } as const
+    const operation = await admin.actions.run({ ...at, action: restart })
+    const [rule] = (await first(admin.automation.watch(at))).rules
+    const secret = (await admin.secrets.list(at)).find(({ users }) =>
+      users.every((each) => each.stack !== 'shop'),
+    )
+    const missing = [
+      ['services.inspect', { service: id }],
+      ['services.watchTasks', { service: name }],
+      ['logs.read', { target: { kind: 'services', ids: ['shop_web', name] } }],
+      ['tasks.inspect', { task: task?.id }],
+      ['terminals.open', { target: { kind: 'task', id: task?.id }, size: { cols: 80, rows: 24 } }],
+      ['metrics.history', { subject: { kind: 'service', id }, range: '1h' }],
+      ['stacks.export', { stack: 'shop', service: name }],
+      ['secrets.get', { secret: secret?.id }],
+      ['actions.run', { action: restart }],
+      ['actions.run', { action: { kind: 'secret.remove', secrets: [secret?.name] } }],
+      ['actions.get', { operationId: operation.id }],
+      ['automation.add', { ...rule, actions: [restart] }],
+      ['automation.run', { id: rule?.id }],
+    ] as const
+    for (const [method, input] of missing)
+      expect([method, await codeOf(client, method, { ...at, ...input })]).toEqual([method, 'engine.notFound'])
+    expect(await codeOf(client, 'actions.run', { ...at, action: { kind: 'stack.remove', stack } })).toBe(
+      'access.denied',
+    )
+  })
+
+  test('deploys its stack before that is there, and neither takes nor reads what is of another', async () => {
+    const deploy = (by: Awaited<ReturnType<typeof person>>, name: string) =>
+      by.ask('POST', '/api/swarm/deploy-stack', {
+        name,
+        compose: `services: { web: { image: 'nginx:\${TAG}', secrets: [key], deploy: { replicas: 0 } } }\nsecrets: { key: { external: true, name: both } }`,
+        env: { TAG: '1.29' },
+        resolveImage: 'never',
+      })
+    const at = { connectionId: demo }
+    await admin.actions.run({
+      ...at,
+      action: { kind: 'secret.create', name: 'both', data: { from: 'generated' } },
+    })
+    const ci = await person('operator', { clusters: [demo], stacks: ['site'] })
+    const eu = await person('operator', { clusters: [demo], stacks: ['site_eu'] })
+    expect(await deploy(ci, 'site_eu')).toMatchObject({ status: 403, json: { code: 'access.denied' } })
+    expect(await deploy(ci, 'site')).toMatchObject({ status: 200, json: { data: { state: 'converged' } } })
+    const rotation = { ...at, action: { kind: 'secret.rotate', secret: 'both', data: { from: 'generated' } } }
+    expect(await codeOf(ci.client, 'actions.preview', rotation)).toBe('done')
+    expect(await deploy(eu, 'site_eu')).toMatchObject({ status: 200 })
+    expect(await codeOf(ci.client, 'actions.run', rotation)).toBe('access.denied')
+    expect(await ci.client.secrets.list(at)).toMatchObject([
+      { name: 'both', users: [{ service: 'site_web' }] },
+    ])
+    expect(JSON.stringify(await ci.client.cluster.events(at))).not.toContain('site_eu')
+    expect(await ci.client.actions.audit({})).toMatchObject([
+      { who: ci.name, what: 'stack.deploy', target: 'site' },
+      { who: 'ada', what: 'secret.create', target: 'both' },
+    ])
+    const [revision] = await eu.client.stacks.revisions({ ...at, stack: 'site_eu' })
+    const { source } = await eu.client.stacks.revision({
+      ...at,
+      stack: 'site_eu',
+      revision: revision?.id ?? '',
+    })
+    const borrowed = { ...at, stack: 'site', source: { ...source, variablesOf: revision?.id } }
+    expect(await codeOf(ci.client, 'stacks.plan', borrowed)).toBe('engine.notFound')
+  }, 60_000)
+
+  test('sees a service go that leaves its stack', async () => {
+    const { client } = await person('viewer', { stacks: ['site'] })
+    const changes = client.cluster.watch({ connectionId: demo })[Symbol.asyncIterator]()
+    const { id } = await client.services.get({ connectionId: demo, service: 'site_web' })
+    await changes.next()
+    const moved = { field: 'labels', name: 'com.docker.stack.namespace', to: 'other' } as const
+    await admin.actions.run({
+      connectionId: demo,
+      action: { kind: 'service.edit', service: id, changes: [moved] },
+    })
+    for await (const { removed } of { [Symbol.asyncIterator]: () => changes })
+      if (removed?.services?.includes(id)) break
+    expect(await client.services.list({ connectionId: demo })).toEqual([])
+  }, 30_000)
+
+  test('is made over REST, but not for an admin', async () => {
+    const add = (role: Role) =>
+      askHost(host, 'POST', '/api/people', { name: `ci ${role}`, role, stacks: ['shop'] })
+    expect(await add('operator')).toMatchObject({ status: 201, json: { data: { stacks: ['shop'] } } })
+    expect(await add('admin')).toMatchObject({ status: 400, json: { field: 'stacks' } })
+  })
+})
+
+describe('a token', () => {
+  const wire = async (token: string) => {
+    const socket = new WebSocket(`${host.address.replace('http', 'ws')}wire`, [
+      'swarmdeck',
+      `swarmdeck.token.${token}`,
+    ])
+    const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()))
+    socket.on('error', () => {})
+    return {
+      closed,
+      opened: new Promise<boolean>((resolve) => {
+        socket.on('open', () => resolve(true))
+        socket.on('close', () => resolve(false))
+      }),
+    }
+  }
+
+  test('that is revoked lets nobody in, and ends pages that are open', async () => {
+    const { token, ask, id, name } = await person('viewer')
+    const page = await wire(token)
+    expect(await page.opened).toBe(true)
+    expect(await askHost(host, 'DELETE', `/api/people/${encodeURIComponent(name)}`)).toMatchObject({
+      status: 200,
+    })
+    await page.closed
+    expect(await (await wire(token)).opened).toBe(false)
+    expect(await ask('GET', '/api/connections')).toMatchObject({ status: 401 })
+    expect((await admin.people.list()).map((each) => each.id)).not.toContain(id)
+  })
+
+  test('that expires does the same by itself', async () => {
+    const { token } = await person('viewer', { expiresAt: new Date(Date.now() + 1_500).toISOString() })
+    const page = await wire(token)
+    expect(await page.opened).toBe(true)
+    await page.closed
+    expect(await (await wire(token)).opened).toBe(false)
+  })
+
+  test('is kept as a hash, and the activity names its owner', async () => {
+    const { token, name, ask } = await person('operator')
+    await ask('POST', `/api/actions?connection=${demo}`, { kind: 'service.restart', service: 'shop_api' })
+    expect((await admin.actions.audit({ limit: 1 }))[0]).toMatchObject({ who: name, via: 'rest' })
+    for (const file of ['swarmdeck.db', 'swarmdeck.db-wal', 'swarmdeck.log'].filter((each) =>
+      existsSync(`${app.home}/data/${each}`),
+    ))
+      expect(readFileSync(`${app.home}/data/${file}`, 'latin1')).not.toContain(token)
+  })
+
+  test('of one’s own cannot be revoked, nor the one of the start', async () => {
+    const { client, id } = await person('admin')
+    for (const each of [id, 'start'])
+      await expect(client.people.revoke({ person: each })).rejects.toMatchObject({ code: 'input.invalid' })
+  })
+
+  test('needs a name of its own, and a time to come', async () => {
+    const { name } = await person('viewer')
+    for (const draft of [{ name: name.toUpperCase() }, { name: 'Ada' }])
+      await expect(admin.people.add({ role: 'viewer', ...draft })).rejects.toMatchObject({ field: 'name' })
+    const over = { name: 'late', role: 'viewer', expiresAt: '2020-01-01T00:00:00Z' } as const
+    await expect(admin.people.add(over)).rejects.toMatchObject({ field: 'expiresAt' })
+  })
+})
+
+async function first<T>(stream: AsyncIterable<T>): Promise<T> {
+  for await (const each of stream) return each
+  throw new Error('The stream has ended.')
+}
+
+async function last<T>(stream: AsyncIterable<T>): Promise<T | undefined> {
+  let item: T | undefined
+  for await (item of stream);
+  return item
+}
+
+/** In the demo swarm. */
+const things: Readonly<Record<string, string>> = {
+  ':node': 'demo-node5',
+  ':service': 'shop_web',
+  ':stack': 'shop',
+  ':volume': 'backups',
+  ':app': 'shop_web',
+  ':role': 'worker',
+}
+const app1 = { app_name: 'blog', github_url: 'https://git.example/blog' }
+const swarmAt = { advertiseAddr: '10.0.0.1' }
+/** What each route takes that does not do with nothing. */
+const bodies: Readonly<Record<string, unknown>> = {
+  'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
+  'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
+  'POST /api/backups/accept-size': { dataId: 'database:auth_db' },
+  'POST /api/automation': {
+    name: 'nightly',
+    schedule: 'daily at 3',
+    actions: [{ kind: 'service.restart', service: 'shop_web' }],
+  },
+  'PATCH /api/automation/:rule': { on: false },
+  'POST /api/backups/destinations': { name: 'nas', place: { kind: 'folder', path: '/none' } },
+  'POST /api/connections': { name: 'mine', endpoint: { kind: 'local', socket: '/none.sock' } },
+  'POST /api/people': { name: 'me', role: 'admin' },
+  'POST /api/swarm/init': swarmAt,
+  'POST /api/swarm/join': { ...swarmAt, remoteAddrs: ['10.0.0.2'], joinToken: 'SWMTKN-1-a-b' },
+  'POST /api/swarm/machines': { machines: ['root@127.0.0.1'] },
+  'PUT /api/swarm/nodes/:node/availability': { availability: 'drain' },
+  'PUT /api/swarm/nodes/:node/labels': { labels: {} },
+  'PUT /api/swarm/nodes/:node/role': { role: 'worker' },
+  'POST /api/swarm/services': { name: 'web', image: 'nginx' },
+  'PATCH /api/swarm/services/:service': { changes: [{ field: 'env', name: 'A', to: '1' }] },
+  'POST /api/swarm/services/:service/scale': { replicas: 1 },
+  'PUT /api/swarm/services/:service/image': { image: 'nginx' },
+  'POST /api/swarm/deploy-stack': { name: 'x', compose: 'services: {}' },
+  'POST /api/swarm/secrets': { name: 'x', text: 'x' },
+  'PUT /api/swarm/secrets/:object/labels': { labels: {} },
+  'POST /api/swarm/secrets/:object/rotate': { text: 'x' },
+  'POST /api/swarm/configs': { name: 'x', text: 'x' },
+  'PUT /api/swarm/configs/:object/labels': { labels: {} },
+  'POST /api/swarm/configs/:object/rotate': { text: 'x' },
+  'POST /api/swarm/networks': { name: 'x' },
+  'POST /api/swarm/volumes': { name: 'files' },
+  'POST /api/swarm/volumes/test-nfs': { server: '127.0.0.1', path: '/srv', image: 'alpine' },
+  'POST /create': app1,
+  'POST /api/apps': app1,
+  'POST /remove': { app_name: 'shop_web' },
+  'PATCH /api/apps/:app': { auto_deploy: false },
+  'POST /api/apps/:app/switch': { commit: '0c77be2d81f4' },
+  'POST /api/apps/:app/beside': { commit: '0c77be2d81f4' },
+  'POST /api/apps/:app/share': { percent: 10 },
+  'POST /api/apps/:app/settle': { keep: 'next' },
+  'PUT /api/git-login': { url: 'https://git.example/a', username: 'a', token: 'b' },
+  'DELETE /api/git-login': { server: 'https://git.example' },
+  'POST /api/swarm-registry': { node: 'demo-node5' },
+  'PUT /api/proxy': { node: 'demo-node5', email: 'a@b.example' },
+}

@@ -1,0 +1,79 @@
+// The browser host's command line.
+import { resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { tokenForm } from '../features/people/token.ts'
+
+export interface HeadlessOptions {
+  readonly port: number
+  /** Null where it is in a file, or made afresh. */
+  readonly token: string | null
+  /** Absolute, as the next two. */
+  readonly tokenFile: string | null
+  readonly keyFile: string | null
+  /** Null for the usual place. */
+  readonly dataDir: string | null
+  readonly listen: string
+  readonly demo: boolean
+  /** Opens the page in the browser. */
+  readonly open: boolean
+  readonly help: boolean
+}
+
+export const usage = `Usage: swarmdeck serve [options]
+  --port N        port to listen on, 0 for any free one (7780)
+  --listen HOST   address to listen on (127.0.0.1)
+  --token-file F  file of the token that pages and scripts must show, created if missing (a fresh token each run)
+  --token T       the token itself; other accounts of this machine can see it in the list of processes
+  --key-file F    file of the key that seals saved passwords, created if missing (they last until this program ends)
+  --data DIR      folder of the database and the log
+  --demo          open the demo swarm
+  --open          open the page in your browser
+  --help          show this`
+
+/** Reads the arguments after the script's name. Throws an Error whose message is one sentence for the user. */
+export function readOptions(args: readonly string[]): HeadlessOptions {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      port: { type: 'string', default: '7780' },
+      listen: { type: 'string', default: '127.0.0.1' },
+      token: { type: 'string' },
+      'token-file': { type: 'string' },
+      'key-file': { type: 'string' },
+      data: { type: 'string' },
+      demo: { type: 'boolean', default: false },
+      open: { type: 'boolean', default: false },
+      help: { type: 'boolean', short: 'h', default: false },
+    },
+  })
+  if (!/^\d{1,5}$/.test(values.port) || Number(values.port) > 65535) {
+    throw new Error(`--port takes a number from 0 to 65535, not ${values.port}.`)
+  }
+  if (values.token !== undefined && !tokenForm.test(values.token)) {
+    throw new Error('--token takes letters, digits and . _ ~ - only, at most 256.')
+  }
+  if (!/^[A-Za-z0-9.:_-]+$/.test(values.listen)) {
+    throw new Error(`--listen takes an address or a host name, not ${values.listen}.`)
+  }
+  if (values.data === '') throw new Error('--data takes a folder.')
+  const fileOf = (name: 'token-file' | 'key-file'): string | null => {
+    const file = values[name]
+    if (file === '') throw new Error(`--${name} takes a file.`)
+    return file === undefined ? null : resolve(file)
+  }
+  const tokenFile = fileOf('token-file')
+  if (values.token !== undefined && tokenFile !== null) {
+    throw new Error('Use either --token or --token-file.')
+  }
+  return {
+    port: Number(values.port),
+    token: values.token ?? null,
+    tokenFile,
+    keyFile: fileOf('key-file'),
+    dataDir: values.data === undefined ? null : resolve(values.data),
+    listen: values.listen,
+    demo: values.demo,
+    open: values.open,
+    help: values.help,
+  }
+}

@@ -1,0 +1,390 @@
+// GET /metrics: health, statistics and measured figures of the saved connections as Prometheus text (exposition format 0.0.4).
+import type { Client } from '../../shared/contract/index.ts'
+import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
+import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/networkTest.ts'
+import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
+import type { MountedShare } from '../../shared/model/share.ts'
+import { inPortions, type Work } from '../core/jobs/inPortions.ts'
+import { chosenOf } from '../features/metrics/recordInBackground.ts'
+import {
+  AUTOMATION_GAUGES,
+  readAutomation,
+  type AutomationSnapshot,
+  type Sample,
+} from './automationMetrics.ts'
+import { membersOf, namedFigures, type Members, type NamedFigures } from './rest/metrics.ts'
+
+/** What is known of one connection at this scrape; null where it could not be reached in time. */
+export interface Scraped {
+  readonly name: string
+  readonly health: ClusterHealth | null
+  readonly statistics: ClusterStatistics | null
+  readonly members: Members | null
+  readonly figures: NamedFigures | null
+  /** Of the network between nodes; null before the first one. */
+  readonly network: NetworkTest | null
+  readonly shares?: readonly MountedShare[]
+  readonly automation?: AutomationSnapshot | undefined
+}
+
+/** A scrape must answer before Prometheus gives up (10 s by default). */
+const longestWaitMs = 8_000
+
+/** Asks every saved connection, or the one of this id, at once. One that does not answer has `swarmdeck_up` 0. */
+export async function scrape(client: Client, only: string | null, signal: AbortSignal): Promise<string> {
+  const list =
+    only === null
+      ? await client.connections.list(undefined, { signal })
+      : [await client.connections.get({ id: only }, { signal })]
+  const within = AbortSignal.any([signal, AbortSignal.timeout(longestWaitMs)])
+  const counted = await Promise.all(
+    list.map(async ({ id, name, stacks }) => {
+      // The connection may have been removed meanwhile, which must not fail the scrape of the others.
+      const automation = await readAutomation(client, id, stacks === undefined, signal).catch(() => undefined)
+      try {
+        const [health, statistics, members, { latest: network }, shares] = await Promise.all([
+          client.cluster.health({ connectionId: id }, { signal: within }),
+          client.cluster.statistics({ connectionId: id }, { signal: within }),
+          membersOf(client, id, within),
+          stacks === undefined
+            ? client.nodes.network({ connectionId: id }, { signal: within })
+            : { latest: null },
+          stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: within }) : [],
+        ])
+        return { id, name, health, statistics, members, network, shares, automation }
+      } catch {
+        // The figure 0 says it; the reason is on the pages and in the log.
+        return { id, name, health: null, statistics: null, members: null, network: null, automation }
+      }
+    }),
+  )
+  // Each node that is read keeps a connection open: with many clusters, only so many of them are.
+  const sizes = new Map(
+    counted.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
+  )
+  const read = chosenOf([...sizes.keys()], (id) => sizes.get(id) ?? 0)
+  const scraped = await Promise.all(
+    counted.map(async ({ id, ...known }): Promise<Scraped> => {
+      // What was counted is told all the same.
+      const isRead = read.has(id) && known.members !== null
+      const figures = isRead ? await namedFigures(client, id, within, known.members).catch(() => null) : null
+      return { ...known, figures }
+    }),
+  )
+  return inPortions(metricsText(scraped))
+}
+
+/** Samples that are written in one go. */
+const portion = 500
+
+type Labels = Sample[0]
+
+/** The figures as text: each metric once, with HELP and TYPE before its samples. */
+export function* metricsText(all: readonly Scraped[]): Work<string> {
+  function* of(pick: (each: Scraped) => readonly Sample[]): Iterable<Sample> {
+    for (const each of all)
+      for (const [labels, value] of pick(each)) yield [{ connection: each.name, ...labels }, value]
+  }
+  const figures = (pick: (statistics: ClusterStatistics) => readonly Sample[]): Iterable<Sample> =>
+    of(({ statistics }) => (statistics === null ? [] : pick(statistics)))
+  const health = (pick: (health: ClusterHealth) => readonly Sample[]): Iterable<Sample> =>
+    of((each) => (each.health === null ? [] : pick(each.health)))
+  const measured = <T extends object>(
+    labels: (each: T) => Labels,
+    pick: (figures: NamedFigures) => readonly T[],
+    figure: (each: T) => number | null,
+  ): Iterable<Sample> =>
+    of(({ figures: read }) =>
+      (read === null ? [] : pick(read)).flatMap((each): Sample[] => {
+        const value = figure(each)
+        return value === null ? [] : [[labels(each), value]]
+      }),
+    )
+  type Node = NamedFigures['nodes'][number]
+  type Service = NamedFigures['services'][number]
+  // A machine that joined again is there twice under its name.
+  const nodes = (figure: (node: Node) => number | null): Iterable<Sample> =>
+    measured(
+      ({ id, name }) => ({ node: name, node_id: id }),
+      (read) => read.nodes,
+      figure,
+    )
+  const services = (figure: (service: Service) => number | null): Iterable<Sample> =>
+    measured(
+      ({ name }) => ({ service: name }),
+      (read) => read.services,
+      figure,
+    )
+  /** 1 on the one of these that holds. */
+  const oneOf = <T extends string>(
+    label: string,
+    all: readonly T[],
+    is: (node: SwarmNode) => T,
+  ): Iterable<Sample> =>
+    of(({ members }) =>
+      (members?.nodes ?? []).flatMap((node) =>
+        all.map((each): Sample => [
+          { node: node.hostname, node_id: node.id, [label]: each },
+          each === is(node) ? 1 : 0,
+        ]),
+      ),
+    )
+  const replicas = (count: (service: Members['services'][number]) => number): Iterable<Sample> =>
+    of(({ members }) =>
+      (members?.services ?? []).map((service): Sample => [{ service: service.name }, count(service)]),
+    )
+  const network = (pick: (test: NetworkTest) => readonly Sample[]): Iterable<Sample> =>
+    of(({ network: test }) => (test === null ? [] : pick(test)))
+  const shares = (pick: (share: MountedShare) => number | null): Iterable<Sample> =>
+    of(({ shares: mounted = [], members }) => {
+      const names = new Map(members?.nodes.map(({ id, hostname }) => [id, hostname]))
+      return mounted.flatMap((share): Sample[] => {
+        const { address, server, nodeId } = share
+        const value = pick(share)
+        const labels = { share: address, server, node: names.get(nodeId) ?? nodeId, node_id: nodeId }
+        return value === null ? [] : [[labels, value]]
+      })
+    })
+  const by = (label: string, counts: Readonly<Record<string, number>>): Sample[] =>
+    Object.entries(counts).map(([value, count]) => [{ [label]: value }, count])
+
+  const gauges = [
+    gauge(
+      'up',
+      'Whether the cluster answered this scrape.',
+      of((each) => [[{}, each.health === null ? 0 : 1]]),
+    ),
+    gauge(
+      'health',
+      'Overall health: 1 on the state that holds.',
+      health(({ overall }) =>
+        ['healthy', 'degraded', 'critical'].map((state): Sample => [{ state }, state === overall ? 1 : 0]),
+      ),
+    ),
+    gauge(
+      'health_reasons',
+      'Reasons why the cluster is not healthy.',
+      health(({ reasons }) =>
+        ['degraded', 'critical'].map((severity): Sample => [
+          { severity },
+          reasons.filter((reason) => reason.severity === severity).length,
+        ]),
+      ),
+    ),
+    gauge(
+      'managers_reachable',
+      'Managers that can be reached.',
+      health(({ quorum }) => [[{}, quorum.reachable]]),
+    ),
+    gauge(
+      'managers_needed',
+      'Managers needed for a majority.',
+      health(({ quorum }) => [[{}, quorum.needed]]),
+    ),
+    gauge(
+      'nodes',
+      'Nodes of the swarm.',
+      figures(({ nodes }) => [[{}, nodes.total]]),
+    ),
+    gauge(
+      'nodes_by_state',
+      'Nodes by state.',
+      figures(({ nodes: { ready, down, total } }) =>
+        by('state', { ready, down, other: total - ready - down }),
+      ),
+    ),
+    gauge(
+      'nodes_by_role',
+      'Nodes by role.',
+      figures(({ nodes }) => by('role', { manager: nodes.managers, worker: nodes.workers })),
+    ),
+    gauge(
+      'nodes_by_availability',
+      'Nodes by availability.',
+      figures(({ nodes }) =>
+        by('availability', { active: nodes.active, pause: nodes.paused, drain: nodes.drained }),
+      ),
+    ),
+    gauge(
+      'services',
+      'Services.',
+      figures(({ services }) => [[{}, services.total]]),
+    ),
+    gauge(
+      'services_by_mode',
+      'Services by mode.',
+      figures(({ services: { replicated, global, jobs } }) => by('mode', { replicated, global, job: jobs })),
+    ),
+    gauge(
+      'replicas_desired',
+      'Replicas asked for.',
+      figures(({ replicas }) => [[{}, replicas.desired]]),
+    ),
+    gauge(
+      'replicas_running',
+      'Replicas that run.',
+      figures(({ replicas }) => [[{}, replicas.running]]),
+    ),
+    gauge(
+      'tasks',
+      'Tasks by state.',
+      figures(({ tasks }) => by('state', tasks.byState)),
+    ),
+    gauge(
+      'stacks',
+      'Stacks.',
+      figures(({ stacks }) => [[{}, stacks]]),
+    ),
+    gauge(
+      'networks',
+      'Networks.',
+      figures(({ networks }) => [[{}, networks]]),
+    ),
+    gauge(
+      'cpus',
+      'Processor cores of all nodes.',
+      figures(({ nanoCpus }) => [[{}, nanoCpus / 1e9]]),
+    ),
+    gauge(
+      'memory_bytes',
+      'Memory of all nodes.',
+      figures(({ memoryBytes }) => [[{}, memoryBytes]]),
+    ),
+    gauge(
+      'node_state',
+      'State of a node: 1 on the one that holds.',
+      oneOf('state', nodeState.options, ({ state }) => state),
+    ),
+    gauge(
+      'node_availability',
+      'Availability of a node: 1 on the one that holds.',
+      oneOf('availability', availability.options, (node) => node.availability),
+    ),
+    gauge(
+      'node_role',
+      'Role of a node: 1 on the one that holds.',
+      oneOf('role', ['manager', 'worker'], ({ role }) => role),
+    ),
+    gauge(
+      'network_directions',
+      'Directions between two nodes, as they were tested last, by state.',
+      network((test) => {
+        const { tried, broken } = directionsOf(test)
+        return by('state', { open: tried - broken, broken })
+      }),
+    ),
+    gauge(
+      'network_broken',
+      'A direction in which packets are lost on a port: 1 for each.',
+      network(({ broken, nodes: tested }) => {
+        const names = new Map(tested.map(({ id, name }) => [id, name]))
+        return broken
+          .filter(({ tests }) => tests >= provenAfter)
+          .map(({ from, to, label }) => [
+            { from: names.get(from) ?? from, to: names.get(to) ?? to, port: label },
+            1,
+          ])
+      }),
+    ),
+    gauge(
+      'network_tested_seconds',
+      'When the network between nodes was tested last, in seconds since 1970.',
+      network(({ at }) => [[{}, Math.floor(Date.parse(at) / 1000)]]),
+    ),
+    gauge(
+      'node_cpu_percent',
+      'CPU in use, 0 to 100 of all cores.',
+      nodes((node) => node.cpuPercent),
+    ),
+    gauge(
+      'node_cores',
+      'Processor cores of the node.',
+      nodes((node) => node.cores),
+    ),
+    gauge(
+      'node_memory_used_bytes',
+      'Memory in use, without caches.',
+      nodes((node) => node.memoryUsed),
+    ),
+    gauge(
+      'node_memory_total_bytes',
+      'Memory of the node.',
+      nodes((node) => node.memoryTotal),
+    ),
+    gauge(
+      'node_disk_used_bytes',
+      'Used space of the file system that holds Docker’s data.',
+      nodes((node) => node.diskUsed),
+    ),
+    gauge(
+      'node_disk_total_bytes',
+      'Size of the file system that holds Docker’s data.',
+      nodes((node) => node.diskTotal),
+    ),
+    gauge(
+      'share_up',
+      'Whether a mounted NFS or CIFS share responds to the node.',
+      shares(({ problem }) => (problem === null ? 1 : 0)),
+    ),
+    gauge(
+      'share_free_bytes',
+      'Free space of a mounted share.',
+      shares(({ freeBytes }) => freeBytes),
+    ),
+    gauge(
+      'share_total_bytes',
+      'Size of a mounted share.',
+      shares(({ totalBytes }) => totalBytes),
+    ),
+    gauge(
+      'service_replicas_desired',
+      'Replicas of a service that should run.',
+      replicas(({ desired }) => desired),
+    ),
+    gauge(
+      'service_replicas_running',
+      'Replicas of a service that run.',
+      replicas(({ running }) => running),
+    ),
+    gauge(
+      'service_cpu_percent',
+      'CPU that all tasks of the service use; 100 is one core.',
+      services((service) => service.cpuPercent),
+    ),
+    gauge(
+      'service_memory_used_bytes',
+      'Memory that all tasks of the service use.',
+      services((service) => service.memoryUsed),
+    ),
+    gauge(
+      'service_restarts',
+      'Unplanned restarts since the service was created or updated.',
+      services((service) => service.restarts),
+    ),
+    ...AUTOMATION_GAUGES.map(({ name, help, samples }) =>
+      gauge(
+        name,
+        help,
+        of(({ automation }) => (automation === undefined ? [] : samples(automation))),
+      ),
+    ),
+  ]
+  let text = ''
+  for (const each of gauges) text += yield* each
+  return text
+}
+
+function* gauge(name: string, help: string, samples: Iterable<Sample>): Work<string> {
+  const full = `swarmdeck_${name}`
+  const lines: string[] = []
+  for (const [labels, value] of samples) {
+    const inner = Object.entries(labels).map(([label, text]) => `${label}="${escapeLabel(text)}"`)
+    if (lines.push(`${full}{${inner.join(',')}} ${value}`) % portion === 0) yield
+  }
+  if (lines.length === 0) return ''
+  return [`# HELP ${full} ${help}`, `# TYPE ${full} gauge`, ...lines, ''].join('\n')
+}
+
+/** Backslash, quote and line feed are the three that the format escapes. */
+const escapeLabel = (text: string): string =>
+  !/[\\"\n]/.test(text) ? text : text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')

@@ -1,0 +1,152 @@
+// The read handlers over an engine of their own: fresh lists, figures from the live picture, streams that connect first.
+import { networkBook } from '../features/nodes/network/networkBook.ts'
+import { NetworkTests } from '../features/nodes/network/networkTests.ts'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { AppError } from '../../shared/errors.ts'
+import { Activity } from '../features/activity/activity.ts'
+import { activityBook } from '../features/activity/activityBook.ts'
+import { ClusterFeed } from '../core/state/clusterFeed.ts'
+import { fakeEngine, FakeLink, type FakeEngine } from '../../testing/state/fakeEngine.ts'
+import info from '../../testing/data/engine/info.json' with { type: 'json' }
+import networks from '../../testing/data/engine/networks.json' with { type: 'json' }
+import nodes from '../../testing/data/engine/nodes.json' with { type: 'json' }
+import services from '../../testing/data/engine/services.json' with { type: 'json' }
+import swarm from '../../testing/data/engine/swarm.json' with { type: 'json' }
+import tasks from '../../testing/data/engine/tasks.json' with { type: 'json' }
+import { fakeNodeLinks } from '../../testing/docker/fakeNodeLinks.ts'
+import { passingDatabase } from '../core/store/database.ts'
+import type { ReadClusters } from '../core/state/readClusters.ts'
+import { clusterHandlers } from '../features/activity/handlers.ts'
+import { logsHandlers } from '../features/logs/handlers.ts'
+import { nodesHandlers } from '../features/nodes/handlers.ts'
+import { servicesHandlers } from '../features/services/handlers.ts'
+import { stackFileHandlers } from '../features/stacks/fileHandlers.ts'
+import { stacksHandlers } from '../features/stacks/handlers.ts'
+
+const connectionId = 'c1'
+let fake: FakeEngine
+let feed: ClusterFeed
+let ending: AbortController
+let clusters: ReadClusters
+const context = () => ({ signal: ending.signal, caller: { via: 'desktop', user: 'tester' } as const })
+
+beforeEach(async () => {
+  const web = services.find((each) => each.Spec.Name === 'read_web')
+  fake = await fakeEngine({
+    '/info': info,
+    '/swarm': swarm,
+    '/nodes': nodes,
+    '/services': services,
+    '/services/read_web': web,
+    '/networks': networks,
+    '/tasks': tasks,
+  })
+  const link = new FakeLink(fake.engine)
+  feed = new ClusterFeed(link, () => {})
+  ending = new AbortController()
+  clusters = {
+    engine: async (id) => {
+      if (id !== connectionId) throw new AppError('connection.notFound', 'There is no such connection.')
+      if (link.state.state !== 'connected') link.connect()
+      return fake.engine
+    },
+    get: () => {
+      if (link.state.state !== 'connected') link.connect()
+      return { feed }
+    },
+  }
+})
+afterEach(async () => {
+  ending.abort()
+  feed.close()
+  await fake.close()
+})
+
+const clusterReading = () =>
+  clusterHandlers(
+    clusters,
+    new Activity({
+      bookOf: () => activityBook(passingDatabase()),
+      swarmOf: () => null,
+      containerEnd: () => Promise.reject(new Error('unused')),
+      log: () => {},
+    }),
+  )
+const nodeReading = () =>
+  nodesHandlers({
+    clusters,
+    nodeLinks: fakeNodeLinks(),
+    network: new NetworkTests({
+      book: networkBook(passingDatabase()),
+      picture: () => null,
+      nodeLinks: fakeNodeLinks(),
+      judge: () => {},
+      log: () => {},
+    }),
+    nameOf: () => 'prod',
+    audit: { add: () => 1 },
+  })
+
+describe('the read handlers', () => {
+  it('connect on first use and answer figures and health from the live picture', async () => {
+    const handlers = clusterReading()
+    expect(await handlers.statistics({ connectionId }, context())).toMatchObject({
+      nodes: { total: 3 },
+      services: { total: services.length },
+    })
+    expect((await handlers.health({ connectionId }, context())).overall).toBe('critical')
+    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+  })
+
+  it('read lists and single things afresh', async () => {
+    expect(await nodeReading().list({ connectionId }, context())).toHaveLength(3)
+    const list = await servicesHandlers(clusters).list({ connectionId }, context())
+    expect(list.map((each) => each.name)).toEqual(services.map((each) => each.Spec.Name).sort())
+    expect(list.find((each) => each.name === 'read_con')?.reason).toMatchObject({
+      plain: 'No node meets its constraints (node.labels.disk==ssd)',
+      engine: 'no suitable node (scheduling constraints not satisfied on 3 nodes)',
+    })
+    // What was changed meanwhile is in the next list, although no event told of it.
+    fake.answers.set('/services', services.slice(1))
+    expect(await servicesHandlers(clusters).list({ connectionId }, context())).toHaveLength(
+      services.length - 1,
+    )
+    fake.answers.set('/services', services)
+    const one = { connectionId, service: 'read_web' }
+    expect(await servicesHandlers(clusters).get(one, context())).toMatchObject({ name: 'read_web' })
+    expect(await servicesHandlers(clusters).inspect(one, context())).toHaveProperty('Spec.TaskTemplate')
+    const files = stackFileHandlers(
+      { env: {} },
+      { revisions: { get: () => null }, variables: { kept: () => null } },
+      { list: () => [] },
+    )
+    expect(await stacksHandlers(clusters, files).list({ connectionId }, context())).toMatchObject([
+      { name: 'readst', services: 1, networks: ['read_net'] },
+    ])
+    expect(await clusterReading().networks({ connectionId }, context())).toHaveLength(networks.length)
+  })
+
+  it('stream the tasks of a service', async () => {
+    const query = { connectionId, service: 'read_web' }
+    for await (const list of servicesHandlers(clusters).watchTasks(query, context())) {
+      expect(list.map((each) => each.serviceId)).toContain(
+        services.find((each) => each.Spec.Name === 'read_web')?.ID,
+      )
+      break
+    }
+  })
+
+  it('pass on why there is no engine', async () => {
+    const nowhere = { connectionId: 'c2' }
+    await expect(nodeReading().list(nowhere, context())).rejects.toMatchObject({
+      code: 'connection.notFound',
+    })
+    const query = { ...nowhere, target: { kind: 'service', id: 'x' }, follow: false, tail: 10 } as const
+    const noHost = { hostUnlessRefused: () => Promise.reject(new Error('unused')) }
+    const log = logsHandlers(clusters, noHost).read(query, context())[Symbol.asyncIterator]()
+    await expect(log.next()).rejects.toMatchObject({ code: 'connection.notFound' })
+    await expect(clusterReading().events({ ...nowhere, limit: 1 }, context())).rejects.toMatchObject({
+      code: 'connection.notFound',
+    })
+  })
+})

@@ -1,0 +1,190 @@
+// The envelope of every REST answer, and the HTTP status of every error code. Scripts rest on both.
+import type { ServerResponse } from 'node:http'
+import { setImmediate } from 'node:timers/promises'
+import type { AppError, ErrorCode } from '../../../shared/errors.ts'
+
+/** What keeps a machine or its engine from being reached is never the caller's: 502. */
+type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
+
+/** Every other code has its own, so that none is forgotten. */
+const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
+  'input.invalid': 400,
+  'connection.ambiguous': 400,
+  'engine.invalid': 400,
+  'image.unresolved': 400,
+  'compose.invalid': 400,
+  'swarm.tokenRefused': 400,
+  'swarm.unlockKeyWrong': 400,
+  'rpc.forbidden': 401,
+  'access.denied': 403,
+  'connection.readOnly': 403,
+  'connection.notFound': 404,
+  'engine.notFound': 404,
+  'setup.notFound': 404,
+  'backup.notFound': 404,
+  'terminal.notFound': 404,
+  'stack.revisionNotFound': 404,
+  'rest.unknownRoute': 404,
+  'rpc.unknownMethod': 404,
+  'rest.methodNotAllowed': 405,
+  'engine.conflict': 409,
+  'volume.inUse': 409,
+  'data.atRisk': 409,
+  'data.leftBehind': 409,
+  'object.inUse': 409,
+  'object.name': 409,
+  'registry.refused': 400,
+  'stack.planGone': 409,
+  'stack.blocked': 409,
+  'stack.jobRunning': 409,
+  'stack.fileUnchanged': 409,
+  'swarm.none': 409,
+  'swarm.notManager': 409,
+  'swarm.locked': 409,
+  'swarm.already': 409,
+  'swarm.quorumAtRisk': 409,
+  'swarm.oldAddress': 409,
+  'swarm.lastManager': 409,
+  'nodeLink.none': 409,
+  'nodeLink.otherMachine': 409,
+  'port.closed': 502,
+  'terminal.noShell': 409,
+  'terminal.tooMany': 409,
+  'setup.running': 409,
+  'setup.notReady': 409,
+  'backup.damaged': 409,
+  // What was asked for is right: the machines, the swarm or others that were asked did not do their part.
+  'connection.notConnected': 502,
+  'link.lost': 502,
+  'swarm.noQuorum': 502,
+  'engine.failed': 502,
+  'host.rootNeeded': 502,
+  'host.commandFailed': 502,
+  'host.noShell': 502,
+  'host.otherVersion': 502,
+  'standalone.noCompose': 502,
+  'build.failed': 502,
+  'operation.failed': 502,
+  'command.failed': 502,
+  'git.failed': 502,
+  'git.loginNeeded': 401,
+  'git.missing': 502,
+  'registry.helperFailed': 502,
+  'registry.unreachable': 502,
+  'alert.undelivered': 502,
+  'backup.destinationFull': 502,
+  'backup.destinationRefused': 502,
+  'volume.mountFailed': 502,
+  internal: 500,
+  'desktop.failed': 500,
+  'store.failed': 500,
+  // The program is ending, or its link to the caller broke: another try may be answered.
+  cancelled: 503,
+  'rpc.disconnected': 503,
+  timeout: 504,
+}
+
+const isWayCode = (code: ErrorCode): code is WayCode => /^(?:ssh|docker|tls)\./.test(code)
+
+export const statusOf = (code: ErrorCode): number => (isWayCode(code) ? 502 : statuses[code])
+
+/** `{"success":true,"data":…,"count":n}`, count on lists. */
+export async function sendData(
+  response: ServerResponse,
+  status: number,
+  data: unknown,
+  beside: Readonly<Record<string, unknown>> = {},
+): Promise<void> {
+  if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...beside })
+  else if (data.length <= portion)
+    sendJson(response, status, { success: true, data, count: data.length, ...beside })
+  else await sendPieces(response, status, json, listPieces(data, beside))
+}
+
+/** Items of a list that are written at once: ten thousand services are 10 MB, which are never held as a whole. */
+const portion = 100
+
+async function* listPieces(items: readonly unknown[], beside: object): AsyncGenerator<string> {
+  for (let from = 0; from < items.length; from += portion) {
+    yield (
+      (from === 0 ? '{"success":true,"data":[' : ',') +
+      JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
+    )
+    await setImmediate()
+  }
+  yield `],${JSON.stringify({ count: items.length, ...beside }).slice(1)}\n`
+}
+
+/** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */
+export function sendError(
+  response: ServerResponse,
+  error: AppError & { readonly data?: unknown },
+  status = statusOf(error.code),
+): void {
+  const body = {
+    success: false,
+    error: error.message,
+    code: error.code,
+    hint: error.hint,
+    ...(error.field === undefined ? {} : { field: error.field }),
+    ...(error.details === undefined ? {} : { details: error.details }),
+    ...(error.data === undefined ? {} : { data: error.data }),
+  }
+  sendJson(response, status, body)
+}
+
+const json = 'application/json'
+const headersOf = (type: string): Record<string, string> => ({
+  'content-type': `${type}; charset=utf-8`,
+  'cache-control': 'no-store',
+  'x-content-type-options': 'nosniff',
+})
+
+function sendJson(response: ServerResponse, status: number, body: object): void {
+  if (response.headersSent || response.destroyed) {
+    response.destroy()
+    return
+  }
+  const text = `${JSON.stringify(body)}\n`
+  response.writeHead(status, { ...headersOf(json), 'content-length': Buffer.byteLength(text) }).end(text)
+}
+
+export const sendText = (response: ServerResponse, pieces: AsyncIterable<string>): Promise<void> =>
+  sendPieces(response, 200, 'text/plain', pieces)
+
+/**
+ * Sends pieces of text as they come. The first one is awaited before the headers, so that a failure to begin is still a
+ * proper error; a failure later ends the text with a line that says so and breaks the transfer off.
+ */
+async function sendPieces(
+  response: ServerResponse,
+  status: number,
+  type: string,
+  pieces: AsyncIterable<string>,
+): Promise<void> {
+  const iterator = pieces[Symbol.asyncIterator]()
+  try {
+    let next = await iterator.next()
+    response.writeHead(status, headersOf(type))
+    response.flushHeaders()
+    while (next.done !== true && !response.destroyed) {
+      if (!response.write(next.value)) await drained(response)
+      next = await iterator.next()
+    }
+    response.end()
+  } finally {
+    await iterator.return?.()
+  }
+}
+
+function drained(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off('drain', done)
+      response.off('close', done)
+      resolve()
+    }
+    response.on('drain', done)
+    response.on('close', done)
+  })
+}

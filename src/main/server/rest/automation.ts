@@ -1,0 +1,214 @@
+// REST: automation rules and their runs.
+import { z } from 'zod'
+import { action, type Action } from '../../../shared/actions/index.ts'
+import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { byLoad, type AutomationRule, type AutomationRun } from '../../../shared/model/automation.ts'
+import { atField, patienceOf } from './ended.ts'
+import { checked, chosenConnection, created, data, firstOf, type RestRequest, type Route } from './route.ts'
+
+const path = '/api/automation'
+const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
+
+const trigger = z
+  .object({
+    /** Such as `weekdays at 8`, or a cron expression. */
+    schedule: z.string(),
+    timeZone: z.string(),
+    catchUp: z.boolean(),
+    /** The id or name of an alert rule. */
+    alert: z.string(),
+    commits: z.literal(true),
+    /** `service` stands for the rule's one action. */
+    load: z
+      .object({
+        service: z.string().min(1),
+        figure: byLoad.shape.figure,
+        target: byLoad.shape.target,
+        min: byLoad.shape.min,
+        max: byLoad.shape.max,
+      })
+      .partial(),
+  })
+  .partial()
+type Trigger = z.infer<typeof trigger>
+
+const fields = trigger.extend({
+  name: z.string().optional(),
+  on: z.boolean().optional(),
+  actions: z.array(action).min(1).optional(),
+  overlap: z.enum(['skip', 'wait']).optional(),
+})
+const draft = fields.extend({ name: z.string() })
+const change = fields.refine((given) => Object.keys(given).length > 0, {
+  path: ['on'],
+  message: 'Give at least one field to change.',
+})
+
+export const automationRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path,
+    run: async (request) => {
+      const connectionId = await chosenConnection(request)
+      const { client, signal } = request
+      return data((await firstOf(client.automation.watch({ connectionId }, { signal }))).rules)
+    },
+  },
+  {
+    method: 'POST',
+    path,
+    run: async (request) => {
+      const body = checked(draft, request.body)
+      const { name, on = true, overlap = 'skip' } = body
+      const connectionId = await chosenConnection(request)
+      const when = await readTrigger(request, body)
+      if (when === undefined) throw invalid('schedule', 'Give one of schedule, alert, commits and load.')
+      const actions = readActions(body, when)
+      if (actions === undefined)
+        throw when.kind === 'load'
+          ? invalid('load.service', 'Give the service to scale.')
+          : invalid('actions', 'Give at least one action.')
+      const rule = { connectionId, name, on, when, actions, overlap }
+      return created(await request.client.automation.add(rule).catch(rethrowAtRestField))
+    },
+  },
+  {
+    method: 'GET',
+    path: `${path}/runs`,
+    run: async (request) => {
+      const connectionId = await chosenConnection(request)
+      return data((await request.client.automation.runs({ connectionId }, { signal: request.signal })).runs)
+    },
+  },
+  {
+    method: 'GET',
+    path: `${path}/:rule`,
+    run: async (request) => data(await getRule(request)),
+  },
+  {
+    method: 'GET',
+    path: `${path}/:rule/runs`,
+    run: async (request) => {
+      const { id: ruleId, connectionId } = await getRule(request)
+      const { client, signal } = request
+      return data((await client.automation.runs({ connectionId, ruleId }, { signal })).runs)
+    },
+  },
+  {
+    method: 'PATCH',
+    path: `${path}/:rule`,
+    run: async (request) => {
+      const body = checked(change, request.body)
+      const { name, on, overlap } = body
+      const hasTrigger = Object.keys(trigger.shape).some((key) => key in body)
+      const when = hasTrigger ? await changeTrigger(request, body) : undefined
+      const actions = readActions(body, when)
+      const to = {
+        ...(name !== undefined && { name }),
+        ...(on !== undefined && { on }),
+        ...(overlap !== undefined && { overlap }),
+        ...(when !== undefined && { when }),
+        ...(actions !== undefined && { actions }),
+      }
+      await request.client.automation.change({ id: request.param('rule'), to }).catch(rethrowAtRestField)
+      return data(await getRule(request))
+    },
+  },
+  {
+    method: 'DELETE',
+    path: `${path}/:rule`,
+    run: async ({ client, param }) => data(await client.automation.remove({ id: param('rule') })),
+  },
+  {
+    method: 'POST',
+    path: `${path}/:rule/run`,
+    run: async (request) => {
+      const { client, param, signal } = request
+      const { seconds: waitSeconds } = patienceOf(request)
+      const run = await client.automation.run({ id: param('rule'), waitSeconds }, { signal })
+      if (run.outcome === 'done' || (run.outcome === 'running' && waitSeconds === 0)) return data(run)
+      throw new RunError(run, waitSeconds)
+    },
+  },
+]
+
+/** A run that did not succeed. The response includes the run as `data`. */
+class RunError extends AppError {
+  readonly data: AutomationRun
+
+  constructor(run: AutomationRun, waitSeconds: number) {
+    const { id, ruleId, ruleName, outcome, detail } = run
+    const result =
+      outcome === 'running'
+        ? `is still running after ${waitSeconds} s.`
+        : `${outcome === 'failed' ? 'failed' : 'was skipped'}: ${detail}`
+    super(errorCodeOf(run), `The rule “${ruleName}” ${result}`, {
+      hint: `GET ${path}/${ruleId}/runs lists its runs with their logs.`,
+      details: { run: id },
+    })
+    this.data = run
+  }
+}
+
+function errorCodeOf({ outcome, code }: AutomationRun): ErrorCode {
+  if (outcome === 'running') return 'timeout'
+  if (code === 'interrupted') return 'cancelled'
+  return outcome === 'failed' ? 'operation.failed' : 'engine.conflict'
+}
+
+const invalid = (field: string, message: string): AppError =>
+  new AppError('input.invalid', message, { field })
+
+const getRule = ({ client, param, signal }: RestRequest) =>
+  client.automation.get({ id: param('rule') }, { signal })
+
+function rethrowAtRestField(error: unknown): never {
+  throw error instanceof AppError && error.field === 'when.rule' ? atField(error, 'alert') : error
+}
+
+/** Undefined if the body names no trigger. Settings that the body leaves out come from `current`. */
+async function readTrigger(
+  { client, signal }: RestRequest,
+  body: Trigger,
+  current?: AutomationRule['when'],
+): Promise<AutomationRule['when'] | undefined> {
+  const [first, second] = (['schedule', 'alert', 'commits', 'load'] as const).filter((key) => key in body)
+  // A new rule has always accepted several of the first three: `alert` wins, then `commits`.
+  if (second !== undefined && (current !== undefined || 'load' in body))
+    throw invalid(second, `Give either ${first} or ${second}, not both.`)
+  if (body.alert !== undefined) return { kind: 'alert', rule: body.alert }
+  if (body.commits !== undefined) return { kind: 'commit' }
+  if (body.load !== undefined) {
+    const { service: _, ...limits } = body.load
+    const base = current?.kind === 'load' ? current : { kind: 'load', figure: 'cpu' }
+    return checked(z.object({ load: byLoad }), { load: { ...base, ...limits } }).load
+  }
+  const before = current?.kind === 'schedule' ? current : undefined
+  const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body
+  // The start of an interval is a local date, so it has to be read again in another time zone.
+  const movesInterval = before?.interval !== undefined && timeZone !== before.timeZone
+  const text = body.schedule ?? (movesInterval ? before.words : undefined)
+  if (text === undefined) return before && { ...before, timeZone, catchUp }
+  const { next: _, ...schedule } = await client.automation.readSchedule(
+    { schedule: text, timeZone },
+    { signal },
+  )
+  return { kind: 'schedule', ...schedule, catchUp, ...(before?.once === true && { once: true }) }
+}
+
+async function changeTrigger(request: RestRequest, body: Trigger): Promise<AutomationRule['when']> {
+  const when = await readTrigger(request, body, (await getRule(request)).when)
+  const setting = (['timeZone', 'catchUp'] as const).find((key) => key in body)
+  if (when === undefined || (when.kind !== 'schedule' && setting !== undefined))
+    throw invalid(setting ?? 'schedule', `Only a rule with a schedule has ${setting}.`)
+  return when
+}
+
+function readActions(
+  { load, actions }: z.infer<typeof fields>,
+  when: AutomationRule['when'] | undefined,
+): Action[] | undefined {
+  if (load?.service === undefined || when?.kind !== 'load') return actions
+  if (actions !== undefined) throw invalid('actions', 'Give either load.service or actions, not both.')
+  return [{ kind: 'service.scale', service: load.service, replicas: when.min }]
+}

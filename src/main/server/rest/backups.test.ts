@@ -1,0 +1,43 @@
+// Destinations of backups over REST, kept by the whole application.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { App } from '../../app.ts'
+import { testApp } from '../../../testing/appFixture.ts'
+import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import type { WebHost } from '../webHost.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'rest-backups-'))
+const path = '/api/backups/destinations'
+let app: App
+let host: WebHost
+beforeAll(async () => {
+  app = await testApp()
+  host = await startTestHost(app.handlers)
+})
+afterAll(async () => {
+  await host.close()
+  await app.close()
+  rmSync(folder, { recursive: true })
+})
+
+it('a destination is tried, added without its passphrase in any answer, and removed', async () => {
+  const draft = {
+    name: 'nas',
+    place: { kind: 'folder', path: join(folder, 'missing') },
+    passphrase: 'correct horse',
+  }
+  expect(await askHost(host, 'POST', path, draft)).toMatchObject({
+    status: 400,
+    json: { code: 'input.invalid', field: 'place.path' },
+  })
+  draft.place.path = folder
+  const added = await askHost(host, 'POST', path, draft)
+  expect(added).toMatchObject({ status: 201, json: { data: { name: 'nas', encrypted: true } } })
+  const listed = await askHost(host, 'GET', path)
+  expect(listed.json).toMatchObject({ data: [{ name: 'nas', copies: 0, problem: null }] })
+  expect(JSON.stringify([added, listed])).not.toContain('horse')
+  expect((await askHost(host, 'DELETE', `${path}/nas`)).status).toBe(200)
+  expect((await askHost(host, 'GET', path)).json).toMatchObject({ data: [] })
+})

@@ -1,0 +1,93 @@
+// What scripts are told of a change: over real HTTP, with an operation that ends as each test says.
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
+import type { StackPlan } from '../../../shared/model/stack.ts'
+import type { WebHost } from '../webHost.ts'
+import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+
+const begun = sampleOperation({ id: 'op1', connectionId: 'only', title: 'Updating web', state: 'running' })
+const plan: StackPlan = {
+  id: 'plan1',
+  connectionId: 'only',
+  stack: 'shop',
+  items: [],
+  findings: [],
+  blocked: false,
+  prune: false,
+  resolveImage: 'always',
+  commands: [],
+  revision: null,
+  asOf: begun.startedAt,
+}
+let end: Partial<Operation> = {}
+let nodeIsThere = true
+
+let host: WebHost
+beforeAll(async () => {
+  host = await startTestHost({
+    connections: { list: async () => [sampleConnection({ id: 'only' })] },
+    stacks: { plan: async () => plan },
+    nodes: {
+      get: async () => {
+        throw nodeIsThere ? new Error('only its absence matters') : new AppError('engine.notFound', 'Gone.')
+      },
+    },
+    actions: { run: async () => begun, get: async () => ({ ...begun, ...end }) },
+  })
+})
+afterAll(() => host.close())
+
+const compose = 'services: {web: {image: nginx}}'
+/** One of each kind: it waits by its body, by its address, and by itself. */
+const routes: readonly (readonly [string, string, object])[] = [
+  ['POST', 'swarm/deploy-stack', { name: 'shop', compose, wait: 0.3 }],
+  ['PUT', 'swarm/services/web/image?wait=0.3', { image: 'web:2' }],
+  ['PUT', 'swarm/nodes/node1/availability?wait=0.3', { availability: 'drain' }],
+  ['POST', 'swarm/leave?wait=0.3', {}],
+  ['DELETE', 'swarm/networks/front?wait=0.3', {}],
+  ['DELETE', 'swarm/nodes/node1?wait=0.3', {}],
+  ['DELETE', 'swarm/stacks/shop?wait=0.3', {}],
+  ['POST', 'swarm/secrets/key/rotate?wait=0.3', { text: 'x' }],
+]
+const refused = new AppError('engine.invalid', 'The engine takes no such image.').toData()
+
+it.each([
+  ['converged', null, 200, undefined, undefined],
+  ['failed', null, 502, 'operation.failed', 'Updating web failed: exit code 3.'],
+  ['failed', refused, 400, 'engine.invalid', refused.message],
+  ['paused', null, 502, 'operation.failed', 'Updating web stopped half-way: exit code 3.'],
+  ['rolledBack', null, 502, 'operation.failed', 'Updating web was rolled back: exit code 3.'],
+  ['stopped', null, 409, 'engine.conflict', 'Updating web was stopped by hand: exit code 3.'],
+  ['superseded', null, 409, 'engine.conflict', 'Updating web was overtaken by another change: exit code 3.'],
+  ['running', null, 504, 'timeout', 'Updating web goes on, but has not ended in time: exit code 3.'],
+] as const)('a change that is %s', async (state, reason, status, code, error) => {
+  end = { state, error: reason, detail: 'exit code 3' }
+  for (const [method, path, body] of routes) {
+    const answer = await askHost(host, method, `/api/${path}`, body)
+    expect([path, answer.status]).toEqual([path, status])
+    expect(answer.json).toMatchObject({ success: status === 200, data: { id: 'op1', state } })
+    expect(answer.json).toMatchObject(code === undefined ? {} : { code, error })
+  }
+})
+
+it('a failed job is a 502 with its exit code', async () => {
+  end = { state: 'failed', exitCode: 3 }
+  const answer = await askHost(host, 'POST', '/api/swarm/deploy-stack', { name: 'shop', compose, wait: 5 })
+  expect(answer).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
+})
+
+it('answers at once, or after a while, where the script has named no time', async () => {
+  end = { state: 'failed' }
+  const scaled = await askHost(host, 'POST', '/api/swarm/services/web/scale', { replicas: 2 })
+  expect(scaled).toMatchObject({ status: 200, json: { success: true, data: { state: 'running' } } })
+  const wrong = await askHost(host, 'POST', '/api/swarm/services/web/scale?wait=long', { replicas: 2 })
+  expect(wrong).toMatchObject({ status: 400, json: { field: 'wait' } })
+})
+
+it('takes a node that somebody else removed first as removed', async () => {
+  end = { state: 'superseded' }
+  nodeIsThere = false
+  expect(await askHost(host, 'DELETE', '/api/swarm/nodes/node1')).toMatchObject({ status: 200 })
+})

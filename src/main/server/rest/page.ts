@@ -1,0 +1,33 @@
+// A part of a list, for scripts that read a long one page by page: `?limit=N`, then `?limit=N&after=NEXT`.
+import { AppError } from '../../../shared/errors.ts'
+import { recordOf, textOf } from '../../../shared/util/json.ts'
+import type { RestAnswer } from './route.ts'
+
+/**
+ * The answer as it is where it is no list, or where neither is asked for.
+ * @throws AppError `input.invalid`
+ */
+export function pageOf(answer: RestAnswer, query: URLSearchParams): RestAnswer {
+  const [limit, after] = [query.get('limit'), query.get('after')]
+  if (answer.kind !== 'data' || !Array.isArray(answer.data) || (limit === null && after === null))
+    return answer
+  const all: readonly unknown[] = answer.data
+  const most = limit === null ? all.length : Number(limit)
+  if (limit !== null && !/^[1-9]\d*$/.test(limit))
+    throw new AppError('input.invalid', 'Enter a whole number from 1 on.', { field: 'limit' })
+  const from = after === null ? 0 : all.findIndex((item, at) => keyOf(item, at) === after) + 1
+  if (after !== null && from === 0)
+    throw new AppError('input.invalid', `${after} is not in this list any more.`, {
+      field: 'after',
+      hint: 'Begin again without after.',
+    })
+  const data = all.slice(from, from + most)
+  if (from + most >= all.length) return { ...answer, data }
+  return { ...answer, data, beside: { ...answer.beside, next: keyOf(data.at(-1), from + most - 1) } }
+}
+
+/** Its id, its name where it has none, and its number in the list where it has neither. */
+function keyOf(item: unknown, at: number): string {
+  const { id, name } = recordOf(item)
+  return textOf(id) || textOf(name) || String(at + 1)
+}

@@ -1,0 +1,217 @@
+// Stacks over REST: what the routes make of a script's body, and what their answers say.
+import { homedir } from 'node:os'
+import { describe, expect, it } from 'vitest'
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { Operation } from '../../../shared/model/operation.ts'
+import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { statusOf } from './answer.ts'
+import type { RestAnswer } from './route.ts'
+import { stackRoutes } from './stacks.ts'
+
+const begun = sampleOperation({
+  id: 'op1',
+  connectionId: 'only',
+  action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
+  title: 'Deploying shop',
+  target: { kind: 'stack', id: null, name: 'shop' },
+  ending: 'stop',
+})
+
+interface Call {
+  readonly method: string
+  readonly input: unknown
+}
+
+/** Asks one route with a body; the operation ends as told at its second look. */
+async function ask(
+  method: string,
+  path: string,
+  body: Readonly<Record<string, unknown>>,
+  ended: Partial<Operation> = { state: 'converged' },
+  plan: () => unknown = () => ({ id: 'plan1' }),
+): Promise<{ readonly answer: RestAnswer; readonly calls: readonly Call[] }> {
+  const calls: Call[] = []
+  const note =
+    <T>(name: string, value: () => T) =>
+    (input: unknown): Promise<T> => {
+      calls.push({ method: name, input })
+      return new Promise((resolve) => resolve(value()))
+    }
+  let looks = 0
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const client = {
+    connections: { list: note('connections.list', () => [{ id: 'only' }]) },
+    stacks: { plan: note('stacks.plan', plan) },
+    actions: {
+      run: note('actions.run', () => begun),
+      get: note('actions.get', () => (looks++ === 0 ? begun : { ...begun, ...ended })),
+    },
+  } as unknown as Client
+  const route = stackRoutes.find((each) => each.method === method && each.path === path)
+  if (route === undefined) throw new Error(`no route ${method} ${path}`)
+  const answer = await route.run({
+    client,
+    body,
+    query: new URLSearchParams(),
+    param: () => 'shop',
+    signal: new AbortController().signal,
+  })
+  return { answer, calls }
+}
+const deploy = (body: Readonly<Record<string, unknown>>, ended?: Partial<Operation>, plan?: () => unknown) =>
+  ask('POST', '/api/swarm/deploy-stack', body, ended, plan)
+const compose = 'services: {web: {image: nginx}}'
+
+describe('POST /api/swarm/deploy-stack', () => {
+  it('passes acceptDataLoss on, and reports a missing one as a conflict', async () => {
+    const { calls } = await deploy({ name: 'shop', compose, acceptDataLoss: true })
+    expect(calls[2]?.input).toMatchObject({ action: { kind: 'stack.deploy', acceptDataLoss: true } })
+    expect(statusOf('data.atRisk')).toBe(409)
+  })
+
+  it('plans, deploys that plan, and answers how it ended', async () => {
+    const { answer, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
+    expect(calls.map(({ method }) => method)).toEqual([
+      'connections.list',
+      'stacks.plan',
+      'actions.run',
+      'actions.get',
+      'actions.get',
+    ])
+    expect(calls[1]?.input).toEqual({
+      connectionId: 'only',
+      stack: 'shop',
+      prune: false,
+      resolveImage: 'always',
+      source: {
+        files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }],
+        compose: ['docker-compose.yml'],
+        env: { TAG: '2', ON: 'true' },
+        // As docker stack deploy: a file .env is at most one of env_file.
+        readsDotEnv: false,
+        profiles: [],
+        // As the docker CLI takes a file from its standard input: relative binds begin where it was started.
+        origin: { folder: process.cwd(), home: homedir() },
+      },
+    })
+    expect(calls[2]?.input).toEqual({
+      connectionId: 'only',
+      action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
+    })
+    expect(answer).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
+  })
+
+  it('takes variables as a list too, and the file as the JSON that it is', async () => {
+    const { calls } = await deploy({
+      name: 'shop',
+      compose: { services: { web: { image: 'nginx' } } },
+      env: ['TAG=2', 'OPTS=a=b', 'NONE='],
+    })
+    expect(calls[1]?.input).toMatchObject({
+      source: {
+        files: [{ text: '{"services":{"web":{"image":"nginx"}}}' }],
+        env: { TAG: '2', OPTS: 'a=b', NONE: '' },
+      },
+    })
+    const bare = await deploy({ name: 'shop', compose, env: null, files: null, profiles: null })
+    expect(bare.calls[1]?.input).toMatchObject({ source: { env: {} } })
+    const unset = await deploy({ name: 'shop', compose, env: { TAG: null } })
+    expect(unset.calls[1]?.input).toMatchObject({ source: { env: {} } })
+  })
+
+  it('takes files as a text a path, or as a list', async () => {
+    const asObject = await deploy({ name: 'shop', compose, files: { 'a.env': 'A=1' } })
+    const asList = await deploy({ name: 'shop', compose, files: [{ path: 'a.env', text: 'A=1' }] })
+    expect(asObject.calls[1]).toEqual(asList.calls[1])
+    expect(asObject.calls[1]?.input).toMatchObject({
+      source: { files: [{ path: 'docker-compose.yml' }, { path: 'a.env', text: 'A=1', encoding: 'utf8' }] },
+    })
+  })
+
+  it('takes the services of the profiles that are given, and the file as it is where none are', async () => {
+    const file = 'services:\n  web: {image: web}\n  mail: {image: mail, profiles: [debug]}\n'
+    const sent = async (body: object): Promise<unknown> =>
+      (await deploy({ name: 'shop', compose: file, ...body })).calls[1]?.input
+    expect(await sent({})).toMatchObject({ source: { profiles: [] } })
+    expect(await sent({})).not.toMatchObject({ source: { choosesProfiles: true } })
+    expect(await sent({ profiles: ['debug'] })).toMatchObject({
+      source: { files: [{ text: file }], profiles: ['debug'], choosesProfiles: true },
+    })
+  })
+
+  it('answers only the plan to a dry run', async () => {
+    const { answer, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
+    expect(answer).toEqual({ kind: 'data', data: { id: 'plan1' } })
+    expect(calls.map(({ method }) => method)).not.toContain('actions.run')
+  })
+
+  it('answers after `wait` in any case, with how it stands', async () => {
+    const { answer, calls } = await deploy({ name: 'shop', compose, wait: 0 })
+    expect(answer).toMatchObject({ data: { state: 'running' } })
+    expect(calls.map(({ method }) => method)).not.toContain('actions.get')
+  })
+
+  it('is an error where tasks do not run, with the operation and its plan, and where something was refused', async () => {
+    await expect(
+      deploy({ name: 'shop', compose }, { state: 'failed', detail: 'web keeps failing' }),
+    ).rejects.toMatchObject({
+      code: 'operation.failed',
+      message: 'Deploying shop failed: web keeps failing.',
+      data: { state: 'failed', plan: { id: 'plan1' } },
+    })
+    const error = new AppError(
+      'engine.conflict',
+      'shop_web changed. Applied: create network shop_default.',
+    ).toData()
+    await expect(deploy({ name: 'shop', compose }, { state: 'failed', error })).rejects.toMatchObject({
+      code: 'engine.conflict',
+      message: 'shop_web changed. Applied: create network shop_default.',
+    })
+  })
+
+  it('passes on what is wrong with the file, as a 400 with every problem', async () => {
+    const refused = deploy({ name: 'shop', compose: '{' }, undefined, () => {
+      throw new AppError('compose.invalid', 'The file ends too early.', { details: { problems: [{}] } })
+    })
+    await expect(refused).rejects.toMatchObject({ code: 'compose.invalid', details: { problems: [{}] } })
+    expect(statusOf('compose.invalid')).toBe(400)
+    expect(statusOf('stack.blocked')).toBe(409)
+  })
+
+  it.each([
+    ['name', { compose }],
+    ['name', { name: '-shop', compose }],
+    ['compose', { name: 'shop' }],
+    ['resolveImage', { name: 'shop', compose, resolveImage: 'sometimes' }],
+    ['files', { name: 'shop', compose, files: { 'docker-compose.yml': 'again' } }],
+    ['env', { name: 'shop', compose, env: 'TAG=2' }],
+    ['dryrun', { name: 'shop', compose, dryrun: true }],
+  ])('refuses a body whose %s is not right', async (field, body) => {
+    await expect(deploy(body)).rejects.toMatchObject({ code: 'input.invalid', field })
+  })
+})
+
+describe('DELETE /api/swarm/stacks/NAME', () => {
+  const remove = (ended: Partial<Operation>, body = {}) =>
+    ask('DELETE', '/api/swarm/stacks/:stack', body, ended)
+
+  it('answers when it is gone', async () => {
+    const { answer, calls } = await remove(
+      { state: 'converged' },
+      { volumes: [{ node: 'n1', name: 'shop_data' }] },
+    )
+    expect(answer).toMatchObject({ data: { state: 'converged' } })
+    expect(calls[1]?.input).toMatchObject({
+      action: { kind: 'stack.remove', stack: 'shop', volumes: [{ node: 'n1', name: 'shop_data' }] },
+    })
+  })
+
+  it('says what kept it from going', async () => {
+    const error = new AppError('engine.invalid', 'network shop_front is in use.').toData()
+    await expect(remove({ state: 'failed', error })).rejects.toMatchObject({ message: error.message })
+    await expect(remove({ state: 'stopped', detail: 'Stopped' })).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
+  })
+})

@@ -1,0 +1,33 @@
+// What a script is told of a field that it calls otherwise than Swarmdeck does.
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { action } from '../../../shared/actions/index.ts'
+import { connectionDraft } from '../../../shared/model/connection.ts'
+import { refuseUnknown } from './unknownField.ts'
+
+const network = { kind: 'network.create', name: 'n' }
+
+it.each([
+  [{ ...network, Encrypted: true }, 'Encrypted', 'Did you mean encrypted?'],
+  [{ ...network, subnet: '10.9.0.0/24' }, 'subnet', 'Did you mean subnets?'],
+  [{ ...network, DriverOpts: {} }, 'DriverOpts', 'Did you mean options?'],
+  [
+    { kind: 'service.scale', service: 'web', replicas: 2, colour: 'blue' },
+    'colour',
+    'There are service, replicas, from, stackFile, acceptDataLoss.',
+  ],
+])('%j is refused with what there is instead', (given, field, hint) => {
+  expect(() => refuseUnknown(action, given)).toThrow(
+    expect.objectContaining({ code: 'input.invalid', field, hint }),
+  )
+})
+
+it('what is known passes, at every depth, as does what is null or may have any name', () => {
+  const jump = [{ host: 'b', user: 'me', auth: { kind: 'agent' } }]
+  const endpoint = { kind: 'ssh', host: 'a', user: 'me', hostKey: null, jump }
+  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint, id: null })).not.toThrow()
+  expect(() => refuseUnknown(action, { ...network, labels: { any: 'name' } })).not.toThrow()
+  expect(() => refuseUnknown(z.looseObject({}), { any: 1 })).not.toThrow()
+  const deep = { ...endpoint, jump: [{ ...jump[0], Port: 22 }] }
+  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('no field Port')
+})

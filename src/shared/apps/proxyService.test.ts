@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest'
+import { action, commandLine } from '../actions/index.ts'
+import {
+  changedArgs,
+  hasOtherOptions,
+  isTooOldFor,
+  proxyArgs,
+  proxyImage,
+  proxyLabels,
+  settingsIn,
+} from './proxyService.ts'
+
+const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
+
+test('the commands say all that is set up', () => {
+  const wish = action.parse({ kind: 'app.proxy', node: 'node1', email: 'ops@example.com' })
+  const [network, service = ''] = commandLine(wish)
+  expect(network).toBe('docker network create --driver overlay --attachable traefik')
+  for (const part of [
+    '--publish published=80,target=80,mode=host --publish published=443,target=443,mode=host',
+    '--mount type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock,readonly',
+    '--mount type=volume,source=traefik-certificates,target=/certificates',
+    '--constraint node.role==manager --constraint node.hostname==node1',
+    `${proxyImage} --global`,
+    'caServer=https://acme-staging-v02.api.letsencrypt.org/directory',
+  ])
+    expect(service).toContain(part)
+})
+
+test('other settings keep arguments that were added by hand', () => {
+  const args = [...proxyArgs({ ...settings, domain: 'example.com' }), '--accesslog=true']
+  const next = { ...settings, staging: false, redirect: false }
+  expect(changedArgs(args, next)).toEqual([...proxyArgs(next), '--accesslog=true'])
+})
+
+test('options of an earlier Swarmdeck are brought up to date', () => {
+  const earlier = proxyArgs(settings)
+    .filter((arg) => !arg.startsWith('--serversTransport'))
+    .map((arg) => arg.replace('refreshSeconds=1', 'refreshSeconds=5'))
+  expect(hasOtherOptions(earlier, settings)).toBe(true)
+  expect(hasOtherOptions(changedArgs([...earlier, '--accesslog=true'], settings), settings)).toBe(false)
+})
+
+test('a deployed proxy is offered longer read timeouts, and keeps a timeout that was set by hand', () => {
+  const isTimeout = (arg: string): boolean => /readTimeout/i.test(arg)
+  const byHand = '--entrypoints.web.transport.respondingtimeouts.readtimeout=0'
+  const deployed = [...proxyArgs(settings).filter((arg) => !isTimeout(arg)), byHand]
+  expect(hasOtherOptions(deployed, settings)).toBe(true)
+  const updated = changedArgs(deployed, settings)
+  expect(updated.filter(isTimeout)).toEqual([
+    byHand,
+    '--entryPoints.websecure.transport.respondingTimeouts.readTimeout=30m',
+  ])
+  expect(hasOtherOptions(updated, settings)).toBe(false)
+})
+
+test('a Traefik that the engine does not answer', () => {
+  const old = (engine: string, ...tags: string[]) =>
+    tags.filter((tag) => isTooOldFor(engine, `docker.io/library/traefik:${tag}`))
+  const tags = ['v2.11.30', 'v2.11.31', 'v3.2', 'v3.6.0', 'v3.6', '3.6.1', 'v3.7.9', 'latest']
+  expect(old('29.1.3', ...tags)).toEqual(['v2.11.30', 'v3.2', 'v3.6.0'])
+  expect(old('28.5.2', ...tags)).toEqual([])
+})
+
+test('the settings are read again from the labels', () => {
+  expect(settingsIn(proxyLabels(settings))).toEqual(settings)
+  expect(settingsIn({})).toBeNull()
+  expect(settingsIn({ 'swarmdeck.proxy': '{"node":' })).toBeNull()
+})

@@ -1,0 +1,115 @@
+// The service that runs Traefik in front of apps, made of its settings. Pure.
+import { pinnedImage, pinnedVersion } from '../imageTags.ts'
+import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { proxySettings, type ProxySettings } from '../model/proxy.ts'
+import { serviceDraft, type ServiceDraft } from '../model/serviceSpec.ts'
+
+export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
+export const proxyImage = pinnedImage('traefik')
+/** It speaks API 1.40 and newer. */
+export const oldestEngine = '19.03'
+export const proxyName = 'traefik'
+export const proxyPorts = [80, 443] as const
+
+export const proxyNetwork = {
+  kind: 'network.create',
+  name: proxyName,
+  attachable: true,
+} as const
+
+export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
+
+/** Docker Engine 29 refuses the API of Traefik before 2.11.31 and 3.6.1, which then finds no service. */
+export function isTooOldFor(engineVersion: string, image: string): boolean {
+  const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
+  if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
+  const [lastMinor, lastPatch] = major === 2 ? [11, 30] : [6, 0]
+  // As in `v3.6`, which may be any of them.
+  const isLast = minor === lastMinor && patch !== undefined && patch <= lastPatch
+  return major < 2 || (major <= 3 && (minor < lastMinor || isLast))
+}
+
+const key = 'swarmdeck.proxy'
+/** Null for a Traefik that Swarmdeck did not set up. */
+export const settingsIn = (labels: Readonly<Record<string, string>>): ProxySettings | null =>
+  jsonLabel(proxySettings, labels[key])
+
+export const proxyLabels = ({ node, email, staging, redirect, domain }: ProxySettings) => ({
+  [key]: JSON.stringify({ node, email, staging, redirect, domain }),
+})
+
+/** By which constraint it stays on its manager. */
+export const placedOn = (node: string): string => `node.hostname==${node}`
+
+const resolver = '--certificatesResolvers.letsencrypt.acme'
+const redirection = '--entryPoints.web.http.redirections.entryPoint'
+const defaultRule = '--providers.swarm.defaultRule'
+
+/** Traefik allows 60 seconds for a request and its body by default, which cuts off long uploads. */
+export const READ_TIMEOUT_ARGS = ['web', 'websecure'].map(
+  (entryPoint) => `--entryPoints.${entryPoint}.transport.respondingTimeouts.readTimeout=30m`,
+)
+
+export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): string[] {
+  return [
+    '--global.checkNewVersion=false',
+    '--providers.swarm.endpoint=unix:///var/run/docker.sock',
+    '--providers.swarm.exposedByDefault=false',
+    `--providers.swarm.network=${proxyNetwork.name}`,
+    // An engine waits 2 seconds before it stops a task: Traefik must have left the task alone by then.
+    '--providers.swarm.refreshSeconds=1',
+    '--providers.providersThrottleDuration=0',
+    // A task that is gone refuses nothing: nobody answers at its address. Another task is asked then.
+    '--serversTransport.forwardingTimeouts.dialTimeout=1s',
+    ...(domain === '' ? [] : [`${defaultRule}=Host(\`{{ .Name }}.${domain}\`)`]),
+    '--entryPoints.web.address=:80',
+    '--entryPoints.websecure.address=:443',
+    ...READ_TIMEOUT_ARGS,
+    // So that a service needs no labels for its certificate.
+    '--entryPoints.websecure.http.tls.certResolver=letsencrypt',
+    ...(redirect ? [`${redirection}.to=websecure`, `${redirection}.scheme=https`] : []),
+    `${resolver}.email=${email}`,
+    // One file each: Traefik would go on using the untrusted certificates that it finds in its file.
+    `${resolver}.storage=/certificates/${staging ? 'staging' : 'acme'}.json`,
+    `${resolver}.httpChallenge.entryPoint=web`,
+    ...(staging ? [`${resolver}.caServer=https://acme-staging-v02.api.letsencrypt.org/directory`] : []),
+  ]
+}
+
+const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCase()
+
+/** A read timeout that is already set may be the user's choice, so it is kept. */
+const wantedArgs = (args: readonly string[], settings: ProxySettings): string[] =>
+  proxyArgs(settings).map((arg) =>
+    READ_TIMEOUT_ARGS.includes(arg)
+      ? (args.find((each) => optionName(each) === optionName(arg)) ?? arg)
+      : arg,
+  )
+
+/** The arguments with other settings; those that were added by hand stay. */
+export function changedArgs(args: readonly string[], settings: ProxySettings): string[] {
+  const own = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
+  const isOwn = (arg: string): boolean => own.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
+  return [...wantedArgs(args, settings), ...args.filter((arg) => !isOwn(arg))]
+}
+
+/** Whether it runs with options that this version would set otherwise, as after an upgrade of Swarmdeck. */
+export const hasOtherOptions = (args: readonly string[], settings: ProxySettings): boolean =>
+  wantedArgs(args, settings).some((arg) => !args.includes(arg))
+
+export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
+  serviceDraft.parse({
+    name: proxyName,
+    image: proxyImage,
+    mode: { kind: 'replicated', replicas: 1 },
+    args: proxyArgs(settings),
+    labels: proxyLabels(settings),
+    // Host mode keeps the addresses of visitors.
+    ports: proxyPorts.map((port) => ({ published: port, target: port, mode: 'host' })),
+    mounts: [
+      { type: 'bind', source: '/var/run/docker.sock', target: '/var/run/docker.sock', readOnly: true },
+      { type: 'volume', source: 'traefik-certificates', target: '/certificates' },
+    ],
+    networks: [proxyNetwork.name],
+    constraints: ['node.role==manager', placedOn(settings.node)],
+  })

@@ -1,0 +1,116 @@
+// The databases that can be added to an app: their images, versions and addresses. Pure.
+import { z } from 'zod'
+import { byName } from '../text/byName.ts'
+import { databaseTags } from '../imageTags.ts'
+
+export const databaseEngine = z.enum(['postgres', 'mariadb', 'redis', 'mongodb'])
+export type DatabaseEngine = z.infer<typeof databaseEngine>
+
+interface EngineFacts {
+  readonly title: string
+  readonly repository: string
+  /** The tags that are offered, newest first. */
+  readonly tags: readonly [string, ...string[]]
+  /** How many numbers of a version decide the format of its files, as in 17 and 11.8. */
+  readonly majorParts: 1 | 2
+  readonly port: number
+  readonly scheme: string
+  /** What the app's variables begin with, unless another is chosen. */
+  readonly prefix: string
+}
+
+export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
+  postgres: {
+    title: 'PostgreSQL',
+    repository: 'postgres',
+    tags: databaseTags.postgres,
+    majorParts: 1,
+    port: 5432,
+    scheme: 'postgresql',
+    prefix: 'DATABASE',
+  },
+  mariadb: {
+    title: 'MariaDB',
+    repository: 'mariadb',
+    tags: databaseTags.mariadb,
+    majorParts: 2,
+    port: 3306,
+    scheme: 'mysql',
+    prefix: 'DATABASE',
+  },
+  redis: {
+    title: 'Redis',
+    repository: 'redis',
+    tags: databaseTags.redis,
+    majorParts: 1,
+    port: 6379,
+    scheme: 'redis',
+    prefix: 'REDIS',
+  },
+  mongodb: {
+    title: 'MongoDB',
+    repository: 'mongo',
+    tags: databaseTags.mongo,
+    majorParts: 2,
+    port: 27_017,
+    scheme: 'mongodb',
+    prefix: 'MONGODB',
+  },
+}
+
+/** The name of the app's user and of its database. Redis has neither. */
+export const loginName = 'app'
+
+export const offeredImages = (engine: DatabaseEngine): string[] =>
+  engines[engine].tags.map((tag) => `${engines[engine].repository}:${tag}`)
+
+export const usualImage = (engine: DatabaseEngine): string =>
+  `${engines[engine].repository}:${engines[engine].tags[0]}`
+
+const tagOf = (image: string): string => /:([^:/@]+)(?:@|$)/.exec(image.replace(/@.*/, ''))?.[1] ?? ''
+
+/** As in `17.11`; null where the tag has none. Images with extensions for PostgreSQL write it as `0.8.1-pg17`. */
+export function versionOf(engine: DatabaseEngine, image: string): string | null {
+  const tag = tagOf(image)
+  const named = engine === 'postgres' ? /(?:^|-)pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
+  return named ?? /^v?(\d+(?:\.\d+){0,2})(?:-|$)/.exec(tag)?.[1] ?? null
+}
+
+/** As in `17` and `11.8`: one such version cannot be trusted with the files of another. Null where the tag does not say it. */
+export function majorOf(engine: DatabaseEngine, image: string): string | null {
+  const numbers = versionOf(engine, image)?.split('.') ?? []
+  const { majorParts } = engines[engine]
+  return numbers.length < majorParts ? null : numbers.slice(0, majorParts).join('.')
+}
+
+/** As in `PostgreSQL 17`. */
+export const majorInWords = (engine: DatabaseEngine, image: string): string =>
+  `${engines[engine].title} ${majorOf(engine, image) ?? ''}`.trim()
+
+export const noVersion = (engine: DatabaseEngine): string =>
+  `Use a tag that names the version, as in ${usualImage(engine)}.`
+
+/** Why a dump of one image cannot be loaded into the other; null where it can. */
+export function whyNotRaised(engine: DatabaseEngine, from: string, to: string): string | null {
+  const [was, will] = [majorOf(engine, from), majorOf(engine, to)]
+  if (will === null) return noVersion(engine)
+  if (was === null) return null
+  const { title } = engines[engine]
+  if (byName(will, was) < 0) return `${title} ${will} is older than ${was}, and may not load its dump.`
+  const next = `${parseInt(was, 10) + 1}.0`
+  return engine === 'mongodb' && byName(will, next) > 0
+    ? `${title} goes up one major version at a time. Raise it to ${next} first.`
+    : null
+}
+
+/** The offered versions above this one, newest first, from the same repository and of the same variant. */
+export function higherImages(engine: DatabaseEngine, image: string): string[] {
+  const [named = ''] = image.split('@')
+  const repository = named.replace(/:[^:/]+$/, '')
+  if (repository.split('/').at(-1) !== engines[engine].repository) return []
+  const variant = tagOf(image).includes('-alpine') ? '-alpine' : ''
+  return engines[engine].tags
+    .map((tag) => `${repository}:${tag}${variant}`)
+    .filter((each) => majorOf(engine, each) !== majorOf(engine, image))
+    .filter((each) => whyNotRaised(engine, image, each) === null)
+}

@@ -1,0 +1,133 @@
+// Everything that is known of an app's database stands in the labels of its service. Pure.
+import { z } from 'zod'
+import { meetsConstraints } from '../swarm/constraintMatch.ts'
+import { databaseEngine, engines, loginName, type DatabaseEngine } from './databaseEngines.ts'
+import { jsonLabel } from '../swarm/jsonLabel.ts'
+import type { SwarmNode } from '../model/node.ts'
+import type { Service } from '../model/service.ts'
+
+type Labels = Readonly<Record<string, string>>
+
+/** How the app gets the password: in its variables, or as a file in /run/secrets. */
+export const passwordAs = z.enum(['variable', 'file'])
+
+/** A volume with data, and the image that can read it. */
+const storedData = z.object({
+  volume: z.string(),
+  /** Host name. */
+  node: z.string(),
+  image: z.string(),
+  /** When the database last ran with it. */
+  until: z.iso.datetime(),
+})
+export type StoredData = z.infer<typeof storedData>
+
+const key = 'swarmdeck.database'
+const record = z.object({
+  engine: databaseEngine,
+  /** The app that it was added to, or attached to last. */
+  app: z.string(),
+  /** Of the app's variables, as in `DATABASE`. */
+  prefix: z.string(),
+  passwordAs,
+  /** Volumes of other versions that it can switch to, the latest first. */
+  others: z.array(storedData).default([]),
+})
+export type DatabaseRecord = z.infer<typeof record>
+
+export const databaseIn = (labels: Labels): DatabaseRecord | null => jsonLabel(record, labels[key])
+export const databaseLabel = (database: DatabaseRecord): Record<string, string> => ({
+  [key]: JSON.stringify(database),
+})
+
+const keptKey = 'swarmdeck.database.kept'
+const kept = z.object({
+  name: z.string(),
+  engine: databaseEngine,
+  data: storedData,
+  others: z.array(storedData),
+})
+/** On the secret of a database that was removed without its data: the data opens only with that password. */
+export type KeptDatabase = z.infer<typeof kept>
+export const keptIn = (labels: Labels): KeptDatabase | null => jsonLabel(kept, labels[keptKey])
+export const keptLabel = (database: KeptDatabase): Record<string, string> => ({
+  [keptKey]: JSON.stringify(database),
+})
+
+/** It is a host name in URLs, where many clients refuse an underscore. */
+export const usualName = (app: string, engine: DatabaseEngine): string =>
+  `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
+/** Its network has the name of its service. */
+export const secretOf = (database: string): string => `${database}-password`
+export const passwordFile = (database: string): string => `/run/secrets/${secretOf(database)}`
+
+export interface AppDatabase extends DatabaseRecord {
+  readonly service: Service
+}
+
+/** Those of one app, attached or not, by name. */
+export const databasesOf = (app: string, services: Iterable<Service>): AppDatabase[] =>
+  [...services]
+    .flatMap((service) => {
+      const found = databaseIn(service.labels)
+      return found?.app === app ? [{ ...found, service }] : []
+    })
+    .sort((a, b) => a.service.name.localeCompare(b.service.name))
+
+type Access = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
+
+/** What the app gets. @param name of the database's service */
+export function connectionOf(name: string, access: Access, password: string): Record<string, string> {
+  const { engine, prefix } = access
+  const { scheme, port } = engines[engine]
+  const isPlain = access.passwordAs === 'variable'
+  const isRedis = engine === 'redis'
+  const login = `${isRedis ? 'default' : loginName}${isPlain ? `:${encodeURIComponent(password)}` : ''}`
+  const path = isRedis ? '' : `/${loginName}${engine === 'mongodb' ? '?authSource=admin' : ''}`
+  const url = `${scheme}://${login}@${name}:${port}${path}`
+  const values = {
+    URL: url,
+    ...(engine === 'mongodb' && { URI: url }),
+    HOST: name,
+    PORT: String(port),
+    ...(!isRedis && { NAME: loginName, USER: loginName }),
+    ...(isPlain ? { PASSWORD: password } : { PASSWORD_FILE: passwordFile(name) }),
+  }
+  return Object.fromEntries(Object.entries(values).map(([end, value]) => [`${prefix}_${end}`, value]))
+}
+
+export const variableNames = (access: Access): string[] => Object.keys(connectionOf('', access, ''))
+
+/** Whether it reaches the database over a network. */
+export const reaches = (service: Pick<Service, 'networks'>, database: Pick<Service, 'networks'>): boolean =>
+  service.networks.some((id) => database.networks.includes(id))
+
+/** What an app has from its databases, by name. A copy of the app that takes these along writes into the same data. */
+export function fromDatabases(
+  app: string,
+  services: Iterable<Service>,
+): { readonly variables: string[]; readonly secrets: string[]; readonly networks: string[] } {
+  const databases = databasesOf(app, services)
+  return {
+    variables: [...new Set(databases.flatMap(variableNames))],
+    secrets: databases.map(({ service }) => secretOf(service.name)),
+    networks: databases.map(({ service }) => service.name),
+  }
+}
+
+/** The only node that it may run on; null where its constraints were changed to allow others, or that node has left. */
+export function nodeOf(
+  { constraints }: Pick<Service, 'constraints'>,
+  nodes: Iterable<SwarmNode>,
+): SwarmNode | null {
+  const [only = null, ...others] = [...nodes].filter((node) => meetsConstraints(node, constraints))
+  return others.length === 0 ? only : null
+}
+
+/** Those that take tasks, the most free disk first. @param free bytes by the id of each node that was measured */
+export const nodesByRoom = (nodes: Iterable<SwarmNode>, free: ReadonlyMap<string, number>): SwarmNode[] =>
+  [...nodes]
+    .filter(
+      ({ state, availability, os }) => state === 'ready' && availability === 'active' && os !== 'windows',
+    )
+    .sort((a, b) => (free.get(b.id) ?? -1) - (free.get(a.id) ?? -1) || a.hostname.localeCompare(b.hostname))

@@ -1,0 +1,245 @@
+// Which services are databases, whether a dump backs them up, and which mount holds their data. Pure.
+import { z } from 'zod'
+import { optionValue, serverWords, variableValue } from './databaseCommand.ts'
+import { versionOf } from './databaseEngines.ts'
+import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
+
+/** On volumes and services: `false` excludes them from backups of everything, `volume` copies files, and a database kind forces a dump. */
+export const backupLabel = 'swarmdeck.backup'
+
+/** By the last part of an image's path. Names are exact, because exporters and consoles are named after their database, too. */
+const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
+  postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
+  mysql: ['mysql', 'mariadb'],
+  mongodb: ['mongo'],
+  redis: ['redis', 'redis-stack', 'redis-stack-server', 'valkey'],
+}
+const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
+  postgres: ['postgresql', 'postgresql-repmgr', 'timescaledb', 'timescaledb-ha'],
+  mysql: ['mysql-server', 'mariadb-galera', 'percona', 'percona-server'],
+  mongodb: ['mongodb', 'mongodb-community-server', 'percona-server-mongodb'],
+  redis: [],
+}
+/** Docker Hub accounts that publish the official images or build on them. Any other registry may be a mirror. */
+const HUB_ACCOUNT = /^(?:library|amd64|arm64v8|arm32v\d|postgis|pgvector|ankane|tensorchord|redis|valkey)$/
+/** These publish images with the official names but with other entrypoints and folders. */
+const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\.io)\//
+
+const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
+
+/** The kind that the label or the image's name gives, whether or not it is dumped. */
+export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
+  const name = nameOf(image)
+  return (
+    databaseKind.options.find((kind) => kind === labels[backupLabel]) ??
+    databaseKind.options.find(
+      (kind) => DUMPED_IMAGES[kind].includes(name) || COPIED_IMAGES[kind].includes(name),
+    ) ??
+    null
+  )
+}
+
+function isKnownImage(kind: DatabaseKind, image: string): boolean {
+  if (!DUMPED_IMAGES[kind].includes(nameOf(image)) || OTHER_VENDOR.test(image)) return false
+  const [first = '', second] = image.replace(/^(?:index\.)?docker\.io\//, '').split('/')
+  return second === undefined || /[.:]|^localhost$/.test(first) || HUB_ACCOUNT.test(first)
+}
+
+export interface ServerSettings {
+  readonly image: string
+  /** If the image's own variables are known, they come first. */
+  readonly env: readonly string[]
+  /** Entrypoint and arguments. */
+  readonly command: readonly string[]
+  /** Mount targets. They decide the layout if the image's name does not. */
+  readonly targets: readonly string[]
+}
+
+export interface DataLayout {
+  readonly folder: string
+  /** The image's `VOLUME` paths. Each hides what a mount above it holds there. */
+  readonly volumes: readonly string[]
+  /** A file or folder in `folder` that every server with data has. */
+  readonly marker: string
+}
+
+export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLayout {
+  const { image, env, command, targets } = settings
+  const words = serverWords(command, env)
+  const marker = {
+    postgres: 'PG_VERSION',
+    mysql: 'mysql',
+    mongodb: 'WiredTiger',
+    redis: optionValue(words, '--dbfilename') ?? 'dump.rdb',
+  }[kind]
+  if (isBitnami(settings)) {
+    const product = /valkey|mariadb|mysql/.exec([...targets, nameOf(image)].join())?.[0]
+    const root = `/bitnami/${product ?? (kind === 'postgres' ? 'postgresql' : kind)}`
+    return { folder: `${root}/${kind === 'mongodb' ? 'data/db' : 'data'}`, volumes: [], marker }
+  }
+  const layout = (given: string | null, standard: string, volumes = [standard]): DataLayout => ({
+    folder: cleanPath(given === null ? standard : given.startsWith('/') ? given : `${standard}/${given}`),
+    volumes,
+    marker,
+  })
+  if (kind === 'mysql') return layout(optionValue(words, '--datadir'), '/var/lib/mysql')
+  if (kind === 'mongodb')
+    return layout(optionValue(words, '--dbpath'), '/data/db', ['/data/db', '/data/configdb'])
+  if (kind === 'redis')
+    return layout(optionValue(words, '--dir') ?? variableValue(env, 'REDIS_DATA_DIR'), '/data')
+  const given = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
+  if (nameOf(image) === 'timescaledb-ha' || targets.some((target) => isWithin(target, '/home/postgres')))
+    return layout(given, '/home/postgres/pgdata/data', [])
+  const major = postgresMajor(settings)
+  return major < 18
+    ? layout(given, '/var/lib/postgresql/data')
+    : layout(given, `/var/lib/postgresql/${major}/docker`, ['/var/lib/postgresql'])
+}
+
+const isBitnami = ({ image, targets }: ServerSettings): boolean =>
+  /(?:^|\/)bitnami\w*\//.test(image) || targets.some((target) => isWithin(target, '/bitnami'))
+
+/** If the tag has no version, the mounts decide: version 18 refuses to start with a mount at the old path. */
+function postgresMajor({ image, env, targets }: ServerSettings): number {
+  const isVersioned = [...DUMPED_IMAGES.postgres, 'timescaledb'].includes(nameOf(image))
+  const version = variableValue(env, 'PG_MAJOR') ?? (isVersioned ? versionOf('postgres', image) : null)
+  const major = parseInt(version ?? '', 10)
+  if (major >= 9) return major
+  return targets.includes('/var/lib/postgresql/data') ? 17 : 18
+}
+
+function cleanPath(path: string): string {
+  const parts: string[] = []
+  for (const part of path.split('/')) {
+    if (part === '..') parts.pop()
+    else if (part !== '' && part !== '.') parts.push(part)
+  }
+  return `/${parts.join('/')}`
+}
+
+const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
+
+/** The deepest mount that contains the folder. Of two at the same path, the first wins. */
+export const mountHolding = <T extends { readonly target: string }>(
+  folder: string,
+  mounts: readonly T[],
+): T | undefined =>
+  mounts
+    .filter(({ target }) => isWithin(folder, target))
+    .toSorted((a, b) => b.target.length - a.target.length)[0]
+
+const texts = z.array(z.string()).nullish()
+const mountRecord = z.object({
+  Type: z.string().nullish(),
+  Source: z.string().nullish(),
+  Target: z.string().nullish(),
+})
+const specRecord = z.object({
+  Labels: z.record(z.string(), z.string()).nullish(),
+  TaskTemplate: z.object({
+    ContainerSpec: z.object({
+      Image: z.string(),
+      Env: texts,
+      Command: texts,
+      Args: texts,
+      Mounts: z.array(mountRecord).nullish(),
+    }),
+  }),
+  Mode: z
+    .object({
+      Replicated: z.object({ Replicas: z.number().nullish() }).nullish(),
+      Global: z.object({}).nullish(),
+    })
+    .nullish(),
+})
+
+/**
+ * Returns null if the service is not a database.
+ * @param spec a service spec of the Docker API
+ * @param imageConfig from the inspected image. Without it, the layout of the official image with that tag is assumed.
+ */
+export function databaseStorage(
+  spec: unknown,
+  imageConfig?: { readonly env: readonly string[]; readonly volumes: readonly string[] },
+): DatabaseStorage | null {
+  const { data } = specRecord.safeParse(spec)
+  if (data === undefined) return null
+  const { Image: image, Env, Command, Args, Mounts } = data.TaskTemplate.ContainerSpec
+  const kind = databaseKindOf(image, data.Labels ?? {})
+  if (kind === null) return null
+  const mounts = (Mounts ?? []).map(({ Type, Source, Target }) => ({
+    type: Type ?? 'bind',
+    source: Source ?? '',
+    target: cleanPath(Target ?? ''),
+  }))
+  const settings = {
+    image,
+    env: [...(imageConfig?.env ?? []), ...(Env ?? [])],
+    command: [...(Command ?? []), ...(Args ?? [])],
+    targets: mounts.map(({ target }) => target),
+  }
+  const { folder, volumes, marker } = dataLayout(kind, settings)
+  const anonymous = (imageConfig?.volumes ?? volumes).map((path) => ({
+    type: 'volume',
+    source: '',
+    target: cleanPath(path),
+  }))
+  const holder = mountHolding(folder, [...mounts, ...anonymous])
+  const mount = holder === undefined || holder.source === '' ? null : holder
+  const mountAt = holder?.target ?? folder
+  const hidden =
+    mount === null
+      ? mountHolding(
+          folder,
+          mounts.filter(({ source }) => source !== ''),
+        )
+      : undefined
+  const whyNotDumped = explainNotDumped(kind, data.Labels?.[backupLabel], settings)
+  const isSingle = !data.Mode?.Global && (data.Mode?.Replicated?.Replicas ?? 1) <= 1
+  return {
+    kind,
+    dumped: whyNotDumped === null,
+    whyNotDumped,
+    dumpedVolume: whyNotDumped === null && isSingle && mount?.type === 'volume' ? mount.source : null,
+    folder,
+    mount,
+    mountAt,
+    hiddenMount: hidden ?? null,
+    whyNoMount:
+      mount !== null
+        ? null
+        : hidden === undefined
+          ? `No named volume holds the data folder ${folder}. Mount one at ${mountAt}.`
+          : `${hidden.source} is mounted at ${hidden.target}, but the data is in an anonymous volume at ${mountAt}, which is lost with the task. Mount ${hidden.source} at ${mountAt}.`,
+    marker: `${folder}/${marker}`.slice(mountAt.length + 1),
+  }
+}
+
+function explainNotDumped(
+  kind: DatabaseKind,
+  label: string | undefined,
+  settings: ServerSettings,
+): string | null {
+  if (label === kind) return null
+  if (label === 'volume') return `The service has the label ${backupLabel}=volume.`
+  if (!isKnownImage(kind, settings.image) || isBitnami(settings))
+    return 'A dump of this image is not known to load correctly.'
+  return kind === 'redis' && hasRedisConfigFile(settings)
+    ? 'Its configuration file may rename or move the data files.'
+    : null
+}
+
+/** The file is the server's first argument. Redis Stack reads one from a fixed path. */
+export function hasRedisConfigFile({
+  command,
+  targets,
+}: Pick<ServerSettings, 'command' | 'targets'>): boolean {
+  const words = serverWords(command, [])
+  const server = words.findLastIndex((word) => /(?:^|\/)(?:redis|valkey)(?:-stack)?-server$/.test(word))
+  const first = words[server + 1] ?? '--'
+  return (
+    (server === -1 ? first.endsWith('.conf') : !first.startsWith('--')) ||
+    optionValue(words, '--include') !== null ||
+    targets.includes('/redis-stack.conf')
+  )
+}

@@ -1,0 +1,177 @@
+// Reads where to log in as people write it: `root@10.0.0.1:2222`, or a whole ssh command line. Pure.
+import { z } from 'zod'
+import { shellWords } from '../text/shellWords.ts'
+
+export const hostName = z
+  .string()
+  .trim()
+  .min(1, 'Enter a host name or an address.')
+  .max(253, 'A host name has at most 253 characters.')
+  .regex(/^[A-Za-z0-9._:%[\]-]+$/, 'A host name holds letters, digits, dots and hyphens only; no path.')
+export const portNumber = z
+  .number('Enter a port number.')
+  .int('A port is a whole number.')
+  .min(1, 'A port is between 1 and 65535.')
+  .max(65535, 'A port is between 1 and 65535.')
+export const login = z
+  .string()
+  .trim()
+  .min(1, 'Enter the login.')
+  .max(64, 'A login has at most 64 characters.')
+  .regex(/^[^\s@:/\\]+$/, 'A login has no spaces, @, : or slashes.')
+
+/** One machine as written. */
+export interface ParsedHop {
+  readonly host: string
+  readonly user: string | null
+  readonly port: number | null
+}
+export interface ParsedAddress extends ParsedHop {
+  readonly keyPath: string | null
+  readonly jump: readonly ParsedHop[]
+}
+
+/** Options of ssh that take an argument; those that matter here are read, the others skipped with theirs. */
+const withArgument = 'BbcDEeFIiJLlmOopQRSWw'
+
+/** Of a whole field: a machine, or `ssh …`. Answers the reason where it is neither. */
+export function parseAddress(written: string): ParsedAddress | string {
+  const text = written.trim()
+  if (/^ssh\s/.test(text)) {
+    const read = shellWords(text)
+    return 'problem' in read ? read.problem : sshCommand(read.words.slice(1))
+  }
+  const target = parseTarget(text)
+  return typeof target === 'string' ? target : { ...target, keyPath: null, jump: [] }
+}
+
+/** `user@host:port`, `ssh://user@host:port`, an IPv6 address bare or in brackets. Answers the reason where it is none. */
+export function parseTarget(written: string): ParsedHop | string {
+  const text = written.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
+  const at = text.lastIndexOf('@')
+  const user = at < 0 ? null : text.slice(0, at)
+  const rest = text.slice(at + 1)
+  if (user !== null) {
+    const problem = problemOf(login, user)
+    if (problem !== null) return problem
+  }
+  // More than one colon and no brackets: an IPv6 address without a port.
+  const split = /^\[([^\]]*:[^\]]*)\](?::(.*))?$/.exec(rest) ??
+    /^([^:]*)(?::([^:]*))?$/.exec(rest) ?? [rest, rest]
+  const host = split[1] ?? ''
+  const hostProblem = problemOf(hostName, host)
+  if (hostProblem !== null) return hostProblem
+  const port = split[2] === undefined ? null : parsePort(split[2])
+  if (typeof port === 'string') return port
+  return { host, user, port }
+}
+
+/**
+ * As ssh reads them: options may stand before and after the machine, the first of a kind counts, and the next plain word
+ * begins a command.
+ */
+function sshCommand(words: readonly string[]): ParsedAddress | string {
+  let host: string | null = null
+  let user: string | null = null
+  let port: number | null = null
+  let keyPath: string | null = null
+  let jump: readonly ParsedHop[] | null = null
+  const set = (option: string, value: string): string | null => {
+    switch (option.toLowerCase()) {
+      case 'user':
+        user ??= value
+        return problemOf(login, value)
+      case 'port': {
+        const read = parsePort(value)
+        if (typeof read === 'string') return read
+        port ??= read
+        return null
+      }
+      case 'identityfile':
+        keyPath ??= value
+        return null
+      case 'proxyjump': {
+        const hops = value.toLowerCase() === 'none' ? [] : value.split(',').map(parseTarget)
+        const wrong = hops.find((each) => typeof each === 'string')
+        jump ??= hops.filter((each) => typeof each !== 'string')
+        return wrong === undefined ? null : `The jump host cannot be read: ${wrong}`
+      }
+      default:
+        return null
+    }
+  }
+  const named: Readonly<Record<string, string>> = { l: 'user', p: 'port', i: 'identityfile', J: 'proxyjump' }
+  for (let at = 0; at < words.length; at += 1) {
+    const word = words[at] ?? ''
+    if (!word.startsWith('-')) {
+      if (host !== null) break
+      const target = parseTarget(word)
+      if (typeof target === 'string') return target
+      host = target.host
+      user ??= target.user
+      port ??= target.port
+      continue
+    }
+    const letter = word
+      .slice(1)
+      .split('')
+      .find((each) => withArgument.includes(each))
+    if (letter === undefined) continue
+    const glued = word.slice(word.indexOf(letter) + 1)
+    if (glued === '') at += 1
+    const value = glued === '' ? words[at] : glued
+    if (value === undefined) return `-${letter} has no value.`
+    const [option = '', setting = ''] =
+      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [named[letter] ?? '', value]
+    const problem = set(option, setting)
+    if (problem !== null) return problem
+  }
+  if (host === null) return 'This ssh command names no machine.'
+  return { host, user, port, keyPath, jump: jump ?? [] }
+}
+
+function parsePort(text: string): number | string {
+  const problem = problemOf(portNumber, /^\d+$/.test(text) ? Number(text) : Number.NaN)
+  return problem ?? Number(text)
+}
+
+function problemOf(
+  shape: {
+    safeParse(value: unknown): {
+      success: boolean
+      error?: { issues: readonly { message: string }[] } | undefined
+    }
+  },
+  value: unknown,
+): string | null {
+  const parsed = shape.safeParse(value)
+  return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This cannot be read.')
+}
+
+/**
+ * An endpoint, or one hop of it, as somebody gave it: where `host` holds more than the host, the rest goes to its own fields.
+ * What cannot be read, or contradicts another field, stays for the schema to refuse.
+ */
+export function splitAddresses(given: unknown): unknown {
+  if (!isRecord(given)) return given
+  const { host, user, port, auth, jump } = given
+  const hops = Array.isArray(jump) ? { jump: jump.map(splitAddresses) } : {}
+  if (typeof host !== 'string' || !/[@:\s]/.test(host.trim())) return { ...given, ...hops }
+  const read = parseAddress(host)
+  const isFree = (field: unknown, value: unknown): boolean =>
+    value === null || field === undefined || field === value
+  if (typeof read === 'string' || !isFree(user, read.user) || !isFree(port, read.port))
+    return { ...given, ...hops }
+  if ((read.keyPath !== null && auth !== undefined) || read.jump.length > 0) return { ...given, ...hops }
+  return {
+    ...given,
+    ...hops,
+    host: read.host,
+    ...(read.user === null ? {} : { user: read.user }),
+    ...(read.port === null ? {} : { port: read.port }),
+    ...(read.keyPath === null ? {} : { auth: { kind: 'key', path: read.keyPath } }),
+  }
+}
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)

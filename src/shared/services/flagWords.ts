@@ -1,0 +1,53 @@
+// Values of docker's flags, for `service create` and `service update`.
+import type { PortSetting } from '../model/serviceChange.ts'
+import { csvFlag } from '../text/shellQuote.ts'
+
+/** As in `published=80,target=8080`. */
+export function publishFlag(port: PortSetting): string {
+  return csvFlag([
+    ...(port.published === null ? [] : [['published', String(port.published)] as const]),
+    ['target', String(port.target)],
+    ...(port.protocol === 'tcp' ? [] : [['protocol', port.protocol] as const]),
+    ...(port.mode === 'ingress' ? [] : [['mode', port.mode] as const]),
+  ])
+}
+
+interface Mount {
+  readonly type: 'volume' | 'bind' | 'tmpfs'
+  readonly source?: string
+  readonly target: string
+  readonly readOnly?: boolean
+  readonly sizeBytes?: number | null
+}
+
+/** As in `type=volume,source=data,target=/data`. */
+export function mountFlag({ type, source = '', target, readOnly = false, sizeBytes = null }: Mount): string {
+  return csvFlag([
+    ['type', type],
+    ...(source === '' || type === 'tmpfs' ? [] : [['source', source] as const]),
+    ['target', target],
+    ...(readOnly ? [['readonly'] as const] : []),
+    ...(sizeBytes === null || type !== 'tmpfs' ? [] : [['tmpfs-size', String(sizeBytes)] as const]),
+  ])
+}
+
+/** 500000000 → `0.5`, with all nine decimals where they count. */
+export function cores(nanoCpus: number): string {
+  const whole = Math.floor(nanoCpus / 1e9)
+  const rest = String(nanoCpus % 1e9)
+    .padStart(9, '0')
+    .replace(/0+$/, '')
+  return rest === '' ? String(whole) : `${whole}.${rest}`
+}
+
+/** As the docker CLI reads it: `512m`. */
+export function memory(bytes: number): string {
+  for (const [unit, size] of [
+    ['g', 1024 ** 3],
+    ['m', 1024 ** 2],
+    ['k', 1024],
+  ] as const) {
+    if (bytes % size === 0) return `${bytes / size}${unit}`
+  }
+  return String(bytes)
+}

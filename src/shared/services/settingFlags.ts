@@ -1,0 +1,107 @@
+// The flags of `docker service update` for a changed setting.
+import { mountFlag, publishFlag } from './flagWords.ts'
+import { listOf, textOf } from '../util/json.ts'
+import type { FileSetting, ServiceChange } from '../model/serviceChange.ts'
+import { isSameValue } from './serviceSettings.ts'
+import { kinds, rowOf, type SingleField } from './settings.ts'
+import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
+
+const pairs = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const
+
+/** The flag of a setting with one value, as `create` and `update` take it. */
+export function singleFlag(field: SingleField, value: unknown): string[] {
+  const { flag, kind, unset } = rowOf(field)
+  if (kind === 'switch') return [`${flag}=${value === true}`]
+  // Not set is said by what the engine does then.
+  return [flag, kind === 'choice' ? textOf(value) || unset : kinds[kind].flag(value)]
+}
+
+/** What is taken out of a list is known from `from` only. */
+export function settingFlags(change: ServiceChange): string[] {
+  switch (change.field) {
+    case 'image':
+      return ['--image', change.to]
+    case 'replicas':
+      return ['--replicas', String(change.to)]
+    case 'env':
+    case 'labels':
+    case 'containerLabels': {
+      const flag = pairs[change.field]
+      return change.to === null ? [`${flag}-rm`, change.name] : [`${flag}-add`, `${change.name}=${change.to}`]
+    }
+    case 'healthcheck.test': {
+      const [kind, ...words] = change.to ?? []
+      if (kind === 'NONE') return ['--no-healthcheck']
+      return ['--health-cmd', kind === 'CMD' ? shlexJoin(words) : (words[0] ?? '')]
+    }
+    case 'constraints':
+      return listed(
+        change,
+        '--constraint',
+        (each) => each,
+        (each) => each,
+      )
+    case 'networks':
+      return listed(
+        change,
+        '--network',
+        (each) => each,
+        (each) => each,
+      )
+    case 'spreadOver':
+      return listed(
+        change,
+        '--placement-pref',
+        (each) => `spread=${each}`,
+        (each) => `spread=${each}`,
+      )
+    case 'ports':
+      // Docker takes out what has the same target, protocol and mode.
+      return listed(change, '--publish', publishFlag, publishFlag)
+    case 'mounts':
+      return listed(change, '--mount', mountFlag, ({ target }) => target)
+    case 'secrets':
+      return listed(change, '--secret', fileFlag, ({ name }) => name)
+    case 'configs':
+      return listed(change, '--config', fileFlag, ({ name }) => name)
+    case 'logging': {
+      const { driver, options } = change.to ?? { driver: '', options: {} }
+      return [
+        '--log-driver',
+        driver,
+        ...Object.entries(options).flatMap(([key, value]) => ['--log-opt', `${key}=${value}`]),
+      ]
+    }
+    default: {
+      const { field, from, to } = change
+      if (rowOf(field).kind !== 'texts') return singleFlag(field, to)
+      const texts = (value: unknown): string[] => listOf(value).map(textOf)
+      const same = (each: string): string => each
+      return listed({ from: texts(from), to: texts(to) }, rowOf(field).flag, same, same)
+    }
+  }
+}
+
+/** What is gone, then what is new. */
+function listed<Item>(
+  { from, to }: { readonly from?: readonly Item[] | null | undefined; readonly to: readonly Item[] | null },
+  flag: string,
+  added: (item: Item) => string,
+  removed: (item: Item) => string,
+): string[] {
+  const less = (some: readonly Item[], others: readonly Item[]): readonly Item[] =>
+    some.filter((each) => !others.some((other) => isSameValue([each], [other])))
+  return [
+    ...less(from ?? [], to ?? []).flatMap((each) => [`${flag}-rm`, removed(each)]),
+    ...less(to ?? [], from ?? []).flatMap((each) => [`${flag}-add`, added(each)]),
+  ]
+}
+
+const fileFlag = ({ name, target, uid, gid, mode }: FileSetting): string =>
+  csvFlag([
+    ['source', name],
+    ['target', target],
+    ...(uid === '0' ? [] : [['uid', uid] as const]),
+    ...(gid === '0' ? [] : [['gid', gid] as const]),
+    ...(mode === 0o444 ? [] : [['mode', `0${mode.toString(8)}`] as const]),
+  ])

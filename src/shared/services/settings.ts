@@ -1,0 +1,568 @@
+// The settings of a service that hold one value: a row each, and nothing about them stands anywhere else. From a row follow the
+// schema of its change, docker's flag, its field in the form, its name in diffs, its undo, its line on the service's page, and
+// REST. A row that lacks a part does not compile. Settings that are lists of records (ports, mounts …) are in serviceSettings.ts.
+import { z } from 'zod'
+import { cores, memory } from './flagWords.ts'
+import { listOf, numberOf, textOf } from '../util/json.ts'
+import { shellLine, shlexJoin } from '../text/shellQuote.ts'
+import { shellWords } from '../text/shellWords.ts'
+import { preciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from '../text/units.ts'
+
+/** What was typed, read: its value (null: not set), or why it is none. */
+export type Read = { readonly value: unknown } | { readonly problem: string }
+
+interface Kind {
+  readonly schema: z.ZodType
+  /** As the docker CLI takes it. */
+  readonly flag: (value: unknown) => string
+  /** As people read it. */
+  readonly shown: (value: unknown) => string
+  /** As it is typed into the form, and read from there. */
+  readonly typed: (value: unknown) => string
+  readonly read: (typed: string) => Read
+}
+
+const amount =
+  (parse: (text: string) => number | null, problem: string) =>
+  (typed: string): Read => {
+    if (typed.trim() === '') return { value: null }
+    const value = parse(typed)
+    return value === null ? { problem } : { value }
+  }
+const parseWhole = (text: string): number | null => (/^-?\d+$/.test(text.trim()) ? Number(text) : null)
+const parsePercent = (text: string): number | null => {
+  const number = Number(text)
+  return number >= 0 && number <= 100 ? number / 100 : null
+}
+const words = (typed: string): Read => {
+  const result = shellWords(typed)
+  return 'words' in result ? { value: result.words } : { problem: result.problem }
+}
+
+const text = z.string().max(65_536)
+const whole = z.number().int().min(0)
+const plain = (value: unknown): string => (typeof value === 'string' ? value : String(value))
+
+export const kinds = {
+  text: {
+    schema: text,
+    flag: textOf,
+    shown: plain,
+    typed: textOf,
+    read: (typed) => ({ value: typed.trim() || null }),
+  },
+  choice: { schema: text, flag: textOf, shown: plain, typed: textOf, read: (typed) => ({ value: typed }) },
+  switch: {
+    schema: z.boolean(),
+    flag: (value) => String(value === true),
+    shown: (value) => (value === true ? 'yes' : 'no'),
+    typed: String,
+    read: (typed) => ({ value: typed === 'true' }),
+  },
+  count: {
+    schema: whole,
+    flag: (value) => String(numberOf(value)),
+    shown: plain,
+    typed: String,
+    read: amount(parseWhole, 'Enter a whole number.'),
+  },
+  ratio: {
+    schema: z.number().min(0).max(1),
+    flag: (value) => String(numberOf(value)),
+    shown: (value) => `${Math.round(numberOf(value) * 100)} %`,
+    // 0.07 * 100 is a little more than 7.
+    typed: (value) => String(Number((numberOf(value) * 100).toFixed(6))),
+    read: amount(parsePercent, 'Enter a share between 0 and 100 %.'),
+  },
+  duration: {
+    schema: whole,
+    flag: (value) => formatDuration(numberOf(value)),
+    shown: (value) => formatDuration(numberOf(value)),
+    typed: (value) => formatDuration(numberOf(value)),
+    read: amount(parseDuration, 'Enter a duration such as 10s or 1m30s.'),
+  },
+  cores: {
+    schema: whole,
+    flag: (value) => cores(numberOf(value)),
+    shown: (value) => cores(numberOf(value)),
+    typed: (value) => cores(numberOf(value)),
+    read: amount(parseCpus, 'Enter cores such as 0.5 or 2.'),
+  },
+  bytes: {
+    schema: whole,
+    flag: (value) => memory(numberOf(value)),
+    shown: (value) => preciseBytes(numberOf(value)),
+    typed: (value) => wholeSize(numberOf(value)),
+    read: amount(parseBytes, 'Enter a size such as 512MiB or 2GiB.'),
+  },
+  /** A command line. */
+  words: {
+    schema: z.array(text).max(1000),
+    flag: (value) => shlexJoin(listOf(value).map(textOf)),
+    shown: (value) => shellLine(listOf(value).map(textOf)),
+    typed: (value) => shellLine(listOf(value).map(textOf)),
+    read: words,
+  },
+  /** Several, each with a flag of its own to add and to remove it. */
+  texts: {
+    schema: z.array(text).max(1000),
+    flag: plain,
+    shown: (value) => listOf(value).map(textOf).join(', '),
+    typed: (value) => listOf(value).map(textOf).join(', '),
+    read: (typed) => ({
+      value: typed
+        .split(',')
+        .map((each) => each.trim())
+        .filter(Boolean),
+    }),
+  },
+} as const satisfies Record<string, Kind>
+
+export type KindName = keyof typeof kinds
+
+/** 1073741824 → `1 GiB`: the largest unit of which it is a whole number, so that nothing is lost. */
+function wholeSize(bytes: number): string {
+  const units = [
+    ['GiB', 1024 ** 3],
+    ['MiB', 1024 ** 2],
+    ['KiB', 1024],
+  ] as const
+  const found = units.find(([, size]) => bytes % size === 0)
+  return found === undefined ? String(bytes) : `${bytes / found[1]} ${found[0]}`
+}
+
+export type SettingSection =
+  | 'command'
+  | 'container'
+  | 'endpoint'
+  | 'resources'
+  | 'placement'
+  | 'restart'
+  | 'update'
+  | 'rollback'
+  | 'healthcheck'
+
+interface Row {
+  /** Where the spec holds it (Engine API). */
+  readonly at: readonly [string, ...string[]]
+  /** Of `docker service update`. */
+  readonly flag: string
+  /** Its key in a stack file, by which diffs name it. */
+  readonly file: string
+  /** The section of the form, and of the service's page, that shows it. */
+  readonly section: SettingSection
+  readonly label: string
+  /** What the form shows where it is not set: what is done then; empty where the field stays empty. */
+  readonly unset: string
+  /** The engine takes zero for "not set", although it does something then. */
+  readonly zeroIsUnset?: true
+  /** In an empty field. */
+  readonly placeholder?: string
+  /** Behind the field. */
+  readonly note?: string
+  readonly unit?: string
+}
+interface ValueRow extends Row {
+  readonly kind: Exclude<KindName, 'choice'>
+}
+interface ChoiceRow extends Row {
+  readonly kind: 'choice'
+  /** By value, as the form names them. */
+  readonly choices: Readonly<Record<string, string>>
+}
+
+const container = ['TaskTemplate', 'ContainerSpec'] as const
+const resources = ['TaskTemplate', 'Resources'] as const
+const restart = ['TaskTemplate', 'RestartPolicy'] as const
+const own = "the image's own"
+const orders = { 'stop-first': 'Old stops first', 'start-first': 'New starts first' } as const
+const onFailure = { pause: 'Pause', continue: 'Go on' } as const
+
+/** Of the update and of the rollback policy. */
+const policy = <
+  const Key extends 'UpdateConfig' | 'RollbackConfig',
+  const Name extends 'update' | 'rollback',
+>(
+  key: Key,
+  name: Name,
+) => {
+  const rows = {
+    parallelism: {
+      at: [key, 'Parallelism'],
+      kind: 'count',
+      flag: `--${name}-parallelism`,
+      file: `${name}_config.parallelism`,
+      section: name,
+      label: 'Tasks at a time',
+      unset: '1',
+      note: '0 is all at once',
+    },
+    delayNs: {
+      at: [key, 'Delay'],
+      kind: 'duration',
+      flag: `--${name}-delay`,
+      file: `${name}_config.delay`,
+      section: name,
+      label: 'Pause between',
+      unset: '0s',
+      placeholder: '10s',
+    },
+    order: {
+      at: [key, 'Order'],
+      kind: 'choice',
+      choices: orders,
+      flag: `--${name}-order`,
+      file: `${name}_config.order`,
+      section: name,
+      label: 'Order',
+      unset: 'stop-first',
+    },
+    monitorNs: {
+      at: [key, 'Monitor'],
+      kind: 'duration',
+      flag: `--${name}-monitor`,
+      file: `${name}_config.monitor`,
+      section: name,
+      label: 'Watched for',
+      unset: '5s',
+      zeroIsUnset: true,
+      note: 'how long a new task may not fail',
+    },
+    maxFailureRatio: {
+      at: [key, 'MaxFailureRatio'],
+      kind: 'ratio',
+      flag: `--${name}-max-failure-ratio`,
+      file: `${name}_config.max_failure_ratio`,
+      section: name,
+      label: 'May fail',
+      unset: '0',
+      unit: ' %',
+      note: 'of all tasks',
+    },
+  } as const
+  return rows
+}
+const update = policy('UpdateConfig', 'update')
+const rollback = policy('RollbackConfig', 'rollback')
+
+export const settings = {
+  workingDir: {
+    at: [...container, 'Dir'],
+    kind: 'text',
+    flag: '--workdir',
+    file: 'working_dir',
+    section: 'container',
+    label: 'Working directory',
+    unset: '',
+    placeholder: own,
+  },
+  user: {
+    at: [...container, 'User'],
+    kind: 'text',
+    flag: '--user',
+    file: 'user',
+    section: 'container',
+    label: 'User',
+    unset: '',
+    placeholder: own,
+  },
+  hostname: {
+    at: [...container, 'Hostname'],
+    kind: 'text',
+    flag: '--hostname',
+    file: 'hostname',
+    section: 'container',
+    label: 'Hostname',
+    unset: '',
+    placeholder: "the container's ID",
+  },
+  stopSignal: {
+    at: [...container, 'StopSignal'],
+    kind: 'text',
+    flag: '--stop-signal',
+    file: 'stop_signal',
+    section: 'container',
+    label: 'Stop signal',
+    unset: '',
+    placeholder: 'SIGTERM',
+  },
+  stopGraceNs: {
+    at: [...container, 'StopGracePeriod'],
+    kind: 'duration',
+    flag: '--stop-grace-period',
+    file: 'stop_grace_period',
+    section: 'container',
+    label: 'Stop grace period',
+    unset: '',
+    placeholder: '10s',
+  },
+  init: {
+    at: [...container, 'Init'],
+    kind: 'switch',
+    flag: '--init',
+    file: 'init',
+    section: 'container',
+    label: 'Init process',
+    unset: 'false',
+    note: 'reaps zombie processes',
+  },
+  tty: {
+    at: [...container, 'TTY'],
+    kind: 'switch',
+    flag: '--tty',
+    file: 'tty',
+    section: 'container',
+    label: 'TTY',
+    unset: 'false',
+    note: 'allocates a pseudo-terminal',
+  },
+  readOnly: {
+    at: [...container, 'ReadOnly'],
+    kind: 'switch',
+    flag: '--read-only',
+    file: 'read_only',
+    section: 'container',
+    label: 'Read-only',
+    unset: 'false',
+    note: 'root file system of the container',
+  },
+  command: {
+    at: [...container, 'Command'],
+    kind: 'words',
+    flag: '--entrypoint',
+    file: 'entrypoint',
+    section: 'command',
+    label: 'Command',
+    unset: '',
+    placeholder: "the image's own entry point",
+  },
+  args: {
+    at: [...container, 'Args'],
+    kind: 'words',
+    flag: '--args',
+    file: 'command',
+    section: 'command',
+    label: 'Arguments',
+    unset: '',
+    placeholder: '--port 8080',
+  },
+  dns: {
+    at: [...container, 'DNSConfig', 'Nameservers'],
+    kind: 'texts',
+    flag: '--dns',
+    file: 'dns',
+    section: 'container',
+    label: 'DNS servers',
+    unset: '',
+    placeholder: "the node's own",
+    note: 'by commas',
+  },
+  'limits.memoryBytes': {
+    at: [...resources, 'Limits', 'MemoryBytes'],
+    kind: 'bytes',
+    flag: '--limit-memory',
+    file: 'resources.limits.memory',
+    section: 'resources',
+    label: 'Memory limit',
+    unset: '',
+    placeholder: 'no limit, or 512MiB',
+  },
+  'limits.nanoCpus': {
+    at: [...resources, 'Limits', 'NanoCPUs'],
+    kind: 'cores',
+    flag: '--limit-cpu',
+    file: 'resources.limits.cpus',
+    section: 'resources',
+    label: 'CPU limit',
+    unset: '',
+    placeholder: 'no limit',
+    unit: 'cores',
+  },
+  'reservations.memoryBytes': {
+    at: [...resources, 'Reservations', 'MemoryBytes'],
+    kind: 'bytes',
+    flag: '--reserve-memory',
+    file: 'resources.reservations.memory',
+    section: 'resources',
+    label: 'Memory reservation',
+    unset: '',
+    placeholder: 'none',
+  },
+  'reservations.nanoCpus': {
+    at: [...resources, 'Reservations', 'NanoCPUs'],
+    kind: 'cores',
+    flag: '--reserve-cpu',
+    file: 'resources.reservations.cpus',
+    section: 'resources',
+    label: 'CPU reservation',
+    unset: '',
+    placeholder: 'none',
+    unit: 'cores',
+  },
+  'limits.pids': {
+    at: [...resources, 'Limits', 'Pids'],
+    kind: 'count',
+    flag: '--limit-pids',
+    file: 'resources.limits.pids',
+    section: 'resources',
+    label: 'Process limit',
+    unset: '',
+    placeholder: 'no limit',
+  },
+  maxPerNode: {
+    at: ['TaskTemplate', 'Placement', 'MaxReplicas'],
+    kind: 'count',
+    flag: '--replicas-max-per-node',
+    file: 'placement.max_replicas_per_node',
+    section: 'placement',
+    label: 'At most per node',
+    unset: '0',
+    note: '0 is no limit',
+  },
+  endpointMode: {
+    at: ['EndpointSpec', 'Mode'],
+    kind: 'choice',
+    choices: { vip: 'A virtual IP (vip)', dnsrr: 'The addresses of its tasks (dnsrr)' },
+    flag: '--endpoint-mode',
+    file: 'endpoint_mode',
+    section: 'endpoint',
+    label: 'Reached by',
+    unset: 'vip',
+  },
+  'restart.condition': {
+    at: [...restart, 'Condition'],
+    kind: 'choice',
+    choices: {
+      any: 'is always replaced',
+      'on-failure': 'is replaced after a failure',
+      none: 'is not replaced',
+    },
+    flag: '--restart-condition',
+    file: 'restart_policy.condition',
+    section: 'restart',
+    label: 'A task that ends',
+    unset: 'any',
+  },
+  'restart.delayNs': {
+    at: [...restart, 'Delay'],
+    kind: 'duration',
+    flag: '--restart-delay',
+    file: 'restart_policy.delay',
+    section: 'restart',
+    label: 'After',
+    unset: '5s',
+  },
+  'restart.maxAttempts': {
+    at: [...restart, 'MaxAttempts'],
+    kind: 'count',
+    flag: '--restart-max-attempts',
+    file: 'restart_policy.max_attempts',
+    section: 'restart',
+    label: 'Max attempts',
+    unset: '0',
+    note: '0 is no limit',
+  },
+  'restart.windowNs': {
+    at: [...restart, 'Window'],
+    kind: 'duration',
+    flag: '--restart-window',
+    file: 'restart_policy.window',
+    section: 'restart',
+    label: 'Attempt window',
+    unset: '',
+    placeholder: 'no limit',
+    note: 'only attempts within it count',
+  },
+  'update.parallelism': update.parallelism,
+  'update.delayNs': update.delayNs,
+  'update.order': update.order,
+  'update.onFailure': {
+    at: ['UpdateConfig', 'FailureAction'],
+    kind: 'choice',
+    choices: { ...onFailure, rollback: 'Roll back' },
+    flag: '--update-failure-action',
+    file: 'update_config.failure_action',
+    section: 'update',
+    label: 'On failure',
+    unset: 'pause',
+  },
+  'update.monitorNs': update.monitorNs,
+  'update.maxFailureRatio': update.maxFailureRatio,
+  'rollback.parallelism': rollback.parallelism,
+  'rollback.delayNs': rollback.delayNs,
+  'rollback.order': rollback.order,
+  'rollback.onFailure': {
+    at: ['RollbackConfig', 'FailureAction'],
+    kind: 'choice',
+    choices: onFailure,
+    flag: '--rollback-failure-action',
+    file: 'rollback_config.failure_action',
+    section: 'rollback',
+    label: 'On failure',
+    unset: 'pause',
+  },
+  'rollback.monitorNs': rollback.monitorNs,
+  'rollback.maxFailureRatio': rollback.maxFailureRatio,
+  'healthcheck.intervalNs': {
+    at: [...container, 'Healthcheck', 'Interval'],
+    kind: 'duration',
+    flag: '--health-interval',
+    file: 'healthcheck.interval',
+    section: 'healthcheck',
+    label: 'Every',
+    unset: '',
+    placeholder: 'default',
+  },
+  'healthcheck.timeoutNs': {
+    at: [...container, 'Healthcheck', 'Timeout'],
+    kind: 'duration',
+    flag: '--health-timeout',
+    file: 'healthcheck.timeout',
+    section: 'healthcheck',
+    label: 'Answer within',
+    unset: '',
+    placeholder: 'default',
+  },
+  'healthcheck.startPeriodNs': {
+    at: [...container, 'Healthcheck', 'StartPeriod'],
+    kind: 'duration',
+    flag: '--health-start-period',
+    file: 'healthcheck.start_period',
+    section: 'healthcheck',
+    label: 'Time to start',
+    unset: '',
+    placeholder: 'default',
+  },
+  'healthcheck.retries': {
+    at: [...container, 'Healthcheck', 'Retries'],
+    kind: 'count',
+    flag: '--health-retries',
+    file: 'healthcheck.retries',
+    section: 'healthcheck',
+    label: 'Unhealthy after',
+    unset: '',
+    placeholder: 'default',
+    note: 'failures in a row',
+  },
+} as const satisfies Record<string, ValueRow | ChoiceRow>
+
+export type SingleField = keyof typeof settings
+/** Fields of one kind. */
+export type FieldOf<K extends KindName> = {
+  [F in SingleField]: (typeof settings)[F]['kind'] extends K ? F : never
+}[SingleField]
+
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the table is a constant, so these are its keys
+export const singleFields = Object.keys(settings) as SingleField[]
+export const fieldsIn = (section: SettingSection): readonly SingleField[] =>
+  singleFields.filter((field) => settings[field].section === section)
+export const rowOf = (field: SingleField): ValueRow | ChoiceRow => settings[field]
+/** As the form shows it. */
+export function typedOf(field: SingleField, value: unknown): string {
+  const { kind, unset, zeroIsUnset } = rowOf(field)
+  const isUnset =
+    value === null || value === undefined || (value === 0 && (unset === '' || zeroIsUnset === true))
+  return isUnset ? unset : kinds[kind].typed(value)
+}
+
+export const isSingle = (field: string): field is SingleField => Object.hasOwn(settings, field)

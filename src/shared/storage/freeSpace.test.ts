@@ -1,0 +1,158 @@
+// What may go from a node, and why the rest stays.
+import { describe, expect, it } from 'vitest'
+import { planSpace, spaceCommands, type SpaceWish } from './freeSpace.ts'
+import type { EndedContainer, NodeImage, NodeSpace } from '../model/image.ts'
+
+const now = Date.parse('2026-06-10T12:00:00.000Z')
+const ago = (hours: number): string => new Date(now - hours * 3_600_000).toISOString()
+
+const image = (part: Partial<NodeImage> = {}) => ({
+  name: 'shop/web:1',
+  nodeId: 'n1',
+  hostname: 'node1',
+  id: 'sha256:aa',
+  references: ['shop/web:1', 'shop/web@sha256:11'],
+  sizeBytes: 900,
+  ownBytes: 400,
+  createdAt: ago(900),
+  needs: [],
+  endedContainers: [],
+  lastUsedAt: ago(200),
+  pulled: true,
+  ...part,
+})
+const container = (part: Partial<EndedContainer> = {}): EndedContainer => ({
+  id: 'c1',
+  name: 'shop_web.1.abc',
+  service: 'shop_web',
+  endedAt: ago(50),
+  sizeBytes: 10,
+  ...part,
+})
+const space = (part: Partial<NodeSpace> = {}): NodeSpace => ({
+  nodeId: 'n1',
+  hostname: 'node1',
+  imageBytes: 0,
+  containers: [],
+  buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
+  networks: [],
+  volumes: [],
+  ...part,
+})
+const wish = (part: Partial<SpaceWish> = {}): SpaceWish => ({
+  images: 'unused',
+  uncertain: false,
+  buildCache: true,
+  containers: true,
+  stopped: false,
+  networks: true,
+  volumes: false,
+  keepHours: 1,
+  ...part,
+})
+
+/** What becomes of one image: `goes` or `stays`, with the reason. */
+function fate(
+  of: Partial<NodeImage>,
+  chosen: Partial<SpaceWish> = {},
+  containers: EndedContainer[] = [],
+): string {
+  const { goes, stays } = planSpace(space({ containers }), [image(of)], wish(chosen), now)
+  const isImage = ({ kind }: { readonly kind: string }): boolean => kind === 'image'
+  return [
+    ...goes.filter(isImage).map(({ why }) => `goes: ${why}`),
+    ...stays.filter(isImage).map(({ why }) => `stays: ${why}`),
+  ].join()
+}
+
+describe('an image', () => {
+  it.each([
+    ['running', 'stays: shop_web runs it'],
+    ['starting', 'stays: shop_web is starting'],
+    ['present', 'stays: version of shop_web'],
+    ['previous', 'stays: previous version of shop_web'],
+  ] as const)('that is needed (%s) stays, whatever is ticked', (kind, said) => {
+    const needs = [{ kind, name: 'shop_web' }]
+    const everything = { uncertain: true, stopped: true, volumes: true, keepHours: 0 }
+    expect(fate({ needs }, everything)).toBe(said)
+    expect(fate({ needs, references: [], pulled: false, lastUsedAt: null }, everything)).toBe(said)
+  })
+
+  it('goes by the last task that used it, not by when it was built', () => {
+    expect(fate({ lastUsedAt: ago(200) })).toBe('goes: no task for 8 d')
+    expect(fate({ lastUsedAt: ago(0.5) })).toBe('stays: used 30 min ago')
+    expect(fate({ lastUsedAt: ago(5) }, { keepHours: 6 })).toBe('stays: used 5 h ago')
+    expect(fate({ lastUsedAt: ago(6) }, { keepHours: 6 })).toBe('goes: no task for 6 h')
+  })
+
+  it('stays where no task was ever seen, or no registry has it, unless that is asked for', () => {
+    expect(fate({ lastUsedAt: null })).toBe('stays: unknown when it was used')
+    expect(fate({ pulled: false })).toBe('stays: in no registry: cannot be pulled')
+    expect(fate({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no task was seen')
+    expect(fate({ pulled: false }, { uncertain: true })).toBe('goes: in no registry')
+    // Used a moment ago outweighs that, too.
+    expect(fate({ pulled: false, lastUsedAt: ago(0) }, { uncertain: true })).toBe('stays: used 0 min ago')
+  })
+
+  it('that a build has left goes once it is old enough', () => {
+    const left = { references: [], pulled: false, lastUsedAt: null }
+    expect(fate({ ...left, createdAt: ago(3) })).toBe('goes: left by a build')
+    expect(fate({ ...left, createdAt: ago(0.2) })).toBe('stays: built a moment ago')
+    expect(fate({ ...left, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left by a build')
+    expect(fate({}, { images: 'untagged' })).toBe('stays: it has a name')
+    expect(fate({ ...left, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not ticked')
+  })
+
+  it('stays with an ended container that holds it, and goes with one that goes', () => {
+    const held = { endedContainers: ['c1'] }
+    expect(fate(held, {}, [container()])).toBe('goes: no task for 8 d')
+    const stays = 'stays: the ended container shop_web.1.abc holds it'
+    expect(fate(held, { containers: false }, [container()])).toBe(stays)
+    expect(fate(held, {}, [container({ endedAt: ago(0.5) })])).toBe(stays)
+    expect(fate(held, {}, [container({ endedAt: null })])).toBe(stays)
+    expect(fate(held, {}, [container({ service: null })])).toBe(stays)
+    expect(fate(held, { stopped: true }, [container({ service: null })])).toBe('goes: no task for 8 d')
+  })
+})
+
+describe('the rest', () => {
+  const full = space({
+    containers: [container(), container({ id: 'c2', name: 'tool', service: null })],
+    buildCache: { idle: { entries: 7, sizeBytes: 5000 }, recent: { entries: 2, sizeBytes: 60 } },
+    networks: [
+      { id: 'w1', name: 'old_default', createdAt: ago(99) },
+      { id: 'w2', name: 'new_default', createdAt: ago(0.1) },
+    ],
+    volumes: [{ name: 'spare', sizeBytes: 70 }],
+  })
+  const names = (items: ReadonlyArray<{ readonly name: string }>): string[] => items.map(({ name }) => name)
+
+  it('goes as it is ticked; volumes and stopped containers only where they are', () => {
+    const usual = planSpace(full, [image()], wish(), now)
+    expect(names(usual.goes)).toEqual(['Build cache', 'shop/web:1', 'shop_web.1.abc', 'old_default'])
+    expect(names(usual.stays)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
+    expect(usual.bytes).toBe(5410)
+    const none = { images: 'none', buildCache: false, containers: false, networks: false } as const
+    expect(planSpace(full, [image()], wish(none), now).goes).toEqual([])
+    const more = planSpace(full, [], wish({ ...none, volumes: true, stopped: true }), now)
+    expect(names(more.goes)).toEqual(['spare', 'tool'])
+  })
+
+  it('is told as docker commands, a node at a time', () => {
+    const left = image({ id: 'sha256:bb', references: [], createdAt: ago(99), ownBytes: 1 })
+    const pinned = image({
+      id: 'sha256:cc',
+      references: ['shop/api:3@sha256:22', 'shop/api@sha256:22'],
+      ownBytes: 2,
+    })
+    const plan = planSpace(full, [image(), left, pinned], wish({ volumes: true }), now)
+    expect(spaceCommands([plan, planSpace(space(), [], wish(), now)])).toEqual([
+      '# on node1',
+      'docker container rm shop_web.1.abc',
+      'docker image rm shop/web:1 shop/api@sha256:22 sha256:bb',
+      'docker network rm old_default',
+      'docker volume rm spare',
+      'docker builder prune -f --filter until=24h',
+    ])
+  })
+})

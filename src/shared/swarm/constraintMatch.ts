@@ -1,0 +1,84 @@
+// Which nodes a service's placement constraints allow, by the rules of swarmkit's constraint package.
+import type { SwarmNode } from '../model/node.ts'
+
+/** Whether a node meets every constraint. One that cannot be judged from here (node.ip) counts as met. */
+export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
+  constraints.every((constraint) => constraintTest(constraint)(node))
+
+/** The ready, active nodes that meet every constraint. */
+export function fittingNodes(nodes: Iterable<SwarmNode>, constraints: readonly string[]): SwarmNode[] {
+  return [...nodes].filter(
+    (node) => node.state === 'ready' && node.availability === 'active' && meetsConstraints(node, constraints),
+  )
+}
+
+/** The node label a constraint depends on, or null. */
+export const labelKeyOf = (constraint: string): string | null =>
+  /^node\.labels\.(.+?)\s*(?:==|!=)/i.exec(constraint)?.[1] ?? null
+
+const partsOf = (constraint: string): readonly [key: string, operator: string, wanted: string] | null => {
+  const match = /^(.+?)\s*(==|!=)\s*(.*)$/.exec(constraint.trim())
+  return match === null ? null : [match[1] ?? '', match[2] ?? '', match[3] ?? '']
+}
+
+/** As people say it: `node.labels.disk==ssd` → `disk = ssd`. */
+export function constraintLabel(constraint: string): string {
+  const parts = partsOf(constraint)
+  if (parts === null) return constraint
+  const [key, operator, wanted] = parts
+  const name = key.replace(/^(?:node\.labels|engine\.labels|node\.platform|node)\./i, '')
+  return `${name} ${operator === '==' ? '=' : '≠'} ${wanted}`
+}
+
+/** What the node has where the constraint asks; empty where nothing. */
+export function constraintValue(node: SwarmNode, constraint: string): string {
+  const parts = partsOf(constraint)
+  return (parts === null ? null : valuesOf(node, parts[0]))?.[0] ?? ''
+}
+
+/** Whether a node meets one constraint, read once for many nodes. */
+export function constraintTest(constraint: string): (node: SwarmNode) => boolean {
+  const parts = partsOf(constraint)
+  if (parts === null) return () => true
+  const [key, operator] = parts
+  // Keys of labels are exact, values are compared without regard to case.
+  const wanted = parts[2].trim().toLowerCase()
+  return (node) => {
+    const values = valuesOf(node, key)
+    if (values === null) return true
+    return values.some((value) => value.toLowerCase() === wanted) === (operator === '==')
+  }
+}
+
+/** All spellings of what the node has there; null where it cannot be known here. */
+function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
+  const lower = key.toLowerCase()
+  if (lower.startsWith('node.labels.')) return [node.labels[key.slice('node.labels.'.length)] ?? '']
+  if (lower.startsWith('engine.labels.')) return [node.engineLabels[key.slice('engine.labels.'.length)] ?? '']
+  switch (lower) {
+    case 'node.id':
+      return [node.id]
+    case 'node.hostname':
+      return [node.hostname]
+    case 'node.role':
+      return [node.role]
+    case 'node.platform.os':
+      return [node.os]
+    case 'node.platform.arch':
+      return spellingsOf(node.architecture)
+    default:
+      return null
+  }
+}
+
+/** The kernel's and Go's names for the same processor both count. */
+export function spellingsOf(architecture: string): readonly string[] {
+  const pairs: Readonly<Record<string, string>> = {
+    x86_64: 'amd64',
+    amd64: 'x86_64',
+    aarch64: 'arm64',
+    arm64: 'aarch64',
+  }
+  const other = pairs[architecture]
+  return other === undefined ? [architecture] : [architecture, other]
+}

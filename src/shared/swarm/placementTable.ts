@@ -1,0 +1,380 @@
+// Why a service's tasks find no node: every node against every rule, nearest first, and what would help. Pure.
+import { byName } from '../text/byName.ts'
+import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
+import type { ActionInput } from '../actions/index.ts'
+import type { SwarmNode } from '../model/node.ts'
+import type { Service } from '../model/service.ts'
+import type { ServiceChange } from '../model/serviceChange.ts'
+import type { Task } from '../model/task.ts'
+import {
+  emptyLoad,
+  loadsOf,
+  placementRules,
+  type Load,
+  type Obstacle,
+  type PlacementRule,
+} from './placement.ts'
+import { preciseBytes } from '../text/units.ts'
+
+export interface PlacementRow {
+  readonly node: SwarmNode
+  /** For each rule, what the node has instead; null where it passes. */
+  readonly cells: readonly (string | null)[]
+  /** In a few words, as in `One step away`. */
+  readonly verdict: string
+  /** Whether one easy change would let it take the task. */
+  readonly isNear: boolean
+}
+
+/** Something that would let a task be placed. */
+export interface PlacementRemedy {
+  /** As in `Make node7 active again`. */
+  readonly title: string
+  /** What follows from it. */
+  readonly detail: string
+  readonly button: {
+    readonly label: string
+    /** What it does, or the object where that is done. */
+    readonly does:
+      ActionInput | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
+  }
+}
+
+export interface PlacementTable {
+  readonly rules: readonly string[]
+  readonly rows: readonly PlacementRow[]
+  readonly remedies: readonly PlacementRemedy[]
+}
+
+interface Candidate {
+  readonly node: SwarmNode
+  readonly load: Load
+  readonly cells: readonly (string | null)[]
+  /** The rules that it fails. */
+  readonly failed: readonly PlacementRule[]
+}
+
+const mostRemedies = 4
+
+/** @param tasks those that hold resources, of all services */
+export function placementTable(
+  service: Service,
+  nodes: readonly SwarmNode[],
+  tasks: Iterable<Task>,
+  services: ReadonlyMap<string, Service>,
+): PlacementTable {
+  const loads = loadsOf(tasks, services)
+  const all = placementRules(service)
+  const judged = nodes.map((node): Candidate => {
+    const load = loads.get(node.id) ?? emptyLoad()
+    const cells = all.map((rule) => rule.fails(node, load)?.has ?? null)
+    return { node, load, cells, failed: all.filter((_, index) => cells[index] !== null) }
+  })
+  // A platform or a plugin that every node has explains nothing.
+  const isShown = all.map(
+    ({ obstacle }, index) =>
+      (obstacle !== 'platform' && obstacle !== 'plugin') || judged.some(({ cells }) => cells[index] !== null),
+  )
+  const shown = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
+  const sorted = judged.toSorted(
+    (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
+  )
+  return {
+    rules: shown(all).map(({ label }) => label),
+    rows: sorted.map((candidate) => ({
+      node: candidate.node,
+      cells: shown(candidate.cells),
+      verdict: verdictOf(candidate),
+      isNear: isNear(candidate),
+    })),
+    remedies: remedies(service, sorted, services, tasks).slice(0, mostRemedies),
+  }
+}
+
+/** The only rule that a node fails. */
+const only = ({ failed }: Candidate): PlacementRule | null =>
+  failed.length === 1 ? (failed[0] ?? null) : null
+
+/** A constraint on a label that the node does not have yet; one with another value is there for a reason. */
+function missingLabel(candidate: Candidate): string | null {
+  const constraint = only(candidate)?.constraint
+  const key = constraint === undefined || constraint.includes('!=') ? null : labelKeyOf(constraint)
+  return key !== null && candidate.node.labels[key] === undefined ? key : null
+}
+
+const isNear = (candidate: Candidate): boolean =>
+  only(candidate)?.obstacle === 'inactive' || missingLabel(candidate) !== null
+
+const distance = (candidate: Candidate): number =>
+  candidate.failed.length +
+  (isNear(candidate) ? (only(candidate)?.obstacle === 'inactive' ? -0.5 : -0.25) : 0)
+
+/** What a node is told by that fails only this. */
+const verdicts: Readonly<Record<Obstacle, string>> = {
+  down: 'Not ready',
+  inactive: 'Not active',
+  constraints: 'Constraint not met',
+  platform: 'Other platform',
+  plugin: 'Plugin missing',
+  hostPort: 'Port in use',
+  full: 'At its maximum',
+  resources: 'Too little free',
+}
+
+function verdictOf(candidate: Candidate): string {
+  const { failed } = candidate
+  if (failed.length === 0) return 'Fits'
+  if (isNear(candidate)) return 'One step away'
+  const rule = only(candidate)
+  return rule === null ? `${failed.length} rules fail` : verdicts[rule.obstacle]
+}
+
+function remedies(
+  service: Service,
+  candidates: readonly Candidate[],
+  services: ReadonlyMap<string, Service>,
+  tasks: Iterable<Task>,
+): PlacementRemedy[] {
+  const first = (obstacle: PlacementRule['obstacle']): Candidate | undefined =>
+    candidates.find((each) => only(each)?.obstacle === obstacle)
+  const { name, mode, running, needs } = service
+  const edit = (...changes: readonly ServiceChange[]): ActionInput => ({
+    kind: 'service.edit',
+    service: name,
+    changes: [...changes],
+  })
+  const found: PlacementRemedy[] = []
+
+  const volumes = service.data.localVolumes.filter((volume) => service.data.written.includes(volume))
+  const hasData = mode.kind === 'replicated' && volumes.length > 0
+  const startsEmpty = hasData ? ` On another node, it starts with an empty volume ${volumes.join(', ')}.` : ''
+  const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
+  const isNodeLost =
+    allowed.length === 0
+      ? service.constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each))
+      : allowed.every(({ node }) => node.state === 'down')
+  if (hasData && isNodeLost) {
+    found.push({
+      title: 'Restore its data on another node',
+      detail: `Its volume ${volumes.join(', ')} stays on the node where it ran. A restore loads a backup on another node and moves the service there.`,
+      button: { label: 'Restore on another node…', does: { open: 'restore', name } },
+    })
+  }
+
+  const idle = first('inactive')?.node
+  if (idle !== undefined) {
+    found.push({
+      title: `Make ${idle.hostname} active again`,
+      detail: 'It fits at once. It then takes tasks of other services, too.',
+      button: {
+        label: 'Activate…',
+        does: { kind: 'node.availability', node: idle.id, availability: 'active', from: idle.availability },
+      },
+    })
+  }
+  const bare = candidates.find((each) => missingLabel(each) !== null)
+  const key = bare === undefined ? null : missingLabel(bare)
+  if (bare !== undefined && key !== null) {
+    const wanted = only(bare)?.constraint?.split('==')[1]?.trim() ?? ''
+    const { node } = bare
+    found.push({
+      title: `Label ${node.hostname} with ${key}=${wanted}`,
+      detail: `Only if that is true of the machine: other services may rely on the label.${startsEmpty}`,
+      button: {
+        label: 'Add label…',
+        does: {
+          kind: 'node.labels',
+          node: node.id,
+          labels: { ...node.labels, [key]: wanted },
+          from: node.labels,
+        },
+      },
+    })
+  }
+  const down = first('down')?.node
+  if (down !== undefined) {
+    found.push({
+      title: `Start ${down.hostname} again`,
+      detail: 'It passes every other rule and gets the task as soon as it is ready.',
+      button: { label: `Open ${down.hostname}`, does: { open: 'node', name: down.id } },
+    })
+  }
+  const full = first('full')
+  if (full !== undefined) {
+    const more = needs.maxPerNode + 1
+    found.push({
+      title: `Allow ${more} per node`,
+      detail: `${full.node.hostname} can take another replica. If it fails, ${more} replicas fail with it.`,
+      button: {
+        label: `Allow ${more}…`,
+        does: edit({ field: 'maxPerNode', from: needs.maxPerNode, to: more }),
+      },
+    })
+  }
+  const taken = first('hostPort')
+  if (taken !== undefined) {
+    const label =
+      only(taken)
+        ?.label.replace(/ free$/, '')
+        .toLowerCase() ?? 'the port'
+    const holders = holdersOf(service, taken.node, services, tasks)
+    found.push({
+      title: `Free ${label} on ${taken.node.hostname}`,
+      detail: `${holders.length === 0 ? 'Another service' : holders.join(', ')} publishes it there.`,
+      button: openService(holders[0] ?? name),
+    })
+  }
+  const short = first('resources')
+  const shortage = short === undefined ? undefined : shortageOf(service, short)
+  if (short !== undefined && shortage !== undefined) {
+    const { field, free, step, shown } = shortage
+    const holders = shortage.heldBy(services)
+    const left = Math.floor(Math.max(0, free) / step) * step
+    found.push({
+      title: field === null ? `Free it on ${short.node.hostname}` : 'Reserve less',
+      detail: `${only(short)?.fails(short.node, short.load)?.why ?? ''}. ${inWords(holders, shown)}A reservation is kept free even if it is not used.`,
+      button:
+        field === null
+          ? openService(holders[0]?.name ?? name)
+          : {
+              label: left === 0 ? 'Reserve nothing…' : `Reserve ${shown(left)}…`,
+              does: edit({ field, from: shortage.wanted, to: left === 0 ? null : left }),
+            },
+    })
+  }
+  if (mode.kind === 'replicated' && running > 0 && running < mode.replicas) {
+    found.push({
+      title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
+      detail: 'Nothing is missing then. The replicas that run stay as they are.',
+      button: {
+        label: `Scale to ${running}…`,
+        does: { kind: 'service.scale', service: name, replicas: running, from: mode.replicas },
+      },
+    })
+  }
+  const unmet = candidates.find((each) => only(each)?.constraint !== undefined && missingLabel(each) === null)
+  const constraint = unmet === undefined ? undefined : only(unmet)?.constraint
+  if (unmet !== undefined && constraint !== undefined) {
+    const rest = candidates.filter((each) => only(each)?.constraint === constraint).length
+    found.push({
+      title: 'Remove the constraint',
+      detail: `Without ${constraint}, ${rest === 1 ? `${unmet.node.hostname} fits` : `${rest} nodes fit`}.${startsEmpty}`,
+      button: {
+        label: 'Remove constraint…',
+        does: edit({
+          field: 'constraints',
+          from: [...service.constraints],
+          to: service.constraints.filter((each) => each !== constraint),
+        }),
+      },
+    })
+  }
+  return found
+}
+
+const openService = (name: string): PlacementRemedy['button'] => ({
+  label: `Open ${name}`,
+  does: { open: 'service', name },
+})
+
+interface Holder {
+  readonly name: string
+  readonly amount: number
+}
+
+interface Shortage {
+  /** The setting that asks for it; null for generic resources, which are no setting. */
+  readonly field: 'reservations.memoryBytes' | 'reservations.nanoCpus' | null
+  readonly wanted: number
+  readonly free: number
+  /** What a smaller reservation is rounded to. */
+  readonly step: number
+  readonly shown: (amount: number) => string
+  /** Who reserves the rest of it on that node, the largest first. */
+  readonly heldBy: (services: ReadonlyMap<string, Service>) => readonly Holder[]
+}
+
+/** What the node has too little of. */
+function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | undefined {
+  const shortage = (
+    field: Shortage['field'],
+    total: number,
+    held: number,
+    step: number,
+    shown: Shortage['shown'],
+    part: (needs: Service['needs']) => number,
+  ): Shortage => ({
+    field,
+    wanted: part(needs),
+    free: total - held,
+    step,
+    shown,
+    heldBy: (services) =>
+      [...load.tasks]
+        .flatMap(([id, count]) => {
+          const other = services.get(id)
+          const amount = other === undefined ? 0 : part(other.needs) * count
+          return other === undefined || amount === 0 ? [] : [{ name: other.name, amount }]
+        })
+        .toSorted((a, b) => b.amount - a.amount),
+  })
+  return [
+    shortage(
+      'reservations.memoryBytes',
+      node.memoryBytes,
+      load.memoryBytes,
+      2 ** 20,
+      preciseBytes,
+      (each) => each.memoryBytes,
+    ),
+    shortage(
+      'reservations.nanoCpus',
+      node.nanoCpus,
+      load.nanoCpus,
+      1e7,
+      (amount) => `${amount / 1e9} CPUs`,
+      (each) => each.nanoCpus,
+    ),
+    ...Object.keys(needs.generic).map((kind) =>
+      shortage(
+        null,
+        node.generic[kind] ?? 0,
+        load.generic.get(kind) ?? 0,
+        1,
+        (amount) => `${amount} ${kind}`,
+        (each) => each.generic[kind] ?? 0,
+      ),
+    ),
+  ].find(({ wanted, free }) => wanted > free)
+}
+
+/** As in `There, db reserves 3 GiB and cache 512 MiB. ` */
+function inWords(held: readonly Holder[], shown: Shortage['shown']): string {
+  const named = held
+    .slice(0, 3)
+    .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${shown(amount)}`)
+  const more = held.length - named.length
+  const parts = more > 0 ? [...named, `${more} more services the rest`] : named
+  const last = parts.pop()
+  if (last === undefined) return ''
+  return `There, ${parts.length === 0 ? last : `${parts.join(', ')} and ${last}`}. `
+}
+
+/** The services that hold one of the host ports on that node. */
+function holdersOf(
+  service: Service,
+  node: SwarmNode,
+  services: ReadonlyMap<string, Service>,
+  tasks: Iterable<Task>,
+): readonly string[] {
+  const wanted = new Set(
+    service.ports.filter(({ mode }) => mode === 'host').map(({ published }) => published),
+  )
+  const names = [...tasks].flatMap((task) => {
+    const other = task.nodeId === node.id ? services.get(task.serviceId) : undefined
+    const holds =
+      other?.ports.some(({ mode, published }) => mode === 'host' && wanted.has(published)) === true
+    return holds && other !== undefined ? [other.name] : []
+  })
+  return [...new Set(names)]
+}

@@ -1,0 +1,71 @@
+import { expect, test } from 'vitest'
+import type { SwarmNode } from '../model/node.ts'
+import type { Service } from '../model/service.ts'
+import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
+import type { Task } from '../model/task.ts'
+import { unevenServices } from './unevenServices.ts'
+
+const node = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
+  sampleNode({ id: hostname, hostname, ...more })
+const service = (name: string, more: Partial<Service> = {}): Service =>
+  sampleService({
+    id: name,
+    name,
+    mode: { kind: 'replicated', replicas: 3 },
+    running: 3,
+    desired: 3,
+    ...more,
+  })
+const on = (serviceId: string, ...nodes: readonly string[]): Task[] =>
+  nodes.map((nodeId, index) => sampleTask({ id: `${serviceId}${index}`, serviceId, slot: index + 1, nodeId }))
+
+const three = [node('node1'), node('node2'), node('node3')]
+const found = (services: readonly Service[], tasks: readonly Task[], nodes = three) =>
+  unevenServices(nodes, services, tasks).map((each) => `${each.service.name} ${each.moves}`)
+
+test.each([
+  [['node1', 'node1', 'node1'], ['web 2']],
+  [['node1', 'node1', 'node2'], ['web 1']],
+  [['node1', 'node1', 'node2', 'node2'], ['web 1']],
+  [['node1', 'node2'], []],
+  [['node1', 'node2', 'node3', 'node3'], []],
+  [['node1'], []],
+])('tasks on %j are uneven by %j', (nodes, expected) => {
+  expect(found([service('web')], on('web', ...nodes))).toEqual(expected)
+})
+
+test('only nodes that may run it count', () => {
+  const tied = service('web', { constraints: ['node.hostname!=node3'] })
+  expect(found([tied], on('web', 'node1', 'node2'))).toEqual([])
+  const drained = [node('node1'), node('node2'), node('node3', { availability: 'drain' })]
+  expect(found([service('web')], on('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual([])
+})
+
+test('a node without room for one more, or for which the image is not made, takes nothing', () => {
+  const needs = { ...service('web').needs, memoryBytes: 2 ** 30 }
+  const pair = [node('node1'), node('node2', { memoryBytes: 2 ** 30 })]
+  const piled = on('web', 'node1', 'node1', 'node1')
+  expect(found([service('web', { needs })], piled, pair)).toEqual(['web 1'])
+  const other = service('db', { needs })
+  expect(found([service('web', { needs }), other], [...piled, ...on('db', 'node2')], pair)).toEqual([])
+  // What it holds there itself leaves no room either.
+  expect(found([service('web', { needs })], [...piled, ...on('web', 'node2')], pair)).toEqual([])
+  const amd = service('web', { needs: { ...needs, platforms: ['linux/amd64'] } })
+  expect(found([amd], piled, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual([])
+})
+
+test('a service with placement preferences is left out: it may lie as they ask', () => {
+  const zoned = service('web', { spreadOver: ['node.labels.zone'] })
+  expect(found([zoned], on('web', 'node1', 'node1', 'node2'))).toEqual([])
+})
+
+test('global services, and those under an update, are left out; the rest by how much moves', () => {
+  const services = [
+    service('few', { health: 'starting' }),
+    service('many'),
+    service('agent', { mode: { kind: 'global' } }),
+    service('busy', { health: 'updating' }),
+  ]
+  const piled = ['few', 'agent', 'busy'].flatMap((name) => on(name, 'node1', 'node1', 'node2'))
+  expect(found(services, [...piled, ...on('many', 'node1', 'node1', 'node1')])).toEqual(['many 2', 'few 1'])
+})

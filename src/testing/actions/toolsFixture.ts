@@ -1,0 +1,109 @@
+// What actions may use, for tests: nothing can be reached and nothing is kept but what is given.
+import { HeldPlans } from '../../main/features/stacks/heldPlans.ts'
+import { buildVersion } from '../../main/features/apps/buildVersion.ts'
+import { stackFile } from '../../main/features/stacks/stackFile.ts'
+import type { ActionTools } from '../../main/core/actions/accepted.ts'
+
+const unexpected = (what: string) => (): never => {
+  throw new Error(`the test did not expect ${what}`)
+}
+
+/** Tools that refuse whatever `given` does not bring. */
+export function toolsWith(given: Partial<ActionTools>): ActionTools {
+  return {
+    connection: { id: 'connection', name: 'lab' },
+    caller: { via: 'rest', user: 'tester' },
+    stacks: {
+      plans: new HeldPlans(),
+      revisions: {
+        list: unexpected('revisions'),
+        newest: unexpected('revisions'),
+        get: unexpected('a revision'),
+        add: unexpected('a new revision'),
+        adopt: unexpected('a new revision'),
+        settle: unexpected('a revision'),
+      },
+      variables: {
+        keep: unexpected('variables to keep'),
+        forget: unexpected('variables to forget'),
+        kept: unexpected('kept variables'),
+      },
+      marks: { keep: async () => {}, kept: () => ({}) },
+      images: { of: () => [] },
+      nodes: unexpected('the nodes'),
+      scaledByLoad: () => new Set<string>(),
+      lastLocation: () => null,
+      git: { env: {} },
+    },
+    stackFile,
+    setup: unexpected('a set-up'),
+    logins: unexpected('a registry login'),
+    keptLogin: () => null,
+    picture: unexpected('the live picture'),
+    nodeHost: unexpected('a node link'),
+    connectedHost: unexpected('a shell'),
+    seesLeader: async () => null,
+    elsewhere: () => [],
+    network: {
+      remedy: () => null,
+      test: unexpected('a network test'),
+      addOverlay: unexpected('a test of the overlay'),
+    },
+    alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
+    followMove: () => [],
+    secondTasks: { note: () => {}, forget: () => {} },
+    appBook: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
+    buildVersion,
+    buildSecrets: { keep: async () => {}, of: () => ({}) },
+    saveDockerfile: unexpected('a Dockerfile to push'),
+    repositories: {
+      branches: unexpected('branches'),
+      pullRequests: unexpected('pull requests'),
+      pullRequest: unexpected('a pull request'),
+      look: unexpected('a clone'),
+    },
+    keepContext: unexpected('a build context to keep'),
+    isChanging: () => false,
+    figures: () => [],
+    unreached: () => new Set(),
+    newestImage: unexpected('the newest version of an image'),
+    imageUses: { see: () => {}, of: () => [] },
+    unlockKeys: {
+      keep: unexpected('a key to keep'),
+      keepBeside: unexpected('another key to keep'),
+      kept: () => null,
+      all: () => [],
+      settle: () => {},
+      retire: async () => {},
+      forget: async () => {},
+      lastSwarm: () => null,
+    },
+    backups: {
+      list: unexpected('backups'),
+      get: unexpected('a backup'),
+      add: unexpected('a new backup'),
+      read: unexpected('a backup'),
+      remove: unexpected('a backup'),
+    },
+    backupKeys: { of: () => null, keep: async () => {}, forget: () => {} },
+    copies: {
+      add: unexpected('a copy to keep'),
+      read: unexpected('a copy to read'),
+      find: unexpected('a copy'),
+      list: unexpected('copies'),
+      listOwn: unexpected('the backups of this swarm'),
+      isOwn: () => true,
+      seriesOf: () => [],
+      wouldDelete: unexpected('a preview of retention'),
+      prune: unexpected('retention'),
+      recordLoad: unexpected('the result of a restore'),
+      remove: unexpected('a copy to remove'),
+    },
+    imageRegistry: unexpected('a registry'),
+    context: unexpected('a build context'),
+    project: unexpected('a project'),
+    socket: '/var/run/docker.sock',
+    sharePassword: () => null,
+    ...given,
+  }
+}

@@ -1,0 +1,56 @@
+// For lab tests: a private repository over HTTP, which the lab's machines reach too.
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { labNet } from '../lab/labMachines.ts'
+
+/** @param login `USER:TOKEN` */
+export async function gitServer(login: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
+  const git = (...words: string[]): void =>
+    void execFileSync('git', [
+      '-C',
+      folder,
+      '-c',
+      'user.name=mia',
+      '-c',
+      'user.email=mia@localhost',
+      ...words,
+    ])
+  git('init', '-q')
+  const server = createServer((request, response) => {
+    if (request.headers.authorization !== `Basic ${btoa(login)}`) {
+      response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
+      return
+    }
+    const isFirst = request.method === 'GET'
+    const options = ['--stateless-rpc', ...(isFirst ? ['--advertise-refs'] : [])]
+    const env = { ...process.env, GIT_PROTOCOL: 'version=2' }
+    const child = spawn('git', ['upload-pack', ...options, folder], { env })
+    response.setHeader(
+      'content-type',
+      `application/x-git-upload-pack-${isFirst ? 'advertisement' : 'result'}`,
+    )
+    request.pipe(child.stdin)
+    void buffer(child.stdout).then((answer) => response.end(answer))
+  })
+  await once(server.listen(0, `${labNet}.1`), 'listening')
+  const address = server.address()
+  return {
+    folder,
+    url: `http://${labNet}.1:${typeof address === 'object' ? address?.port : ''}/shop.git`,
+    commit: (files: Readonly<Record<string, string>>): void => {
+      for (const [path, text] of Object.entries(files)) writeFileSync(join(folder, path), text)
+      git('add', '.')
+      git('commit', '-qm', 'Change the stack')
+    },
+    close: (): void => {
+      server.close()
+      rmSync(folder, { recursive: true })
+    },
+  }
+}

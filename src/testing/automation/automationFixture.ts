@@ -1,0 +1,71 @@
+// Rules on a real database, with actions that run until the test finishes them.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import type { Action } from '../../shared/actions/index.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import { sampleOperation } from '../shared/samples.ts'
+import { openStore } from '../../main/core/store/store.ts'
+import { Automation } from '../../main/features/automation/automation.ts'
+import { automationBook } from '../../main/features/automation/automationBook.ts'
+import type { AutomationDeps } from '../../main/features/automation/deps.ts'
+
+export const testCaller = { via: 'browser', user: 'ada' } as const
+
+/** The cluster's id is `c1`. Call this inside a test. */
+export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'automation-'))
+  const unused = (): Promise<never> => Promise.reject(new Error('Not used by these tests.'))
+  const secrets = { persistent: false, reason: 'tests', seal: unused, open: unused } as const
+  const store = await openStore({ dataDir, secrets, log: () => {} })
+  onTestFinished(() => {
+    store.close()
+    rmSync(dataDir, { recursive: true, force: true })
+  })
+  const endpoint = { kind: 'local', socket: join(dataDir, 'none.sock') } as const
+  store.connections.insert({ id: 'c1', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
+  const book = automationBook(store.database)
+  const started: Action[] = []
+  const pending: Array<(result: Partial<Operation> | Error) => void> = []
+  const deps: AutomationDeps = {
+    book,
+    run: (_, action, __, signal) =>
+      new Promise((resolve, reject) => {
+        const settle = (result: Partial<Operation> | Error): void =>
+          result instanceof Error
+            ? reject(result)
+            : resolve(sampleOperation({ state: 'converged', action, log: [], ...result }))
+        started.push(action)
+        pending.push(settle)
+        signal.addEventListener('abort', () => settle({ state: 'detached' }))
+      }),
+    track: (_, run) => run(),
+    loadOf: () => null,
+    labelled: () => [],
+    isUnderWay: () => false,
+    stalled: () => null,
+    isLive: () => true,
+    alertsAfter: () => [],
+    alertRules: () => [{ id: 'disk', name: 'Disk filling' }],
+    newestAlertId: () => 0,
+    commits: unused,
+    tokens: () => [],
+    audit: () => {},
+    caller: testCaller,
+    log: () => {},
+    ...overrides,
+  }
+  return {
+    automation: new Automation(deps),
+    deps,
+    book,
+    database: store.database,
+    started,
+    /** Finishes the action that started last. Resolves after the runner has started the next one or recorded the run. */
+    finish: async (result: Partial<Operation> | Error = {}): Promise<void> => {
+      pending.pop()?.(result)
+      await new Promise((resolve) => setImmediate(resolve))
+    },
+  }
+}

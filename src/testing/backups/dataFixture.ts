@@ -1,0 +1,91 @@
+// For tests: the services and volumes of a three-node swarm, as a backup reads them.
+import { databaseStorage } from '../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { Service } from '../../shared/model/service.ts'
+import type { Task } from '../../shared/model/task.ts'
+import type { NodeVolume } from '../../shared/model/volume.ts'
+import { asking, byId, manager, serviceOf, taskOf } from '../services/sceneFixture.ts'
+import { groupVolumes } from '../../main/features/storage/groupVolumes.ts'
+import { byVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
+import type { Inventory } from '../../main/features/backups/backupPlan.ts'
+import { otherMounts } from '../../main/features/backups/readData.ts'
+
+export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
+
+/** @param mounts as in `data:/data`, `/srv:/docs` or `:/anonymous`, or in the format of the Docker API */
+export function service(name: string, mounts: ReadonlyArray<string | object>, more: Partial<Service> = {}) {
+  const Mounts = mounts.map((mount) => {
+    if (typeof mount !== 'string') return mount
+    const [Source = '', Target] = mount.split(':')
+    return { Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target }
+  })
+  const { image, labels, mode } = serviceOf(name, more)
+  const TaskTemplate = { ContainerSpec: { Image: image, Mounts } }
+  const Mode = mode.kind === 'replicated' ? { Replicated: { Replicas: mode.replicas } } : { Global: {} }
+  const Spec = { Name: name, Labels: labels, TaskTemplate, Mode }
+  const database = databaseStorage(Spec)
+  const model = serviceOf(name, { ...asking(TaskTemplate), ...(database && { database }), ...more })
+  return { raw: { ID: model.id, Spec }, model }
+}
+
+/** @param running the services whose containers use it */
+export const volume = (
+  name: string,
+  node: string,
+  running: string[] = [],
+  more: Partial<NodeVolume> = {},
+) => ({
+  name,
+  nodeId: `id-${node}`,
+  hostname: node,
+  driver: 'local',
+  options: {},
+  passwordMark: '',
+  clusterId: null,
+  labels: {},
+  mountpoint: '',
+  createdAt: null,
+  sizeBytes: 10,
+  users: running.map((each) => ({ container: each, name: `${each}.1`, service: each, running: true })),
+  ...more,
+})
+
+interface Conditions {
+  /** In addition to a running task for each running container. */
+  readonly tasks?: readonly Task[]
+  readonly down?: string
+  /** A node that is ready, but whose volumes cannot be read. */
+  readonly unread?: readonly [node: string, error: AppError]
+}
+
+export function inventory(
+  services: ReadonlyArray<ReturnType<typeof service>>,
+  volumes: ReadonlyArray<ReturnType<typeof volume>>,
+  { tasks = [], down, unread }: Conditions = {},
+): Inventory {
+  const nodes = ['node1', 'node2', 'node3'].map((name) => ({
+    ...manager(name),
+    state: name === down ? ('down' as const) : ('ready' as const),
+  }))
+  const running = volumes.flatMap(({ hostname, users }) =>
+    users.flatMap((user) =>
+      user.running ? taskOf(`${user.service}.1`, hostname, { id: `${user.service} ${hostname}` }) : [],
+    ),
+  )
+  const state = {
+    nodes: byId(nodes),
+    services: byId(services.map(({ model }) => model)),
+    tasks: byId([...running, ...tasks]),
+  }
+  const errorOf = (name: string): AppError | undefined =>
+    name === down ? new AppError('timeout', 'No response.') : unread?.[0] === name ? unread[1] : undefined
+  return {
+    state,
+    nodes: nodes.map(({ id, hostname }) => {
+      const error = errorOf(hostname)?.toData() ?? null
+      return { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error }
+    }),
+    volumes: groupVolumes(volumes, byVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
+    mounts: services.flatMap(({ raw }) => otherMounts(raw)),
+  }
+}

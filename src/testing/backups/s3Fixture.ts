@@ -1,0 +1,91 @@
+// For tests: a real S3 server on this machine, SeaweedFS. SEAWEEDFS_PATH names its program `weed`;
+// otherwise it is installed from conda-forge.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { S3mini } from 's3mini'
+import { obtainCondaPackage } from '../../../scripts/condaForge.ts'
+import { isOnPath } from '../../../scripts/debianPackages.ts'
+import type { BackupPlace } from '../../shared/model/backupDestination.ts'
+import { eventually } from '../lab/eventually.ts'
+
+const givenProgram = process.env['SEAWEEDFS_PATH'] ?? ''
+export const hasS3Server = givenProgram !== '' || isOnPath('micromamba')
+
+export interface S3Server {
+  readonly place: Extract<BackupPlace, { kind: 's3' }>
+  readonly secretKey: string
+  /** An independent client for the bucket. */
+  readonly client: S3mini
+  readonly stop: () => Promise<void>
+}
+
+const loopback = '127.0.0.1'
+const [accessKey, secretKey, bucket, region] = ['lab', 'secret of the lab', 'backups', 'us-east-1']
+
+/** With one empty bucket. It listens on loopback only, and sends no telemetry. */
+export async function startS3Server(): Promise<S3Server> {
+  const program =
+    givenProgram ||
+    join(await obtainCondaPackage({ name: 'seaweedfs', version: '4.18', folder: 'bin' }), 'weed')
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-s3-'))
+  const logins = join(folder, 'logins.json')
+  const identity = { name: accessKey, credentials: [{ accessKey, secretKey }], actions: ['Admin'] }
+  writeFileSync(logins, JSON.stringify({ identities: [identity] }))
+  const names = ['s3', 'master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
+  const ports = await freePorts(names.length)
+  const server = spawn(
+    program,
+    [
+      'server',
+      `-dir=${folder}`,
+      `-ip=${loopback}`,
+      `-ip.bind=${loopback}`,
+      '-master.telemetry=false',
+      '-master.volumeSizeLimitMB=256',
+      '-volume.max=30',
+      '-s3',
+      `-s3.config=${logins}`,
+      '-s3.port.iceberg=0',
+      ...names.map((name, at) => `-${name}=${ports[at]}`),
+    ],
+    { cwd: folder, stdio: 'ignore' },
+  )
+  await once(server, 'spawn')
+  const ended = once(server, 'exit')
+  const stop = async (): Promise<void> => {
+    server.kill('SIGKILL')
+    await ended
+    rmSync(folder, { recursive: true, force: true })
+  }
+  const url = `http://${loopback}:${ports[0]}`
+  const s3 = new S3mini({
+    accessKeyId: accessKey,
+    secretAccessKey: secretKey,
+    endpoint: `${url}/${bucket}`,
+    region,
+  })
+  try {
+    await eventually(async () => void (await s3.createBucket()))
+  } catch (error) {
+    await stop()
+    throw error
+  }
+  return {
+    place: { kind: 's3', url, region, bucket, folder: 'swarms', accessKey },
+    secretKey,
+    client: s3,
+    stop,
+  }
+}
+
+async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, loopback))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const addresses = servers.map((server) => server.address())
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  return addresses.map((address) => (typeof address === 'object' ? (address?.port ?? 0) : 0))
+}

@@ -1,0 +1,63 @@
+// For tests: actions on the swarm, asked of a stand-in engine through the connection prod.
+import { onTestFinished } from 'vitest'
+import { action, type ActionInput } from '../../shared/actions/index.ts'
+import { type ActionPreview } from '../../shared/model/operation.ts'
+import { sampleState } from '../state/samples.ts'
+import type { Accepted, ActionTools, StepSighting } from '../../main/core/actions/accepted.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { previewAction, runAction } from '../../main/features/operations/registry.ts'
+import { swarmStandIn, type SwarmScene, type SwarmStandIn } from './swarmStandIn.ts'
+
+const { signal } = new AbortController()
+
+/** An engine that is closed with the test. */
+export async function made(scene: Partial<SwarmScene> = {}): Promise<SwarmStandIn> {
+  const standIn = await swarmStandIn(scene)
+  onTestFinished(() => standIn.close())
+  return standIn
+}
+
+/** Where nothing else is given, no key is kept; the connection led to swarm1 before. */
+export const keysWith = (given: Partial<ActionTools['unlockKeys']>): ActionTools['unlockKeys'] => ({
+  ...toolsWith({}).unlockKeys,
+  forget: () => Promise.reject(new Error('the user did not ask for that')),
+  lastSwarm: () => 'swarm1',
+  ...given,
+})
+const toolsOf = (given: Partial<ActionTools>): ActionTools =>
+  toolsWith({
+    connection: { id: 'c1', name: 'prod' },
+    unlockKeys: keysWith({}),
+    picture: () => Promise.reject(new Error('there is no picture')),
+    ...given,
+  })
+
+export const run = (
+  on: SwarmStandIn,
+  input: ActionInput,
+  given: Partial<ActionTools> = {},
+): Promise<Accepted> => runAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
+export const preview = (
+  on: SwarmStandIn,
+  input: ActionInput,
+  given: Partial<ActionTools> = {},
+): Promise<ActionPreview> =>
+  previewAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
+
+/** Everything that is seen until it ends. */
+export async function follow(
+  on: SwarmStandIn,
+  accepted: Accepted,
+  ending: AbortSignal = signal,
+): Promise<StepSighting[]> {
+  if (accepted.follow.kind !== 'steps') throw new Error(`followed as ${accepted.follow.kind}`)
+  const seen: StepSighting[] = []
+  const tools = { engine: async () => on.engine, state: () => sampleState({}) }
+  for await (const sighting of accepted.follow.run(tools, ending)) seen.push(sighting)
+  return seen
+}
+
+export const texts = ({ consequences }: Pick<ActionPreview, 'consequences'>): string[] =>
+  consequences.map(({ text }) => text)
+/** The changes of the swarm object that were sent. */
+export const updates = (on: SwarmStandIn) => on.sent('/swarm/update')

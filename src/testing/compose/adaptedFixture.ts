@@ -1,0 +1,59 @@
+// For tests: files for one machine, and what becomes of them.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { parse } from 'yaml'
+import type { AdaptChoices, StackSource } from '../../shared/model/stack.ts'
+import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { adaptStack, type Adapted } from '../../main/core/compose/adapt/adaptStack.ts'
+
+type Texts = Readonly<Record<string, string>>
+
+const folder = join(import.meta.dirname, 'adaptCorpus')
+export const corpusNames = readdirSync(folder).map((file) => file.replace(/\.yml$/, ''))
+export const corpus = (name: string): string => readFileSync(join(folder, `${name}.yml`), 'utf8')
+
+/** What lies beside every file of the corpus. */
+const beside: Texts = {
+  '.env': 'TOKEN=s3cret\n',
+  'base.env': 'A=1\n',
+  'labels.txt': '# labels\nteam=ops\nversion=1.0\n',
+  'key.pem': 'key',
+  'acme.json': '{}',
+  'extra.yml': 'services:\n  extra:\n    image: nginx\n    restart: always\n',
+  'common/services.yml':
+    'services:\n  worker:\n    image: registry.lab:5000/web:1.0\n    env_file: worker.env\n    volumes: ["./seed:/seed"]\n    restart: always\n',
+  'common/worker.env': 'W=1\n',
+  'nginx/nginx.conf': 'events {}\n',
+  'nginx/conf.d/a.conf': 'a\n',
+  'nginx/conf.d/b.conf': 'b\n',
+  'html/index.html': 'hello\n',
+}
+
+export const sourceOf = (texts: Texts, compose = ['compose.yml'], env: Texts = {}): StackSource => ({
+  files: Object.entries(texts).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  compose,
+  env,
+  profiles: [],
+})
+export const besideCorpus = (text: string): StackSource => sourceOf({ 'compose.yml': text, ...beside })
+
+/** @param given a text lies where the corpus does */
+export const adapt = (given: string | StackSource, choices: AdaptChoices = {}): Adapted =>
+  adaptStack(typeof given === 'string' ? besideCorpus(given) : given, 'shop', choices)
+
+export const textOf = (adapted: Adapted, path = 'compose.yml'): string =>
+  adapted.source.files.find((file) => file.path === path)?.text ?? ''
+export const titles = ({ adaptations }: Adapted): string[] =>
+  adaptations.map(({ service, title }) => (service === null ? title : `${service}: ${title}`))
+export const idsOf = ({ adaptations }: Adapted): string[] => adaptations.map(({ id }) => id)
+// oxlint-disable-next-line typescript/no-unsafe-return -- whatever the file holds
+export const dataOf = (adapted: Adapted) => parse(textOf(adapted))
+
+/** The stack as it would be deployed; fails where an error forbids it, or where adapting again changes something. */
+export function stackOf(adapted: Adapted) {
+  const { file, problems } = loadStack(adapted.source)
+  expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
+  expect(titles(adapt(adapted.source))).toEqual([])
+  return file ?? expect.fail()
+}

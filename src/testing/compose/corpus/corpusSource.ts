@@ -1,0 +1,78 @@
+// For tests: a file of the corpus with all that lies beside it, as the screen or a script would hand it in; and what
+// Swarmdeck makes of it, in the shape of a recording.
+import { readdirSync, readFileSync } from 'node:fs'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'
+import { loadStack } from '../../../main/core/compose/loadStack.ts'
+import { type Json, stackRequests } from '../../../main/core/compose/stackRequests.ts'
+import { corpusPath } from './goldens.ts'
+import { corpusEnv, corpusFolder, inOrder, settled } from './recording.ts'
+import type { Recorded } from './recordingEngine.ts'
+
+/** @param name without `.yml` */
+export function corpusSource(folder: string, name: string): StackSource {
+  const beside = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => `${entry.parentPath}/${entry.name}`.slice(corpusPath(folder).length).replace(/^\/+/, ''))
+    .filter((path) => path === `${name}.yml` || path.includes('/') || !path.endsWith('.yml'))
+  return textSource(
+    Object.fromEntries([...beside].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),
+    `${name}.yml`,
+  )
+}
+
+/** A stack of these files, by path. */
+export const textSource = (files: Readonly<Record<string, string>>, compose: string): StackSource => ({
+  files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  compose: [compose],
+  env: { ...corpusEnv, PWD: corpusFolder },
+  profiles: [],
+})
+
+export interface Outcome {
+  /** What is wrong, a sentence; null where it can be deployed. */
+  readonly refused: string | null
+  readonly requests: readonly Recorded[]
+}
+
+/** Loads and converts, as a deploy does before it asks the engine anything. */
+export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
+  const { file, problems } = loadStack(source)
+  const error = problems.find(({ severity }) => severity === 'error')
+  if (error !== undefined || file === null) {
+    return { refused: error?.message ?? 'It cannot be read.', requests: [] }
+  }
+  try {
+    return { refused: null, requests: requestsOf(stackRequests(file, 's', apiVersion)) }
+  } catch (thrown) {
+    return { refused: thrown instanceof Error ? thrown.message : String(thrown), requests: [] }
+  }
+}
+
+/** As the recording engine would have written them down: with its ids. */
+function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded[] {
+  const post = (kind: string, body: Json): Recorded => ({
+    method: 'POST',
+    path: `/${kind}/create`,
+    query: {},
+    body: settled(JSON.parse(JSON.stringify(body))),
+  })
+  const ids = (
+    kind: 'secret' | 'config',
+    own: readonly { readonly name: string }[],
+    external: readonly string[],
+  ) =>
+    Object.fromEntries(
+      [...own.map(({ name }) => name), ...external].map((name) => [name, `${kind}-id-of-${name}`]),
+    )
+  const known = {
+    secrets: ids('secret', wanted.secrets, wanted.externalSecrets),
+    configs: ids('config', wanted.configs, wanted.externalConfigs),
+  }
+  return inOrder([
+    ...wanted.networks.map(({ body }) => post('networks', body)),
+    ...wanted.secrets.map(({ body }) => post('secrets', body)),
+    ...wanted.configs.map(({ body }) => post('configs', body)),
+    ...wanted.services.map(({ spec }) => post('services', withObjectIds(spec, known))),
+  ])
+}

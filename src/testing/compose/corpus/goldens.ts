@@ -1,0 +1,74 @@
+// For tests: the recordings that are kept beside the corpus, and how they are made anew:
+//   node_modules/.bin/node src/testing/compose/corpus/goldens.ts [part of a file's name]
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { z } from 'zod'
+import { cliAt, type DockerCli } from './dockerCli.ts'
+import { record, type Recording, type Recordings } from './recording.ts'
+
+const here = fileURLToPath(new URL('.', import.meta.url))
+export const folders = ['good', 'public'] as const
+export const corpusPath = (folder: string, file = ''): string => join(here, folder, file)
+
+/** Names of the corpus's files without `.yml`, by folder. */
+export const corpusFiles = (folder: (typeof folders)[number]): readonly string[] =>
+  readdirSync(corpusPath(folder))
+    .filter((name) => name.endsWith('.yml'))
+    .map((name) => name.slice(0, -'.yml'.length))
+    .sort()
+
+export function golden(folder: string, name: string): Recordings {
+  return z.custom<Recordings>().parse(JSON.parse(readFileSync(goldenPath(folder, name), 'utf8')))
+}
+
+const goldenPath = (folder: string, name: string): string => join(here, 'goldens', folder, `${name}.json`)
+
+/** The three engines that Swarmdeck is tried on, each with the CLI of its release, where this machine has them. */
+export const releases = [
+  { apiVersion: '1.41', path: '/usr/bin/docker' },
+  { apiVersion: '1.45', path: '/var/tmp/lab-base-trixie/usr/bin/docker' },
+  { apiVersion: '1.51', path: '/var/tmp/lab-base-sid/usr/bin/docker' },
+] as const
+
+/** Compact, one request a line, so that a change is seen as one. */
+function written(recordings: Recordings): string {
+  const parts = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
+    const lines = requests.map((request) => JSON.stringify(request)).join(',\n')
+    return `"${version}":{${JSON.stringify(rest).slice(1, -1)},"requests":[\n${lines}]}`
+  })
+  return `{${parts.join(',\n')}}\n`
+}
+
+async function recordAll(only: string): Promise<void> {
+  const clis: DockerCli[] = []
+  for (const { path } of releases) {
+    const cli = await cliAt(path)
+    if (cli === null)
+      throw new Error(`There is no docker CLI at ${path}: see e2e/lab/lab.sh, which makes it.`)
+    clis.push(cli)
+  }
+  for (const folder of folders) {
+    mkdirSync(join(here, 'goldens', folder), { recursive: true })
+    for (const name of corpusFiles(folder)) {
+      if (!name.includes(only)) continue
+      const recordings: Record<string, Recording> = {}
+      for (const [index, { apiVersion }] of releases.entries()) {
+        // Versions of the file format that the CLI of then does not know are recorded with a later one
+        for (const cli of clis.slice(index)) {
+          const one = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
+          recordings[apiVersion] = one
+          if (one.refused === null) break
+        }
+      }
+      for (const [version, { cli, refused }] of Object.entries(recordings)) {
+        process.stdout.write(
+          `${folder}/${name} ${version} by ${cli}${refused === null ? '' : `: ${refused}`}\n`,
+        )
+      }
+      writeFileSync(goldenPath(folder, name), written(recordings))
+    }
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await recordAll(process.argv[2] ?? '')

@@ -1,0 +1,105 @@
+// For tests: second deploys. What is live after the first, and what the CLI sends for the second, by scenario:
+//   node_modules/.bin/node src/testing/compose/corpus/updates.ts
+import { readFileSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { z } from 'zod'
+import { cliAt, runCli } from './dockerCli.ts'
+import { corpusPath, releases } from './goldens.ts'
+import { inOrder } from './recording.ts'
+import { type Recorded, recordingEngine } from './recordingEngine.ts'
+import type { LiveObject, ResolveImage } from '../../../main/core/compose/convert/updateSpec.ts'
+
+const digit = (letter: string): string => `sha256:${letter.repeat(64)}`
+export const digests: Readonly<Record<string, string>> = {
+  'nginx:1.25': digit('a'),
+  'postgres:16': digit('b'),
+  'postgres:17': digit('c'),
+}
+
+export interface Scenario {
+  readonly name: string
+  readonly resolveImage: ResolveImage
+  readonly prune?: boolean
+  /** Images that are in no registry any more when the second deploy comes. */
+  readonly gone?: readonly string[]
+  /** As if somebody had restarted this service by hand between the two. */
+  readonly restarted?: string
+}
+
+export const scenarios: readonly Scenario[] = [
+  { name: 'looks every image up', resolveImage: 'always' },
+  { name: 'looks changed images up', resolveImage: 'changed' },
+  { name: 'looks no image up', resolveImage: 'never' },
+  { name: 'prunes', resolveImage: 'always', prune: true },
+  { name: 'finds an image gone', resolveImage: 'always', gone: ['nginx:1.25'] },
+  { name: 'keeps a restart by hand', resolveImage: 'changed', restarted: 's_web' },
+]
+
+export interface SecondDeploy {
+  readonly live: Readonly<Record<'services' | 'secrets' | 'configs', readonly LiveObject[]>>
+  /** In the order of `inOrder`. */
+  readonly requests: readonly Recorded[]
+  /** Kinds of what was sent, in the order of sending, as `DELETE services`. */
+  readonly order: readonly string[]
+  readonly lookups: readonly string[]
+}
+export type SecondDeploys = Readonly<Record<string, SecondDeploy>>
+
+const listed = z.custom<readonly LiveObject[]>()
+
+const goldenPath = corpusPath('goldens', 'updates.json')
+export const secondDeploys = (): SecondDeploys =>
+  z.custom<SecondDeploys>().parse(JSON.parse(readFileSync(goldenPath, 'utf8')))
+
+/** Deploys first.yml, then second.yml, both of corpus/updates. */
+export async function recordSecond(
+  cliPath: string,
+  apiVersion: string,
+  scenario: Scenario,
+): Promise<SecondDeploy> {
+  const registry = { ...digests }
+  const engine = await recordingEngine({ apiVersion, digests: registry })
+  const deploy = (...args: readonly string[]) =>
+    runCli(cliPath, ['-H', engine.host, 'stack', 'deploy', ...args, 's'], corpusPath('updates'))
+  try {
+    await deploy('-c', 'first.yml')
+    for (const image of scenario.gone ?? []) delete registry[image]
+    if (scenario.restarted !== undefined) engine.restart(scenario.restarted)
+    const live = {
+      services: listed.parse(engine.list('services')),
+      secrets: listed.parse(engine.list('secrets')),
+      configs: listed.parse(engine.list('configs')),
+    }
+    engine.forget()
+    await deploy(
+      ...(scenario.prune === true ? ['--prune'] : []),
+      '--resolve-image',
+      scenario.resolveImage,
+      '-c',
+      'second.yml',
+    )
+    return {
+      live,
+      requests: inOrder(engine.requests),
+      order: engine.requests
+        .map(({ method, path }) => `${method} ${path.split('/')[1] ?? ''}`)
+        .filter((each, index, all) => each !== all[index - 1]),
+      lookups: engine.lookups.toSorted(),
+    }
+  } finally {
+    await engine.close()
+  }
+}
+
+async function recordAll(): Promise<void> {
+  const { path, apiVersion } = releases[2]
+  if ((await cliAt(path)) === null) throw new Error(`There is no docker CLI at ${path}.`)
+  const lines: string[] = []
+  for (const scenario of scenarios) {
+    const one = await recordSecond(path, apiVersion, scenario)
+    lines.push(`${JSON.stringify(scenario.name)}:${JSON.stringify(one)}`)
+  }
+  writeFileSync(goldenPath, `{${lines.join(',\n')}}\n`)
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await recordAll()

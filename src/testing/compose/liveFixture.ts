@@ -1,0 +1,33 @@
+// For tests: recorded requests as if an engine had kept them and were asked for them.
+import { corpusExisting } from './corpus/recording.ts'
+import type { Recorded } from './corpus/recordingEngine.ts'
+import {
+  liveFileObject,
+  liveNetwork,
+  liveService,
+  type LiveStack,
+} from '../../main/core/compose/export/liveRecords.ts'
+
+/** @param stack whose they are */
+export function liveFromRequests(requests: readonly Recorded[], stack: string | null): LiveStack {
+  const bodies = (kind: string): { Name: string }[] =>
+    requests.flatMap(({ path, body }) =>
+      path === `/${kind}/create` && typeof body === 'object' && body !== null && 'Name' in body
+        ? [{ ...body, Name: String(body.Name) }]
+        : [],
+    )
+  return {
+    stack,
+    services: bodies('services').map((Spec) => liveService.parse({ ID: `service-id-of-${Spec.Name}`, Spec })),
+    networks: [
+      ...bodies('networks').map((body) => liveNetwork.parse({ ...body, Id: `network-id-of-${body.Name}` })),
+      ...corpusExisting.networks.map((name) =>
+        liveNetwork.parse({ Id: `network-id-of-${name}`, Name: name }),
+      ),
+    ],
+    secrets: bodies('secrets').map((Spec) => liveFileObject.parse({ ID: `secret-id-of-${Spec.Name}`, Spec })),
+    configs: bodies('configs').map((Spec) => liveFileObject.parse({ ID: `config-id-of-${Spec.Name}`, Spec })),
+    // None, so that every subnet counts as asked for
+    pools: { ranges: [], size: 24 },
+  }
+}

@@ -1,0 +1,18 @@
+// For tests: the surroundings of a link, with a home folder of its own, and a machine behind an SSH server.
+import type { LinkDeps } from '../../main/core/docker/linkDeps.ts'
+import { endpointAt, type SshServer } from './sshServerFixture.ts'
+import type { Host } from '../../main/core/hosts/host.ts'
+import { openHost } from '../../main/core/hosts/openHost.ts'
+
+export const localDeps = (folder: string): LinkDeps => ({
+  homeDir: folder,
+  env: { PATH: process.env['PATH'] },
+  // Tests use the local shell as the shell of a node, which Swarmdeck allows only on Linux.
+  platform: process.platform === 'darwin' ? 'linux' : process.platform,
+  dataDir: folder,
+  log: () => {},
+  startDemo: () => Promise.reject(new Error('no demo here')),
+})
+
+export const hostAt = (server: SshServer, folder: string): Host =>
+  openHost(localDeps(folder))(endpointAt(server, { auth: { kind: 'password' } }), { hops: ['swarm'] })

@@ -1,0 +1,148 @@
+// An SSH server for tests, in this process: what sshd does not do on demand (questions, several host keys, silence).
+import { once } from 'node:events'
+import http from 'node:http'
+import net from 'node:net'
+import ssh2, { type AuthContext, type ServerChannel } from 'ssh2'
+import { endpoint, type Endpoint, type EndpointInput } from '../../shared/model/connection.ts'
+import { hostKeyOf } from '../../main/core/ssh/hostKeys.ts'
+import { keyPair } from './keyPairFixture.ts'
+
+export interface FakeEngine {
+  readonly server: http.Server
+  /** What `GET /version` says; changeable while it runs. */
+  version: Record<string, unknown>
+  readonly requests: string[]
+}
+
+/** Answers what a link asks of an engine: /version, /_ping and /info. */
+export function fakeEngine(): FakeEngine {
+  const engine: FakeEngine = {
+    version: { Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' },
+    requests: [],
+    server: http.createServer((request, response) => {
+      engine.requests.push(request.url ?? '')
+      if (request.url === '/version') response.end(JSON.stringify(engine.version))
+      else if (request.url === '/_ping') response.end('OK')
+      else if (request.url?.endsWith('/info'))
+        response.end(
+          JSON.stringify({ Name: 'fake', Swarm: { LocalNodeState: 'locked', ControlAvailable: false } }),
+        )
+      else if (request.url?.includes('/events')) response.writeHead(200).flushHeaders()
+      else response.writeHead(404).end('{"message":"page not found"}')
+    }),
+  }
+  return engine
+}
+
+export interface SshServer {
+  readonly port: number
+  readonly hostKeys: readonly string[]
+  /** How many clients have connected. */
+  clients(): number
+  close(): Promise<void>
+}
+
+/**
+ * @param options.keys types of host keys, the preferred one first
+ * @param options.login decides each offer of the client
+ * @param options.engine answers on forwarded sockets; without one forwarding is refused
+ * @param options.socket the only path at which the engine listens; without it every path leads there
+ * @param options.command answers every command at once: start, output and status come in one piece, as a busy machine
+ *   may find them
+ */
+export async function startSshServer(options: {
+  keys?: ReadonlyArray<'ed25519' | 'ecdsa'>
+  login: (context: AuthContext) => void
+  engine?: FakeEngine
+  socket?: string
+  command?: (line: string) => { readonly stdout: string; readonly stderr: string; readonly status: number }
+  /** How many sessions it refuses before it accepts one. */
+  refused?: number
+}): Promise<SshServer> {
+  const pairs = (options.keys ?? ['ed25519']).map((type) => keyPair(type))
+  const open = new Set<ssh2.Connection>()
+  let clients = 0
+  const ssh = new ssh2.Server({ hostKeys: pairs.map((pair) => pair.private) }, (client) => {
+    clients += 1
+    open.add(client)
+    client.on('error', () => {})
+    client.on('close', () => open.delete(client))
+    client.on('authentication', options.login)
+    client.on('openssh.streamlocal', (accept, reject, { socketPath }) => {
+      if (!options.engine || (options.socket ?? socketPath) !== socketPath) {
+        reject()
+        return
+      }
+      const channel: ServerChannel = accept()
+      // An http.Server takes any duplex stream for a connection.
+      options.engine.server.emit('connection', Object.assign(channel, socketMethods))
+    })
+    const { command } = options
+    const [socket] = sockets.splice(0)
+    if (!command || !socket) return
+    let refusals = options.refused ?? 0
+    client.on('session', (acceptSession, refuse) => {
+      if (refusals > 0) {
+        refusals -= 1
+        return refuse()
+      }
+      acceptSession().on('exec', (accept, _reject, { command: line }) => {
+        const { stdout, stderr, status } = command(line)
+        socket.cork()
+        const channel = accept()
+        channel.write(stdout)
+        channel.stderr.write(stderr)
+        channel.exit(status)
+        channel.end()
+        setImmediate(() => socket.uncork())
+      })
+    })
+  })
+  const sockets: net.Socket[] = []
+  const server = net.createServer((socket) => {
+    sockets.push(socket)
+    ssh.injectSocket(socket)
+  })
+  server.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const address = server.address()
+  return {
+    port: typeof address === 'object' && address ? address.port : 0,
+    hostKeys: pairs.map((pair) => pair.public.split(' ').slice(0, 2).join(' ')),
+    clients: () => clients,
+    close: async () => {
+      for (const client of open) client.end()
+      await new Promise((resolve) => server.close(resolve))
+    },
+  }
+}
+
+/** As `SHA256:…`, of a public key as `ssh-ed25519 AAAA…`. */
+export const fingerprintIn = (line = ''): string =>
+  hostKeyOf(Buffer.from(line.split(' ')[1] ?? '', 'base64')).fingerprint
+
+/** A login there, pinned to its first host key where that is told. */
+export const endpointAt = (
+  { port, hostKeys }: { readonly port: number; readonly hostKeys?: readonly string[] },
+  more: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {},
+): Endpoint =>
+  endpoint.parse({
+    kind: 'ssh',
+    host: '127.0.0.1',
+    port,
+    user: 'me',
+    hostKey: hostKeys ? fingerprintIn(hostKeys[0]) : null,
+    ...more,
+  })
+
+const nothing = function (this: unknown): unknown {
+  return this
+}
+const socketMethods = {
+  setTimeout: nothing,
+  setNoDelay: nothing,
+  setKeepAlive: nothing,
+  ref: nothing,
+  unref: nothing,
+  destroySoon: nothing,
+}

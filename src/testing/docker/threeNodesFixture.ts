@@ -1,0 +1,182 @@
+// For tests: the links of one connection to three nodes that are stood in for, kept in a real database.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'vitest'
+import { AppError } from '../../shared/errors.ts'
+import { endpoint, type Endpoint } from '../../shared/model/connection.ts'
+import type { NodeLink } from '../../shared/model/nodeLink.ts'
+import type { Engine } from '../../main/core/docker/engine.ts'
+import type { EndpointSecrets } from '../../main/core/store/endpointSecrets.ts'
+import { hostAddress } from '../../main/core/hosts/address.ts'
+import { fakeHost, type FakeHost } from './fakeHost.ts'
+import { localDeps } from './hostFixture.ts'
+import { openStore, type Store } from '../../main/core/store/store.ts'
+import { emptyClusterState, type ClusterState } from '../../main/core/state/clusterState.ts'
+import { fakeEngine, type FakeEngine } from '../state/fakeEngine.ts'
+import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
+import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
+import type { PresentWay } from '../../main/core/nodeLinks/nodeWays.ts'
+
+export const never = new AbortController().signal
+/** The connection's. */
+export const id = 'c1'
+export const ssh = (part: object): Endpoint =>
+  endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...part })
+const manager = ssh({ host: '10.0.0.11', user: 'ops' })
+/** A way to n3 that nobody would guess. */
+export const own = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
+
+/** These of the nodes, as n1 tells of them. */
+export function pictureOf(...names: string[]): ClusterState {
+  const nodes = names.map((name) =>
+    sampleNode({ id: name, hostname: `node${name.slice(1)}`, address: `10.0.0.1${name.slice(1)}` }),
+  )
+  return {
+    ...emptyClusterState({ ...connected }),
+    info: sampleInfo,
+    nodes: new Map(nodes.map((node) => [node.id, node])),
+    synced: true,
+  }
+}
+
+/** What tests may change is read anew each time, or with `tellChange`. */
+export interface ThreeNodes {
+  readonly links: AllNodeLinks
+  readonly store: Store
+  readonly folder: string
+  readonly engines: ReadonlyMap<string, FakeEngine>
+  /** What stands at an address as `Host.address` gives it: a node's engine, behind a code or not, or why there is none. */
+  readonly machines: Map<string, { nodeId: string; code?: string } | AppError | 'silent'>
+  /** Every host that was opened, in order. */
+  readonly opened: Array<{ address: string; secrets: EndpointSecrets; host: FakeHost }>
+  /** Of the connections that there are. */
+  readonly ids: string[]
+  way: Pick<PresentWay, 'endpoint' | 'secrets' | 'parked'> & Partial<PresentWay>
+  picture: ClusterState | null
+  tellChange(): Promise<void>
+  /** Tests the link to one node. */
+  one(node: string): Promise<NodeLink>
+  /** Of the hosts that were opened. */
+  addresses(): string[]
+  /** As where the program ends and begins anew. */
+  restart(): Promise<void>
+  close(): Promise<void>
+}
+
+export async function threeNodes(): Promise<ThreeNodes> {
+  const folder = mkdtempSync(join(tmpdir(), 'node-links-'))
+  const listeners = new Set<() => void>()
+  const engines = new Map<string, FakeEngine>()
+  for (const node of ['n1', 'n2', 'n3']) {
+    const info = { Name: node, Swarm: { NodeID: node, LocalNodeState: 'active' } }
+    engines.set(node, await fakeEngine({ '/info': info, '/_ping': 'OK' }))
+  }
+  const engineOf = (node: string): Engine => engines.get(node)?.engine ?? expect.fail(`no node ${node}`)
+  let store = await openStoreIn(folder)
+  store.connections.insert({
+    id,
+    name: 'prod',
+    readOnly: false,
+    endpoint: manager,
+    createdAt: '2026-01-01T00:00:00.000Z',
+  })
+  const ground: ThreeNodes = {
+    get links() {
+      return links
+    },
+    get store() {
+      return store
+    },
+    folder,
+    engines,
+    machines: new Map([
+      ['ops@10.0.0.11', { nodeId: 'n1' }],
+      ['ops@10.0.0.12', { nodeId: 'n2' }],
+      ['ops@10.0.0.13', { nodeId: 'n3' }],
+      ['root@nat', { nodeId: 'n3' }],
+    ]),
+    opened: [],
+    ids: [id],
+    way: { endpoint: manager, secrets: { hops: ['secret'] }, parked: false },
+    picture: pictureOf('n1', 'n2', 'n3'),
+    tellChange: async () => {
+      for (const listener of listeners) listener()
+      await new Promise((resolve) => setTimeout(resolve, 5))
+    },
+    one: async (node) => (await links.test(id, node, never))[0] ?? expect.fail(`no link to ${node}`),
+    addresses: () => ground.opened.map(({ address }) => address),
+    restart: async () => {
+      await links.close()
+      store.close()
+      store = await openStoreIn(folder)
+      links = startLinks()
+    },
+    close: async () => {
+      await links.close()
+      store.close()
+      for (const engine of engines.values()) await engine.close()
+      rmSync(folder, { recursive: true, force: true })
+    },
+  }
+  let links = startLinks()
+  return ground
+
+  function startLinks(): AllNodeLinks {
+    return new AllNodeLinks({
+      store,
+      linkDeps: localDeps(folder),
+      clusters: {
+        all: () => ground.ids.map((each) => ({ id: each })),
+        way: () => ({ nodeId: ground.picture?.info?.nodeId ?? null, other: null, ...ground.way }),
+        picture: () => ground.picture,
+        engine: async () => engineOf('n1'),
+        onChange: (listener) => {
+          listeners.add(listener)
+          return () => listeners.delete(listener)
+        },
+      },
+      openHost: (to, secrets, asker) => {
+        const unreachable = new AppError('ssh.unreachable', 'It does not answer.')
+        const address = hostAddress(to)
+        const there = ground.machines.get(address) ?? unreachable
+        const host = fakeHost({
+          address,
+          engine: async () => {
+            const now = ground.machines.get(address) ?? unreachable
+            if (now instanceof AppError) throw now
+            if (now === 'silent') return new Promise(() => {})
+            if (now.code !== undefined) {
+              const ask = asker?.()
+              if (!ask) throw new AppError('ssh.secretNeeded', 'It asks.', { details: { isQuestion: true } })
+              const answers = await ask({
+                host: address,
+                title: '',
+                prompts: [{ text: 'Code:', echo: false }],
+              })
+              if (answers?.[0] !== now.code) throw new AppError('ssh.authFailed', 'Refused.')
+            }
+            return engineOf(now.nodeId)
+          },
+          ...(there instanceof AppError && there.code.startsWith('ssh.')
+            ? {}
+            : { run: (_, asRoot) => ({ code: asRoot || address.startsWith('root@') ? 0 : 1 }) }),
+        })
+        ground.opened.push({ address, secrets, host })
+        return host
+      },
+    })
+  }
+}
+
+function openStoreIn(folder: string): Promise<Store> {
+  const sealing = {
+    seal: async (text: string) => Buffer.from(text).map((byte) => byte ^ 90),
+    open: async (sealed: Uint8Array) => Buffer.from(sealed.map((byte) => byte ^ 90)).toString(),
+  }
+  return openStore({
+    dataDir: folder,
+    secrets: { persistent: true, reason: null, ...sealing },
+    log: () => {},
+  })
+}

@@ -1,0 +1,112 @@
+// For lab tests: the whole application on the lab's swarm, its operations awaited, and the docker CLI of each machine.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { endpoint as endpointSchema, type EndpointInput } from '../../shared/model/connection.ts'
+import type { HandlerContext } from '../../shared/contract/index.ts'
+import { action as actionSchema, type ActionInput } from '../../shared/actions/index.ts'
+import { type ActionPreview, type Operation } from '../../shared/model/operation.ts'
+import { testApp, type TestApp } from '../appFixture.ts'
+import type { AppDeps } from '../../main/core/deps.ts'
+import { addressOfNode, hostKeyOfNode, labScript, sshTo } from './labMachines.ts'
+
+export interface LabApp {
+  readonly app: TestApp
+  readonly context: HandlerContext
+  readonly connectionId: string
+  preview(input: ActionInput): Promise<ActionPreview>
+  run(input: ActionInput): Promise<Operation>
+  /** As it is now. */
+  get(operation: Operation): Promise<Operation>
+  /** Waits for a state of it. @param within milliseconds */
+  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
+  /** Runs it to its end, whatever that is. */
+  ended(input: ActionInput, within?: number): Promise<Operation>
+  /** Asks it to stop; resolves once it has. */
+  stop(operation: Operation): Promise<Operation>
+  /** Whether a text was written down anywhere: in the log, the audit log, or whatever else lies in the data folder. */
+  wroteDown(text: string): boolean
+  close(): Promise<unknown>
+}
+
+/**
+ * @param trusted the nodes whose host keys are known, so that links to them work; node1 is the connection's
+ * @param worksInBackground whether it does what is done while nobody looks
+ */
+export const labApp = (
+  trusted: readonly number[] = [1, 2, 3],
+  worksInBackground = false,
+  deps: Partial<AppDeps> = {},
+): Promise<LabApp> =>
+  appAt(
+    () => sshTo(1),
+    () => trusted.map((node) => ({ host: addressOfNode(node), port: 22, key: hostKeyOfNode(node) })),
+    worksInBackground,
+    deps,
+  )
+
+/** The same for a swarm elsewhere. @param keys host keys that are known */
+export async function appAt(
+  endpointOf: () => EndpointInput,
+  keys: () => ReadonlyArray<{ readonly host: string; readonly port: number; readonly key: string }>,
+  worksInBackground = false,
+  deps: Partial<AppDeps> = {},
+): Promise<LabApp> {
+  const app = await testApp({ worksInBackground, ...deps })
+  const { context, home, logged } = app
+  for (const key of keys()) {
+    await app.handlers.connections.trustHostKey({ ...key, remember: 'app' }, context)
+  }
+  const endpoint = endpointSchema.parse(endpointOf())
+  const { id: connectionId } = await app.handlers.connections.add(
+    { name: 'lab', readOnly: false, endpoint },
+    context,
+  )
+  const run = (input: ActionInput): Promise<Operation> =>
+    app.handlers.actions.run({ connectionId, action: actionSchema.parse(input) }, context)
+  const get = (operation: Operation): Promise<Operation> =>
+    app.handlers.actions.get({ operationId: operation.id }, context)
+  const until: LabApp['until'] = async (operation, done, within = 150_000) => {
+    const end = Date.now() + within
+    for (;;) {
+      const now = await get(operation)
+      if (done(now)) return now
+      if (Date.now() > end) throw new Error(`still ${now.state}: ${now.detail}\n${told(now)}`)
+      await new Promise((resolve) => {
+        setTimeout(resolve, 100)
+      })
+    }
+  }
+  const hasEnded = ({ state }: Operation): boolean => state !== 'running'
+  return {
+    app,
+    context,
+    connectionId,
+    preview: (input) =>
+      app.handlers.actions.preview({ connectionId, action: actionSchema.parse(input) }, context),
+    run,
+    get,
+    until,
+    ended: async (input, within = 150_000) => until(await run(input), hasEnded, within),
+    stop: async (operation) => {
+      await app.handlers.actions.detach({ operationId: operation.id }, context)
+      return until(operation, hasEnded)
+    },
+    wroteDown: (text) =>
+      logged.some((line) => line.includes(text)) ||
+      readdirSync(home, { recursive: true, withFileTypes: true }).some(
+        (entry) => entry.isFile() && readFileSync(join(entry.parentPath, entry.name)).includes(text),
+      ),
+    close: () => app.close(),
+  }
+}
+
+/** An operation's steps and log, for the message of a failed expectation. */
+export const told = ({ steps, log }: Operation): string =>
+  [
+    ...steps.map((each) => `${each.state} ${each.title}: ${each.detail}`),
+    ...log.map(({ text }) => `  ${text}`),
+  ].join('\n')
+
+/** `docker …` on a machine of the lab; throws where it fails. */
+export const dockerOn = (node: number, ...words: string[]): string =>
+  labScript('exec', `node${node}`, 'docker', ...words).trim()

@@ -1,0 +1,89 @@
+// For lab tests: the probes on hosts of a lab, and remedies run on them as the set-up runs them.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
+import type { Finding, MachineCheck, ReachProbe, Remedy } from '../../shared/model/setup.ts'
+import type { Host } from '../../main/core/hosts/host.ts'
+import { localDeps } from '../docker/hostFixture.ts'
+import { openHost } from '../../main/core/hosts/openHost.ts'
+import { probes } from '../../main/features/setup/probe/makeProbes.ts'
+import type { MachineLook, ReachMachine } from '../../main/features/setup/probe/probes.ts'
+
+const never = new AbortController().signal
+
+/** Owns the ways to the hosts of a lab. */
+export class LabProbes {
+  readonly #lab: FreshLab
+  readonly #folder = mkdtempSync(join(tmpdir(), 'swarmdeck-probe-'))
+  readonly #hosts: Host[] = []
+  readonly probes = probes({ now: Date.now })
+
+  constructor(lab: FreshLab) {
+    this.#lab = lab
+  }
+
+  /** As root with the lab's key; `guest` has no group and no root. @param keyOf whose host key is expected */
+  host(node: string, user: 'root' | 'guest' = 'root', keyOf = node): Host {
+    const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(keyOf) }
+    const deps = localDeps(this.#folder)
+    const host =
+      user === 'root'
+        ? openHost(deps)(endpoint, { hops: [null] })
+        : openHost(deps)({ ...endpoint, auth: { kind: 'password' } }, { hops: ['guest'] })
+    this.#hosts.push(host)
+    return host
+  }
+
+  look(node: string, user: 'root' | 'guest' = 'root', keyOf = node): Promise<MachineLook> {
+    const host = this.host(node, user, keyOf)
+    return this.probes.machine({ machineId: node, host, onStep: () => {} }, never)
+  }
+
+  async finding(node: string, about: Finding['about'], user: 'root' | 'guest' = 'root'): Promise<Finding> {
+    const { findings } = await this.look(node, user)
+    const found = findings.find((each) => each.about === about)
+    if (found) return found
+    throw new Error(`${node} has no finding about ${about}: ${JSON.stringify(findings)}`)
+  }
+
+  async check(node: string): Promise<MachineCheck> {
+    const { facts, findings } = await this.look(node)
+    return { machineId: node, state: 'done', step: '', at: null, facts, findings: [...findings] }
+  }
+
+  /** One shell that stops at the first failure, as root. Answers what it printed. */
+  async run(remedy: Remedy | undefined): Promise<string> {
+    if (remedy?.runnable !== true) throw new Error(`not offered to be run: ${JSON.stringify(remedy)}`)
+    const shell = await this.host(remedy.machineId).shell(never)
+    return shell.must(['set -e', ...remedy.commands].join('\n'), { signal: never, asRoot: true })
+  }
+
+  async machine(node: string, more: Partial<ReachMachine> = {}): Promise<ReachMachine> {
+    const host = this.host(node)
+    const { facts } = await this.probes.machine({ machineId: node, host, onStep: () => {} }, never)
+    if (facts === null) throw new Error(`${node} could not be read`)
+    const address = this.#lab.address(node)
+    return { id: node, name: node, host, facts, address, manager: node === 'node1', member: false, ...more }
+  }
+
+  /** The last word on each way. */
+  async reach(
+    machines: readonly ReachMachine[],
+    onProbe: (probe: ReachProbe) => void = () => {},
+    signal = never,
+  ): Promise<ReachProbe[]> {
+    const last = new Map<string, ReachProbe>()
+    const hear = (probe: ReachProbe): void => {
+      last.set(`${probe.from} ${probe.to} ${probe.port}`, probe)
+      onProbe(probe)
+    }
+    await this.probes.reach(machines, { dataPathPort: 4789 }, hear, signal)
+    return [...last.values()]
+  }
+
+  async close(): Promise<void> {
+    for (const host of this.#hosts.splice(0)) await host.close()
+    rmSync(this.#folder, { recursive: true, force: true })
+  }
+}

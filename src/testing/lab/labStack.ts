@@ -1,0 +1,27 @@
+// For lab tests: stacks as the docker CLI deploys and removes them on the lab's first manager.
+import { expect } from 'vitest'
+import { labScript, tryOn } from './labMachines.ts'
+import { dockerOn } from './labApp.ts'
+import { eventually } from './eventually.ts'
+
+/** Resolves once the last of its networks is gone, which is when its name is free again. */
+export async function removeStack(stack: string): Promise<void> {
+  await eventually(() => {
+    tryOn(1, 'docker', 'stack', 'rm', stack)
+    expect(tryOn(1, 'docker', 'network', 'ls', '-q', '--filter', `name=${stack}_`).trim()).toBe('')
+  }, 90_000)
+}
+
+/** `docker stack deploy` of `stack.yml`, with the other files beside it. */
+export function deployByCli(
+  stack: string,
+  files: Readonly<Record<string, string>>,
+  ...options: string[]
+): string {
+  for (const [path, text] of Object.entries(files)) {
+    const encoded = Buffer.from(text).toString('base64')
+    const write = `mkdir -p /tmp/${stack} && echo ${encoded} | base64 -d > /tmp/${stack}/${path}`
+    labScript('exec', 'node1', 'sh', '-c', write)
+  }
+  return dockerOn(1, 'stack', 'deploy', ...options, '-c', `/tmp/${stack}/stack.yml`, stack)
+}

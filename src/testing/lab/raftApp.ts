@@ -1,0 +1,102 @@
+// For lab tests: the whole application over a lab of its own, with a connection to any machine of it, and a second start
+// on the same data folder.
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { HandlerContext } from '../../shared/contract/index.ts'
+import { action, type ActionInput } from '../../shared/actions/index.ts'
+import { type Operation } from '../../shared/model/operation.ts'
+import type { Recovery } from '../../shared/model/swarm.ts'
+import type { App } from '../../main/app.ts'
+import { testApp } from '../appFixture.ts'
+import { told } from './labApp.ts'
+
+export interface LabProgram {
+  readonly app: App
+  readonly context: HandlerContext
+  /** All that was logged, a line each. */
+  readonly logged: readonly string[]
+  /** A connection to that machine, saved once; its key and those of all machines that are up are trusted. */
+  connect(node: string): Promise<string>
+  preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
+  run(connectionId: string, input: ActionInput): Promise<Operation>
+  /** @param within milliseconds */
+  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
+  ended(connectionId: string, input: ActionInput, within?: number): Promise<Operation>
+  stop(operation: Operation): Promise<Operation>
+  recovery(connectionId: string): Promise<Recovery>
+  close(): Promise<unknown>
+}
+
+export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-raft-'))
+export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
+
+/** @param folder the data folder: what a program before kept there is known */
+export async function openLabProgram(
+  lab: Pick<FreshLab, 'folder' | 'address' | 'ssh' | 'lab'>,
+  folder: string,
+): Promise<LabProgram> {
+  const app = await testApp({ dataDir: folder, homeDir: folder })
+  const { context, logged } = app
+  const { connections, actions, swarm } = app.handlers
+  const trust = async (): Promise<void> => {
+    for (const node of (await lab.lab('status')).split('\n').map((line) => line.split('\t')[0] ?? '')) {
+      if (node === '') continue
+      const [type = '', base64 = ''] = readFileSync(join(lab.folder, node, 'host_key.pub'), 'utf8').split(' ')
+      const key = { host: lab.address(node), port: 22, key: `${type} ${base64}`, remember: 'app' } as const
+      await connections.trustHostKey(key, context)
+    }
+  }
+  // As a reader would who is told that the link is being restored: an engine here was started again a moment ago.
+  const run = async (connectionId: string, input: ActionInput): Promise<Operation> => {
+    const deadline = Date.now() + 150_000
+    for (;;) {
+      try {
+        return await actions.run({ connectionId, action: action.parse(input) }, context)
+      } catch (error) {
+        if (!(error instanceof AppError) || error.code !== 'link.lost' || Date.now() > deadline) throw error
+      }
+      await new Promise((resolve) => setTimeout(resolve, 500))
+    }
+  }
+  const until: LabProgram['until'] = async (operation, done, within = 120_000) => {
+    const end = Date.now() + within
+    for (;;) {
+      const now = await actions.get({ operationId: operation.id }, context)
+      if (done(now)) return now
+      if (Date.now() > end || now.state !== 'running')
+        throw new Error(`${now.state}: ${now.detail}\n${told(now)}`)
+      await new Promise((resolve) => setTimeout(resolve, 100))
+    }
+  }
+  return {
+    app,
+    context,
+    logged,
+    connect: async (node) => {
+      await trust()
+      const saved = (await connections.list(undefined, context)).find(({ name }) => name === node)
+      const draft = { name: node, readOnly: false, endpoint: lab.ssh(node) }
+      return (saved ?? (await connections.add(draft, context))).id
+    },
+    preview: (connectionId, input) => actions.preview({ connectionId, action: action.parse(input) }, context),
+    run,
+    until,
+    ended: async (connectionId, input, within = 180_000) =>
+      until(await run(connectionId, input), ({ state }) => state !== 'running', within),
+    stop: async (operation) => {
+      await actions.detach({ operationId: operation.id }, context)
+      return until(operation, ({ state }) => state !== 'running')
+    },
+    recovery: (connectionId) => swarm.recovery({ connectionId }, context),
+    close: () => app.close(),
+  }
+}
+
+/** Whether a step is under way. */
+export const at =
+  (title: RegExp) =>
+  ({ steps }: Operation): boolean =>
+    steps.some((step) => step.state === 'running' && title.test(step.title))

@@ -1,0 +1,120 @@
+// For lab tests: the set-up room on real machines, with the program around it as it is.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import type { SetupChoices } from '../../shared/model/setup.ts'
+import { runAction } from '../../main/features/operations/registry.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { localDeps } from '../docker/hostFixture.ts'
+import { openHost } from '../../main/core/hosts/openHost.ts'
+import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
+import { Clusters } from '../../main/core/state/clusters.ts'
+import { Operations } from '../../main/features/operations/operations.ts'
+import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
+import { openStore } from '../../main/core/store/store.ts'
+import { probes } from '../../main/features/setup/probe/makeProbes.ts'
+import { checkedDraft, type Program } from '../setup/programFixture.ts'
+import { setupTable } from '../../main/features/setup/setupTable.ts'
+import { Setups } from '../../main/features/setup/setups.ts'
+
+/** One run of the program; several one after the other work on the same folder. */
+export interface LabProgram extends Program {
+  readonly clusters: Clusters
+  readonly nodeLinks: AllNodeLinks
+  end(): Promise<void>
+}
+
+/**
+ * Opens the program on a folder of its own, or on that of an earlier run.
+ * @param onStep hears at once of each step that begins or ends; the one that begins has asked nothing then
+ */
+export async function openProgram(
+  folder: string,
+  onStep: (operation: Operation) => void = () => {},
+): Promise<LabProgram> {
+  const dataDir = join(folder, 'data')
+  const store = await openStore({
+    dataDir,
+    secrets: {
+      persistent: false,
+      reason: 'tests',
+      seal: () => Promise.reject(new Error('never asked')),
+      open: () => Promise.reject(new Error('never asked')),
+    },
+    log: () => {},
+  })
+  const linkDeps = { ...localDeps(folder), dataDir }
+  const clusters = new Clusters(store, linkDeps)
+  const open = openHost(linkDeps)
+  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, linkDeps })
+  const setups = new Setups({
+    table: setupTable(store.database, () => {}),
+    secrets: store.secrets,
+    run: (connectionId, action, by) => operations.run(connectionId, action, by),
+    log: () => {},
+    openHost: open,
+    probes: probes({ now: Date.now }),
+    clusters,
+    nodeLinks,
+  })
+  const operations = new Operations({
+    clusters,
+    audit: store.audit,
+    log: () => {},
+    tools: (connection, caller) => toolsWith({ connection, caller, setup: (id) => setups.session(id) }),
+    unfinished: { note: onStep, forget: () => {} },
+    work: new WorkTracker(),
+    guard: { run: runAction },
+  })
+  let isEnded = false
+  return {
+    setups,
+    operations,
+    clusters,
+    nodeLinks,
+    store,
+    isDead: () => isEnded,
+    end: async () => {
+      isEnded = true
+      operations.close()
+      await setups.close()
+      await Promise.all([nodeLinks.close(), clusters.close()])
+      store.close()
+    },
+  }
+}
+
+export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-setup-'))
+export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
+
+/** A checked draft of these hosts of the lab; the first ones become managers. */
+export const labDraft = (
+  program: Program,
+  lab: FreshLab,
+  nodes: readonly string[],
+  managers: number,
+  more: Partial<SetupChoices> = {},
+  connectionId?: string,
+): Promise<string> => {
+  const machines = nodes.map((node) => ({
+    id: node,
+    way: { kind: 'own' as const, endpoint: lab.ssh(node) },
+  }))
+  // The image of the lab that has sh, nc and httpd.
+  const given = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
+  return checkedDraft(program, nodes, managers, { ...given, ...more }, connectionId)
+}
+
+/** After a test that failed: the next one begins on sound machines all the same. */
+export async function powerOn(lab: FreshLab, nodes: readonly string[]): Promise<void> {
+  for (const node of nodes) {
+    await lab.lab('start', node).catch(() => {})
+    await lab.lab('heal', node).catch(() => {})
+  }
+}
+
+/** What failed, as `Join node4 as a worker: …`. */
+export const failed = ({ steps }: Operation): string[] =>
+  steps.filter(({ state }) => state === 'failed').map(({ title, detail }) => `${title}: ${detail}`)

@@ -1,0 +1,140 @@
+// For tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel has NFS and IPVS: the application on its swarm.
+import { execFileSync } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { join } from 'node:path'
+import type { AppDeps } from '../../main/core/deps.ts'
+import { eventually } from './eventually.ts'
+import { appAt, type LabApp } from './labApp.ts'
+import { shellLine } from '../../shared/text/shellQuote.ts'
+
+const folder = process.env['SWARMDECK_VM'] ?? ''
+const machine = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
+export const hasVm = folder !== ''
+
+/** The NFS server, which is the machine itself, as its nodes reach it. */
+export const nfsServer = '10.77.0.1'
+export const nodeAddress = (node: number): string => `10.77.0.${10 + node}`
+
+/** Runs a command in the machine; throws where it fails. */
+export const inVm = (...words: string[]): string =>
+  execFileSync(
+    'ssh',
+    [
+      '-q',
+      '-o',
+      'StrictHostKeyChecking=no',
+      '-o',
+      'UserKnownHostsFile=/dev/null',
+      // A handshake takes seconds on the emulated machine, so all commands share one connection.
+      ...['ControlMaster=auto', `ControlPath=${join(folder, 'ssh.sock')}`, 'ControlPersist=60'].flatMap(
+        (option) => ['-o', option],
+      ),
+      '-i',
+      join(folder, 'id_ed25519'),
+      `root@${machine}`,
+      shellLine(words),
+    ],
+    { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 300_000 },
+  ).trim()
+
+export const tryInVm = (...words: string[]): string => {
+  try {
+    return inVm(...words)
+  } catch {
+    return ''
+  }
+}
+
+/** `docker …` on a node. */
+export const dockerIn = (node: number, ...words: string[]): string =>
+  inVm('lab.sh', 'exec', `node${node}`, 'docker', ...words)
+
+const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
+
+/** Over the machine as a jump host, as a swarm behind a bastion is reached. */
+export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
+  const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
+  const lab = await appAt(
+    () => ({
+      kind: 'ssh',
+      host: nodeAddress(1),
+      ...login,
+      jump: [{ host: machine, ...login }],
+    }),
+    () => [
+      { host: machine, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
+      ...[1, 2, 3].map((node) => ({
+        host: nodeAddress(node),
+        port: 22,
+        key: keyOf(inVm('cat', `/var/tmp/swarm-lab/node${node}/host_key.pub`)),
+      })),
+    ],
+    false,
+    deps,
+  )
+  const { connectionId, context, app } = lab
+  // An emulated machine takes its time over a handshake: the links stand before anything is judged.
+  await eventually(async () => {
+    // The links know the nodes from the live picture.
+    await app.handlers.volumes.image({ connectionId }, context)
+    const links = await app.handlers.nodes.testLink({ connectionId }, context)
+    const failed = links.find(({ state }) => state.state !== 'ready')
+    if (links.length < 3 || failed !== undefined) throw new Error(`no link yet: ${JSON.stringify(failed)}`)
+  }, 600_000)
+  return lab
+}
+
+/** Where `addExport` puts its exports. They are for NFS version 3, because they are outside of the root export. */
+const EXTRA_EXPORTS = '/srv/extra'
+
+/** Exports a new, empty file system of 32 MiB until the next `sweepVm`. @returns its path */
+export function addExport(name: string, options: string): string {
+  const path = `${EXTRA_EXPORTS}/${name}`
+  const fsid = randomInt(100, 1_000_000)
+  inVm(
+    'sh',
+    '-ec',
+    `mkdir -p ${path}; mount -t tmpfs -o size=32m,mode=777 tmpfs ${path}; exportfs -o rw,no_subtree_check,fsid=${fsid},${options} '*:${path}'`,
+  )
+  return path
+}
+
+/** Opens the firewall, and removes the exports and files that a test added. */
+export function resetServers(): void {
+  const script = [
+    'iptables -F INPUT',
+    'exportfs -ra',
+    `for d in ${EXTRA_EXPORTS}/*; do umount -l "$d" && rmdir "$d"; done`,
+    'find /srv/nfs /srv/team -mindepth 1 ! -path /srv/nfs/site ! -path /srv/nfs/site/index.html -delete',
+  ]
+  inVm('sh', '-c', script.join('; '))
+}
+
+/** Starting the docker CLI takes seconds here, so a node that is already clean is recognized by its folders. */
+const SWEEP_NODE = [
+  'cd /var/lib/docker',
+  'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
+  '[ -z "$(ls containers)" ] || docker rm -f $(ls containers) >/dev/null',
+  '[ -z "$(left)" ] || docker volume rm $(left) >/dev/null',
+  'left',
+].join('; ')
+
+/** Removes all that a test may have made. The firewall comes first, because a hung share blocks Docker. */
+export async function sweepVm(): Promise<void> {
+  inVm('iptables', '-F', 'INPUT')
+  onNode(1, 'docker service ls -q | xargs -r docker service rm')
+  await eventually(() => {
+    const left = [1, 2, 3].map((node) => onNode(node, SWEEP_NODE)).join('')
+    if (left !== '') throw new Error(`The nodes still have ${left}`)
+  }, patience)
+  dockerIn(1, 'network', 'prune', '-f')
+  resetServers()
+}
+
+const onNode = (node: number, script: string): string =>
+  inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
+
+/** How long anything may take there, in milliseconds. */
+export const patience = 480_000
+/** Has a shell, and is on the machine already. */
+export const image = 'registry.lab:5000/web:1.0'

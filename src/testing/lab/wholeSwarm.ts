@@ -1,0 +1,13 @@
+// Before each file of lab tests: the swarm they share is as it was formed, whatever the file before left behind.
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { beforeAll } from 'vitest'
+
+const lab = process.env['SWARMDECK_LAB'] ?? ''
+
+beforeAll(() => {
+  if (lab === '') return
+  const script = join(import.meta.dirname, '../../../e2e/lab/lab.sh')
+  const said = execFileSync(script, ['whole'], { env: { ...process.env, LAB: lab }, encoding: 'utf8' })
+  process.stdout.write(said)
+}, 180_000)

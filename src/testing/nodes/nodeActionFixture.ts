@@ -1,0 +1,70 @@
+// For tests: actions on the nodes of a stand-in swarm, run and followed. What is opened here is closed with the test.
+import { onTestFinished } from 'vitest'
+import { action, type ActionInput } from '../../shared/actions/index.ts'
+import { fakeHost } from '../docker/fakeHost.ts'
+import type { Accepted, ActionTools, StepSighting } from '../../main/core/actions/accepted.ts'
+import { runAction } from '../../main/features/operations/registry.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { rawNode, swarmStandIn, type SwarmStandIn } from './swarmStandIn.ts'
+
+const never = new AbortController().signal
+
+/** The first leads, the others are workers. */
+export const three = () => [rawNode('node1', 'leader'), rawNode('node2'), rawNode('node3')]
+export const managers = () => [
+  rawNode('node1', 'leader'),
+  rawNode('node2', 'manager'),
+  rawNode('node3', 'manager'),
+]
+
+/** A swarm that lasts as long as the test. */
+export async function made(...args: Parameters<typeof swarmStandIn>): Promise<SwarmStandIn> {
+  const swarm = await swarmStandIn(...args)
+  onTestFinished(() => swarm.close())
+  return swarm
+}
+export const run = (
+  on: SwarmStandIn,
+  input: ActionInput,
+  tools: Partial<ActionTools> = {},
+): Promise<Accepted> =>
+  runAction(action.parse(input), {
+    engine: on.engine,
+    tools: toolsWith({ picture: async () => on.tools.state(), ...tools }),
+    signal: never,
+  })
+/** Takes all steps; `onSight` may stop them. */
+export async function taken(
+  on: SwarmStandIn,
+  { follow }: Accepted,
+  onSight: (sighting: StepSighting, stop: () => void) => void = () => {},
+): Promise<StepSighting> {
+  if (follow.kind !== 'steps') throw new Error(`not steps: ${follow.kind}`)
+  const end = new AbortController()
+  let last: StepSighting | undefined
+  for await (const sighting of follow.run(on.tools, end.signal)) {
+    last = sighting
+    onSight(sighting, () => end.abort())
+  }
+  if (last === undefined) throw new Error('nothing was seen')
+  return last
+}
+export const states = ({ steps }: StepSighting): string[] =>
+  steps.map(({ state, title }) => `${state}: ${title}`)
+
+/** A machine whose engine is in the swarm until it is told to leave. */
+export async function machine(nodeId: string, onLeave: () => void, isManager = false) {
+  let isIn = true
+  const own = await made([])
+  own.before = ({ path, method }) => {
+    if (path === '/info') {
+      const present = { NodeID: nodeId, LocalNodeState: 'active', ControlAvailable: isManager }
+      return { body: { Swarm: isIn ? present : { NodeID: '', LocalNodeState: 'inactive' } } }
+    }
+    if (path !== '/swarm/leave' || method !== 'POST') return undefined
+    isIn = false
+    onLeave()
+    return { body: '' }
+  }
+  return { own, host: fakeHost({ address: 'root@10.0.0.13', engine: own.engine }) }
+}

@@ -1,0 +1,97 @@
+// For tests of secrets: the whole application on an engine that is not there, and everything anybody could see or read of it.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { HandlerContext } from '../../shared/contract/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import { action, type ActionInput } from '../../shared/actions/index.ts'
+import { connectionDraft } from '../../shared/model/connection.ts'
+import type { App } from '../../main/app.ts'
+import { keychain, testApp } from '../appFixture.ts'
+import { swarmStandIn, type SwarmStandIn } from '../cluster/swarmStandIn.ts'
+
+export const context: HandlerContext = {
+  signal: new AbortController().signal,
+  caller: { via: 'rest', user: 'ana' },
+}
+
+/** What a link and a live picture ask besides. */
+const surroundings: Readonly<Record<string, unknown>> = {
+  '/version': { Version: '26.1', ApiVersion: '1.45', MinAPIVersion: '1.24' },
+  '/_ping': 'OK',
+  '/services': [],
+  '/networks': [],
+  '/tasks': [],
+  '/events': '',
+}
+
+/** The engine's answer to what everybody asks; `more` by path. */
+export const answerOf =
+  (more: Readonly<Record<string, unknown>> = {}) =>
+  ({ path }: { readonly path: string }): { readonly body: unknown } | undefined => {
+    const known = { ...surroundings, ...more }
+    return path in known ? { body: known[path] } : undefined
+  }
+
+export interface WatchedApp {
+  readonly app: App
+  readonly standIn: SwarmStandIn
+  readonly connectionId: string
+  /** All that anybody could see: answers, refusals, operations. */
+  readonly seen: unknown[]
+  readonly logged: readonly string[]
+  /** Everything in the data folder, byte by byte. */
+  readonly lying: () => string
+  /** Asks, and notes the answer or the refusal as seen. */
+  readonly attempt: (ask: () => Promise<unknown>) => Promise<void>
+  /** Previews the action, then runs it. */
+  readonly tell: (input: ActionInput) => Promise<void>
+  readonly close: () => Promise<void>
+}
+
+/** Opens the application in a folder of its own, connected to the stand-in, which answers as given. */
+export async function watchedApp(
+  instead: NonNullable<SwarmStandIn['scene']['instead']>,
+): Promise<WatchedApp> {
+  const standIn = await swarmStandIn()
+  standIn.scene.instead = instead
+  const seen: unknown[] = []
+  const app = await testApp({ user: 'ana', secrets: keychain })
+  const draft = connectionDraft.parse({
+    name: 'prod',
+    endpoint: { kind: 'local', socket: standIn.socketPath },
+  })
+  const connectionId = (await app.handlers.connections.add(draft, context)).id
+  void (async () => {
+    for await (const change of app.handlers.actions.watch(undefined, context)) seen.push(change)
+  })()
+  const attempt = async (ask: () => Promise<unknown>): Promise<void> => {
+    try {
+      seen.push(await ask())
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error
+      seen.push(error.toData(), error.message, String(error.cause))
+    }
+  }
+  return {
+    app,
+    standIn,
+    connectionId,
+    seen,
+    logged: app.logged,
+    lying: () =>
+      readdirSync(join(app.home, 'data'), { recursive: true, withFileTypes: true })
+        .filter((each) => each.isFile())
+        .map(({ parentPath, name }) => readFileSync(join(parentPath, name)).toString('latin1'))
+        .join(''),
+    attempt,
+    tell: async (input) => {
+      const wish = action.parse(input)
+      await attempt(() => app.handlers.actions.preview({ connectionId, action: wish }, context))
+      await attempt(() => app.handlers.actions.run({ connectionId, action: wish }, context))
+    },
+    close: async () => {
+      await app.close()
+      await standIn.close()
+    },
+  }
+}

@@ -1,0 +1,40 @@
+// Objects for the renderer's unit tests: whole and valid, with only what a test is about spelled out.
+import type { ClusterChange, ClusterHealth, HealthReason } from '../../shared/model/cluster.ts'
+
+export {
+  sampleConnection as connection,
+  sampleNode as node,
+  sampleOperation as operation,
+  sampleService as service,
+  sampleTask as task,
+} from '../shared/samples.ts'
+
+const at = '2026-01-01T10:00:00.000Z'
+
+export const change = (part: Partial<ClusterChange>): ClusterChange => ({
+  reset: false,
+  synced: true,
+  asOf: null,
+  ...part,
+})
+
+export const reason = (part: Partial<HealthReason> = {}): HealthReason => ({
+  severity: 'degraded',
+  kind: 'serviceDegraded',
+  text: 'web runs 1 of 2 replicas',
+  because: null,
+  evidence: null,
+  remedy: null,
+  action: null,
+  link: { kind: 'service', id: 's1', name: 'web' },
+  ...part,
+})
+
+export const health = (part: Partial<ClusterHealth> = {}): ClusterHealth => ({
+  overall: 'healthy',
+  reasons: [],
+  ongoing: [],
+  quorum: { managers: 3, reachable: 3, needed: 2 },
+  asOf: at,
+  ...part,
+})

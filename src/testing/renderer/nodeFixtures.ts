@@ -1,0 +1,36 @@
+// Links and machines of nodes for unit tests: whole and valid, with only what a test is about spelled out.
+import type { NodeLink, NodeMachine } from '../../shared/model/nodeLink.ts'
+
+const at = '2026-01-01T10:00:00.000Z'
+
+export const ready = {
+  state: 'ready',
+  testedAt: at,
+  latencyMs: 3.2,
+  engineVersion: '28.5.2',
+  root: 'root',
+} as const
+
+export const nodeLink = (part: Partial<NodeLink> = {}): NodeLink => ({
+  nodeId: 'n4',
+  hostname: 'node4',
+  way: 'direct',
+  address: 'root@10.20.0.14',
+  own: null,
+  state: ready,
+  ...part,
+})
+
+export const machine = (part: Partial<NodeMachine> = {}): NodeMachine => ({
+  certificate: { from: '2026-01-01T00:00:00.000Z', until: '2026-04-01T00:00:00.000Z' },
+  kernel: '6.1.0',
+  ipvs: true,
+  storageDriver: 'overlay2',
+  dockerRootDir: '/var/lib/docker',
+  disk: { totalBytes: 100 * 2 ** 30, freeBytes: 40 * 2 ** 30 },
+  uptimeSeconds: 90_000,
+  clockOffsetMs: 12,
+  containers: { running: 3, total: 5 },
+  notes: [],
+  ...part,
+})

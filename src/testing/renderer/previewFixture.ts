@@ -1,0 +1,15 @@
+// What main would answer to a question about an action, for unit tests.
+import type { ActionPreview } from '../../shared/model/operation.ts'
+
+export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
+  title: 'Do it?',
+  intro: '',
+  consequences: [{ tone: 'warn', text: 'Something follows.', detail: '' }],
+  commands: ['docker swarm …'],
+  confirm: 'Do it',
+  destructive: false,
+  typedName: null,
+  note: null,
+  asOf: '2026-01-01T10:00:00.000Z',
+  ...part,
+})

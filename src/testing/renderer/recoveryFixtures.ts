@@ -1,0 +1,62 @@
+// A swarm that lost its quorum, for unit tests: whole and valid, with only what a test is about spelled out.
+import type { ManagerOutlook, Recovery } from '../../shared/model/swarm.ts'
+
+export const manager = (part: Partial<ManagerOutlook> = {}): ManagerOutlook => ({
+  nodeId: 'n1',
+  name: 'node1',
+  address: '10.20.0.11:2377',
+  state: 'connected',
+  detail: 'It answers and waits for the others.',
+  error: null,
+  ...part,
+})
+
+export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
+  swarmId: 'kx2m9v7q1t4wabcdefghijklm',
+  quorum: false,
+  managers: [
+    manager(),
+    manager({
+      nodeId: 'n2',
+      name: 'node2',
+      address: '10.20.0.12:2377',
+      state: 'engineDown',
+      detail: 'The machine answers, its engine does not.',
+      error: { code: 'docker.notRunning', message: 'The engine does not run.', hint: '', retryable: true },
+    }),
+    manager({
+      nodeId: 'n3',
+      name: 'node3',
+      address: '10.20.0.13:2377',
+      state: 'unreachable',
+      detail: 'No answer at all.',
+    }),
+  ],
+  needed: 2,
+  up: 1,
+  steps: [
+    {
+      kind: 'start',
+      title: 'Start the engine on node2',
+      detail: 'With it 2 of 3 managers are up, and nothing is lost.',
+      manager: 1,
+      commands: ['sudo systemctl start docker'],
+    },
+    {
+      kind: 'restore',
+      title: 'Restore a backup',
+      detail: 'Where the managers are gone for good.',
+      manager: null,
+      commands: [],
+    },
+    {
+      kind: 'force',
+      title: 'Force a new cluster on node1',
+      detail: 'It becomes the only manager, with all it knows.',
+      manager: 0,
+      commands: ['docker swarm init --force-new-cluster'],
+    },
+  ],
+  asOf: '2026-01-01T10:00:00.000Z',
+  ...part,
+})

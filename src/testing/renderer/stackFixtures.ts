@@ -1,0 +1,94 @@
+// Plans, checks and revisions for the tests of the stack screens: whole and valid, with only what a test is about spelled out.
+import type {
+  ComposeProblem,
+  PlanField,
+  PlanItem,
+  StackCheck,
+  StackPlan,
+  StackRevision,
+  StackSource,
+} from '../../shared/model/stack.ts'
+
+const at = '2026-01-01T10:00:00.000Z'
+
+export const field = (part: Partial<PlanField> = {}): PlanField => ({
+  name: 'image',
+  now: 'nginx:1.26',
+  after: 'nginx:1.27',
+  drift: false,
+  ...part,
+})
+
+export const item = (part: Partial<PlanItem> = {}): PlanItem => ({
+  kind: 'service',
+  name: 'shop_web',
+  id: 's1',
+  verb: 'update',
+  restarts: true,
+  tasks: 6,
+  fields: [field()],
+  fieldCount: 41,
+  note: '',
+  ...part,
+})
+
+export const plan = (part: Partial<StackPlan> = {}): StackPlan => ({
+  id: 'p1',
+  connectionId: 'c1',
+  stack: 'shop',
+  items: [item()],
+  findings: [],
+  blocked: false,
+  prune: false,
+  resolveImage: 'always',
+  commands: ['docker stack deploy -c docker-compose.yml shop'],
+  revision: 3,
+  asOf: at,
+  ...part,
+})
+
+export const source = (text = 'services:\n  web:\n    image: nginx\n'): StackSource => ({
+  files: [{ path: 'docker-compose.yml', text, encoding: 'utf8' }],
+  compose: ['docker-compose.yml'],
+  env: {},
+  profiles: [],
+})
+
+export const problem = (part: Partial<ComposeProblem> = {}): ComposeProblem => ({
+  severity: 'error',
+  code: 'compose.unknownKey',
+  message: 'There is no key imagee.',
+  hint: 'Did you mean image?',
+  path: 'services.web.imagee',
+  place: { file: 'docker-compose.yml', line: 3, column: 5, endLine: 3, endColumn: 11 },
+  ...part,
+})
+
+export const check = (part: Partial<StackCheck> = {}): StackCheck => ({
+  problems: [],
+  services: [{ name: 'web', image: 'nginx', place: null }],
+  networks: [],
+  volumes: [],
+  secrets: [],
+  configs: [],
+  profiles: [],
+  variables: [],
+  missingFiles: [],
+  fitsSwarm: true,
+  ...part,
+})
+
+export const revision = (part: Partial<StackRevision> = {}): StackRevision => ({
+  id: 'r3',
+  stack: 'shop',
+  number: 3,
+  at,
+  who: 'deploy',
+  via: 'desktop',
+  outcome: 'converged',
+  detail: '',
+  created: 0,
+  updated: 1,
+  removed: 0,
+  ...part,
+})

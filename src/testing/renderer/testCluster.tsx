@@ -1,0 +1,245 @@
+// Draws a part of a cluster's page in a test, over a client that answers as told and checks its answers by the contract.
+import { MantineProvider } from '@mantine/core'
+import { ModalsProvider } from '@mantine/modals'
+import { Notifications, notifications } from '@mantine/notifications'
+import { act, render } from '@testing-library/react'
+import axe from 'axe-core'
+import type { ReactNode } from 'react'
+import { MemoryRouter, useLocation } from 'react-router'
+import { desktopContract } from '../../shared/contract/desktop.ts'
+import { contract } from '../../shared/contract/index.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import { clientOver } from '../../shared/rpc/dispatch.ts'
+import { ApiProvider } from '../../renderer/api/ApiProvider.tsx'
+import { applyChanges, emptyPicture } from '../../renderer/api/applyChanges.ts'
+import { ClusterContext } from '../../renderer/api/cluster.ts'
+import type { ClusterPicture, ClusterStore } from '../../renderer/api/clusterStore.ts'
+import { DesktopContext } from '../../renderer/api/desktop.ts'
+import { change, connection, health, node } from './apiFixtures.ts'
+import { createLiveApi } from '../../renderer/api/liveApi.ts'
+import { liveValue } from '../../renderer/api/liveValue.ts'
+import type { WireStatus } from '../../renderer/api/wireStatus.ts'
+import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
+import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
+import { theme } from '../../renderer/theme/theme.ts'
+import { SharedTooltip } from '../../renderer/ui/SharedTooltip.tsx'
+
+export interface Call {
+  readonly name: string
+  readonly input: unknown
+}
+
+/** An answer a method, as in `swarm.details`; a stream is answered with an array of its items and stays open. */
+export type Answers = Readonly<Record<string, (input: never, signal: AbortSignal) => unknown>>
+
+export interface ClusterScene {
+  readonly answers?: Answers
+  readonly picture?: Partial<ClusterPicture>
+  /** Renders as in the desktop app; `answers` then also serves `desktop.*`. */
+  readonly isDesktop?: boolean
+}
+
+export interface DrawnCluster {
+  /** What was asked of the program, without the streams. */
+  readonly calls: readonly Call[]
+  readonly inputsOf: (name: string) => readonly unknown[]
+  /** Everything that the page keeps of its questions and answers, as text. */
+  readonly kept: () => string
+  /** Tells of an operation as the program would. */
+  readonly operate: (operation: Operation) => void
+  readonly setPicture: (part: Partial<ClusterPicture>) => void
+  /** Draws something else in the page's place, as a parent does when its data changed. */
+  readonly show: (next: ReactNode) => void
+  readonly leave: () => void
+  /** Where the page is now. */
+  readonly path: () => string
+}
+
+export const connected = {
+  state: 'connected',
+  since: '2026-01-01T10:00:00.000Z',
+  via: 'ssh-stream',
+  latencyMs: 12,
+  engineVersion: '28.5.2',
+  apiVersion: '1.51',
+} as const
+
+/** Three managers and a worker, the first one leading and connected. */
+export const threeManagers = [1, 2, 3].map((index) =>
+  node({
+    id: `n${index}`,
+    hostname: `node${index}`,
+    role: 'manager',
+    manager: { leader: index === 1, reachability: 'reachable', address: `10.20.0.1${index}:2377` },
+  }),
+)
+
+export function drawCluster(
+  page: ReactNode,
+  { answers = {}, picture: part = {}, isDesktop = false }: ClusterScene = {},
+): DrawnCluster {
+  // They live outside React, and so outlive a test.
+  notifications.clean()
+  const calls: Call[] = []
+  const operationQueue = queue<{ reset: boolean; operations: Operation[]; removed: string[] }>()
+  const picture: ClusterPicture = {
+    ...applyChanges(emptyPicture, [
+      change({
+        reset: true,
+        nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4' })],
+        health: health(),
+      }),
+    ]).shown,
+    connection: connection(),
+    link: connected,
+    synced: true,
+    live: true,
+    asOf: '2026-01-01T10:00:00.000Z',
+    problem: null,
+    ...part,
+  }
+  const value = liveValue(picture)
+  const idle = (): void => {}
+  const store: ClusterStore = {
+    ...value,
+    acquire: () => idle,
+    setConnection: idle,
+    restart: idle,
+    close: idle,
+  }
+  const glance = {
+    connectionId: picture.connection.id,
+    link: picture.link,
+    problem: picture.problem,
+    overall: null,
+    summary: null,
+    worst: null,
+    since: null,
+    fullestDisk: null,
+    figures: null,
+    asOf: null,
+  }
+  const usual: Answers = {
+    'connections.watch': () => [[{ connection: picture.connection, glance }]],
+    'actions.watch': () => operationQueue.items(),
+    'app.info': () => ({
+      version: '0.1.0',
+      host: 'browser',
+      platform: 'linux',
+      user: 'deploy',
+      role: 'admin',
+      since: '2026-01-01T10:00:00.000Z',
+      dataDir: '/data',
+      secrets: { persistent: false, reason: 'There is no keychain here.' },
+    }),
+  }
+  const answer = (name: string, input: unknown, signal: AbortSignal): unknown => {
+    const found = answers[name] ?? usual[name]
+    // The answers of a test know their own input.
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    return found?.(input as never, signal)
+  }
+  const client = clientOver(
+    { ...contract, ...desktopContract },
+    {
+      async call(name, method, input, signal) {
+        calls.push({ name, input })
+        const given = await answer(name, method.input.parse(input), signal ?? new AbortController().signal)
+        if (given === undefined && !isVoid(name)) return new Promise(() => {})
+        return method.output.parse(given)
+      },
+      async *listen(name, method, input, signal) {
+        const given = answer(name, method.input.parse(input), signal ?? new AbortController().signal)
+        for await (const item of isIterable(given) ? given : []) yield method.output.parse(item)
+        // A list is what has come so far; a generator ends where it ends.
+        if (given === undefined || Array.isArray(given)) await new Promise(() => {})
+      },
+    },
+  )
+  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), idle)
+  const desktop = isDesktop ? { client: client.desktop, wire: api.wire } : null
+  let path = ''
+  const around = (inner: ReactNode) => (
+    <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">
+      <ApiProvider api={api}>
+        <Notifications />
+        <MemoryRouter initialEntries={['/c/c1/cluster']}>
+          <Path onPath={(now) => (path = now)} />
+          <ModalsProvider>
+            <ConnectionDialogs>
+              <ClusterContext value={store}>
+                <DesktopContext value={desktop}>
+                  <main>{inner}</main>
+                </DesktopContext>
+              </ClusterContext>
+            </ConnectionDialogs>
+          </ModalsProvider>
+        </MemoryRouter>
+      </ApiProvider>
+      <SharedTooltip />
+    </MantineProvider>
+  )
+  const view = render(around(page))
+  return {
+    calls,
+    inputsOf: (name) => calls.filter((each) => each.name === name).map((each) => each.input),
+    kept: () =>
+      JSON.stringify(
+        api.queryClient
+          .getQueryCache()
+          .getAll()
+          .map((query) => [query.queryKey, query.state.data]),
+      ),
+    operate: (operation) => operationQueue.add({ reset: false, operations: [operation], removed: [] }),
+    setPicture: (next) => act(() => value.set({ ...value.get(), ...next })),
+    show: (next) => view.rerender(around(next)),
+    leave: view.unmount,
+    path: () => path,
+  }
+}
+
+function Path({ onPath }: { readonly onPath: (path: string) => void }) {
+  onPath(useLocation().pathname)
+  return null
+}
+
+const voids: readonly string[] = [
+  'swarm.removeBackup',
+  'connections.connect',
+  'connections.connectAll',
+  'connections.trustHostKey',
+  'desktop.showDownload',
+]
+const isVoid = (name: string): boolean => voids.includes(name)
+const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>
+  typeof value === 'object' && value !== null && (Symbol.asyncIterator in value || Symbol.iterator in value)
+
+/** Items as they are added, for ever. */
+function queue<T>() {
+  const waiting: T[] = []
+  let wake = (): void => {}
+  return {
+    add(item: T): void {
+      waiting.push(item)
+      wake()
+    },
+    async *items(): AsyncGenerator<T> {
+      for (;;) {
+        const next = waiting.shift()
+        if (next === undefined) await new Promise<void>((resolve) => (wake = resolve))
+        else yield next
+      }
+    },
+  }
+}
+
+// axe looks for fonts that draw icons; jsdom draws nothing.
+Object.defineProperty(HTMLCanvasElement.prototype, 'getContext', { value: () => null })
+
+/** What axe finds on the whole page, a line a finding. Colours need a browser and are judged there. */
+export async function accessibilityFindings(): Promise<readonly string[]> {
+  const { violations } = await axe.run(document.body, {
+    rules: { 'color-contrast': { enabled: false }, region: { enabled: false } },
+  })
+  return violations.flatMap(({ id, nodes }) => nodes.map((each) => `${id}: ${each.html.slice(0, 200)}`))
+}

@@ -1,0 +1,57 @@
+// The browser host over real HTTP, for tests of what it answers.
+import { z } from 'zod'
+import type { Handlers } from '../../shared/contract/index.ts'
+import { startWebHost, type WebHost, type WebHostOptions } from '../../main/server/webHost.ts'
+
+export const token = 'a-test-token-0123456789'
+
+/** Listens on a free port; `handlers` needs only what the test calls. */
+export const startTestHost = (
+  handlers: unknown,
+  options: Partial<Omit<WebHostOptions, 'handlers'>> = {},
+): Promise<WebHost> =>
+  startWebHost({
+    // A whole set of handlers would hide what the test is about.
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+    handlers: handlers as Handlers,
+    assets: () => null,
+    token,
+    listen: '127.0.0.1',
+    port: 0,
+    user: 'ada',
+    log: () => {},
+    ...options,
+  })
+
+export interface HttpAnswer {
+  readonly status: number
+  readonly text: string
+  readonly headers: Headers
+  /** Null where the text is no JSON. */
+  readonly json: Record<string, unknown> | null
+}
+
+/** Asks with the token; a string is sent as it is, everything else as JSON. */
+export async function askHost(
+  host: WebHost,
+  method: string,
+  path: string,
+  body?: unknown,
+  headers: Record<string, string> = {},
+): Promise<HttpAnswer> {
+  const response = await fetch(new URL(path, host.address), {
+    method,
+    headers: { authorization: `Bearer ${token}`, ...headers },
+    ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
+  })
+  const text = await response.text()
+  return { status: response.status, text, headers: response.headers, json: safeJson(text) }
+}
+
+function safeJson(text: string): Record<string, unknown> | null {
+  try {
+    return z.record(z.string(), z.unknown()).parse(JSON.parse(text))
+  } catch {
+    return null
+  }
+}

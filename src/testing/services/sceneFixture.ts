@@ -1,0 +1,53 @@
+// Small pieces of a swarm for tests of a node's life: whole and valid, with only what a test is about spelled out.
+import type { SwarmNode } from '../../shared/model/node.ts'
+import type { Service } from '../../shared/model/service.ts'
+import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
+import type { Task } from '../../shared/model/task.ts'
+import { specFacts, type SpecFacts } from '../../main/features/services/specFacts.ts'
+
+export const nodeOf = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
+  sampleNode({ id: `id-${hostname}`, hostname, address: `${hostname}.lab`, ...more })
+
+export const manager = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
+  nodeOf(hostname, {
+    role: 'manager',
+    manager: { leader: hostname === 'node1', reachability: 'reachable', address: '' },
+    ...more,
+  })
+
+export const serviceOf = (name: string, more: Partial<Service> = {}): Service =>
+  sampleService({
+    id: `id-${name}`,
+    name,
+    image: 'web:1',
+    mode: { kind: 'replicated', replicas: 1 },
+    running: 1,
+    desired: 1,
+    ...more,
+  })
+
+/** As in `taskOf('web.1', 'node2')`. */
+export const taskOf = (name: string, on: string | null, more: Partial<Task> = {}): Task =>
+  sampleTask({
+    id: `id-${name}`,
+    name,
+    serviceId: `id-${name.split('.')[0] ?? ''}`,
+    slot: Number(name.split('.')[1]),
+    nodeId: on === null ? null : `id-${on}`,
+    ...more,
+  })
+
+export const byId = <T extends { readonly id: string }>(items: readonly T[]): Map<string, T> =>
+  new Map(items.map((each) => [each.id, each]))
+
+/** What a service with this task template asks of a node, and what it keeps there. */
+export function asking(template: Record<string, unknown>): Pick<Service, 'constraints' | 'needs' | 'data'> {
+  const { constraints, needs, written, localVolumes, hostPaths } = factsOf(template)
+  return { constraints: [...constraints], needs, data: { written, localVolumes, hostPaths } }
+}
+
+/** The facts of a spec with this task template (and more). */
+export const factsOf = (
+  template: Record<string, unknown> = {},
+  more: Record<string, unknown> = {},
+): SpecFacts => specFacts({ TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template }, ...more })

@@ -1,0 +1,293 @@
+// For tests: the set-up room of one run of the program, on fake machines and a real database; it can be killed at any write.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import type { Operation, OperationStep } from '../../shared/model/operation.ts'
+import type { Setup, SetupChoices } from '../../shared/model/setup.ts'
+import { runAction } from '../../main/features/operations/registry.ts'
+import { toolsWith } from '../actions/toolsFixture.ts'
+import { localDeps } from '../docker/hostFixture.ts'
+import { fakeNodeLinks } from '../docker/fakeNodeLinks.ts'
+import { Clusters } from '../../main/core/state/clusters.ts'
+import { FakeMachines } from '../state/fakeMachines.ts'
+import type { FakeNode } from '../state/fakeSwarmApi.ts'
+import { eventually } from '../lab/eventually.ts'
+import { initSwarm, joinSwarm, readJoinToken } from '../../main/core/docker/membership.ts'
+import { Operations } from '../../main/features/operations/operations.ts'
+import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
+import { unfinishedBook } from '../../main/features/operations/unfinishedBook.ts'
+import { openStore, type Store } from '../../main/core/store/store.ts'
+import type { Probes } from '../../main/features/setup/probe/probes.ts'
+import { fakeProbes, soundFacts } from './probesFixture.ts'
+import { setupTable } from '../../main/features/setup/setupTable.ts'
+import type { SetupParts } from '../../main/features/setup/setupParts.ts'
+import { Setups } from '../../main/features/setup/setups.ts'
+
+export const caller = { via: 'desktop', user: 'ana' } as const
+
+/** Dies at the n-th write of a set-up from now on: before it is written, or right after. */
+export interface Death {
+  readonly at: number
+  readonly when: 'before' | 'after'
+}
+
+/** A program in which set-ups run, on these machines or on real ones. */
+export interface Program {
+  readonly setups: Setups
+  readonly operations: Operations
+  readonly store: Store
+  /** Killed or closed: nothing that it had begun goes on. */
+  isDead(): boolean
+}
+
+export interface FakeProgram extends Program {
+  readonly clusters: SetupParts['clusters']
+  readonly links: ReturnType<typeof fakeNodeLinks>
+  /** From now on it dies at that write. */
+  doom(death: Death): void
+  close(): Promise<void>
+}
+
+const secrets = {
+  persistent: true,
+  reason: null,
+  seal: async (secret: string) => Buffer.from(secret).map((byte) => byte ^ 0x5a),
+  open: async (sealed: Uint8Array) => Buffer.from(sealed.map((byte) => byte ^ 0x5a)).toString(),
+}
+
+interface ProgramOptions {
+  readonly probes?: Probes
+  readonly connected?: string
+  readonly gossipMs?: number
+}
+
+/** What one test plays on: machines, the program's folder, and every program that was opened on them. */
+export interface Playground {
+  readonly machines: FakeMachines
+  readonly folder: string
+  /** Opens the program, for the first time or again. */
+  readonly start: (options?: ProgramOptions) => Promise<FakeProgram>
+}
+
+/** `m1`, `m2`, … and an empty folder, until the test ends. */
+export async function playground(machineCount: number): Promise<Playground> {
+  const machines = await FakeMachines.of(machineCount)
+  const folder = mkdtempSync(join(tmpdir(), 'setup-'))
+  const open: FakeProgram[] = []
+  onTestFinished(async () => {
+    for (const program of open) await program.close()
+    await machines.close()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  return {
+    machines,
+    folder,
+    start: async (options = {}) => {
+      const program = await openFakeProgram(machines, folder, options)
+      open.push(program)
+      return program
+    },
+  }
+}
+
+const { signal } = new AbortController()
+
+/** By hand, on the machine itself. @returns its node in the swarm that m1 leads */
+export async function joinByHand(
+  { machines }: Playground,
+  name: string,
+  role: 'manager' | 'worker',
+): Promise<FakeNode> {
+  const joinToken = await readJoinToken(await machines.host('m1').engine(signal), role, signal)
+  const way = { remoteAddrs: ['10.0.0.1:2377'], joinToken }
+  const nodeId = await joinSwarm(await machines.host(name).engine(signal), way, signal)
+  const node = machines.machine('m1').swarm?.nodes.get(nodeId)
+  if (node === undefined) throw new Error(`${name} did not join`)
+  return node
+}
+
+/** The program with the swarm that m1 leads among its clusters. @param workers in it, too */
+export async function besideSwarm(
+  ground: Playground,
+  workers: readonly string[] = [],
+  { autolock = false, ...options }: ProgramOptions & { readonly autolock?: boolean } = {},
+): Promise<{ readonly program: FakeProgram; readonly connectionId: string }> {
+  const { machines, start } = ground
+  await initSwarm(await machines.host('m1').engine(signal), { advertiseAddr: '10.0.0.1', autolock }, signal)
+  for (const name of workers) await joinByHand(ground, name, 'worker')
+  machines.changes.length = 0
+  const program = await start({ ...options, connected: 'm1' })
+  const endpoint = { kind: 'local', socket: '/nothing' } as const
+  const { id } = await program.clusters.add({ name: 'old', readOnly: false, endpoint })
+  return { program, connectionId: id }
+}
+
+async function openFakeProgram(
+  machines: FakeMachines,
+  folder: string,
+  options: ProgramOptions,
+): Promise<FakeProgram> {
+  const store = await openStore({ dataDir: folder, secrets, log: () => {} })
+  const all = new Clusters(store, localDeps(folder))
+  const links = fakeNodeLinks(
+    Object.fromEntries(
+      [...machines.machines.values()].flatMap(({ name, nodeId }) =>
+        nodeId === null ? [] : [[nodeId, machines.host(name)]],
+      ),
+    ),
+  )
+  let writes = 0
+  let dead = false
+  let closed = false
+  let doom: (Death & { readonly from: number }) | null = null
+  const alive = (): boolean => !dead
+  const table = setupTable(store.database, () => {})
+  const connected = options.connected
+  const clusters: SetupParts['clusters'] = {
+    all: () => all.all(),
+    connection: (id) => all.connection(id),
+    get: (id) => all.get(id),
+    picture: (id) => all.picture(id),
+    add: (draft) => all.add(draft),
+    update: (id, patch) => all.update(id, patch),
+    remove: (id) => all.remove(id),
+    savedAs: (endpoint) => all.savedAs(endpoint),
+    elsewhere: (id, swarmId) => all.elsewhere(id, swarmId),
+    // Nothing is behind the addresses of these machines.
+    connect: () => {},
+    disconnect: (id) => all.disconnect(id),
+    engine: (id, signal) =>
+      connected === undefined ? all.engine(id, signal) : machines.host(connected, alive).engine(signal),
+  }
+  const setups = new Setups({
+    table: {
+      ...table,
+      change: (id, patch) => {
+        if (dead) throw new Error('that program ended')
+        writes += 1
+        const dies = doom !== null && writes === doom.from + doom.at ? doom.when : null
+        if (dies !== 'before') table.change(id, patch)
+        if (dies === null) return
+        dead = true
+        throw new Error('that program ended')
+      },
+    },
+    secrets: store.secrets,
+    run: (connectionId, action, by) => operations.run(connectionId, action, by),
+    log: () => {},
+    openHost: (endpoint) => machines.host(endpoint.kind === 'ssh' ? endpoint.host : 'm1', alive),
+    probes:
+      options.probes ??
+      fakeProbes(async (id) => {
+        const nodes = [...machines.machines.values()]
+        const { name, address } = nodes.find(({ nodeId }) => id === `node:${nodeId}`) ?? machines.machine(id)
+        return { facts: soundFacts(name, address), findings: [] }
+      }),
+    clusters,
+    nodeLinks: links,
+    electionMs: 0,
+    gossipMs: options.gossipMs ?? 0,
+  })
+  const operations = new Operations({
+    clusters: all,
+    audit: store.audit,
+    log: () => {},
+    tools: (connection, by) => toolsWith({ connection, caller: by, setup: (id) => setups.session(id) }),
+    unfinished: unfinishedBook(store.database),
+    work: new WorkTracker(),
+    guard: { run: runAction },
+  })
+  return {
+    setups,
+    operations,
+    store,
+    clusters,
+    links,
+    isDead: () => dead,
+    doom: (death) => {
+      doom = { ...death, from: writes }
+    },
+    close: async () => {
+      if (closed) return
+      closed = true
+      operations.close()
+      await setups.close()
+      await all.close()
+      store.close()
+    },
+  }
+}
+
+/** The machine of this name, reached with the shared login. */
+export const shared = (name: string): SetupChoices['machines'][number] => ({
+  id: name,
+  way: { kind: 'shared', host: name },
+})
+
+/** Not checked yet. */
+export async function draftOf(
+  { setups }: Program,
+  names: readonly string[],
+  connectionId?: string,
+): Promise<string> {
+  const { id } = await setups.create(connectionId)
+  await setups.change(id, { machines: names.map(shared) })
+  return id
+}
+
+/** A checked draft: the machines by name, the first so many of them managers. */
+export async function checkedDraft(
+  program: Program,
+  names: readonly string[],
+  managers: number,
+  more: Partial<SetupChoices> = {},
+  connectionId?: string,
+): Promise<string> {
+  const { setups } = program
+  const id = await draftOf(program, names, connectionId)
+  const roles = names.map((name, index) => [name, index < managers ? 'manager' : 'worker'] as const)
+  const plans = Object.fromEntries(roles.map(([name, role]) => [name, { role, advertise: null }]))
+  await setups.change(id, { name: 'prod', plans, ...more })
+  setups.session(id).check(undefined)
+  await eventually(() => {
+    const { notReady } = setups.get(id)
+    if (notReady !== null) throw new Error(notReady.message)
+  })
+  return id
+}
+
+/** How a run ended. */
+export interface Ended {
+  readonly id: string
+  readonly setup: Setup
+  readonly operation: Operation
+}
+
+/** Runs it, or goes on with it, to the end of it or of the program. @param gone machines that are given up */
+export async function ran(program: Program, id: string, gone: readonly string[] = []): Promise<Ended> {
+  return ended(program, await program.setups.session(id).run(gone, caller), id)
+}
+
+export async function undone(program: Program, id: string): Promise<Ended> {
+  return ended(program, await program.setups.session(id).undo(caller), id)
+}
+
+/** No longer than the test may take: closing the program ends it, too. */
+const longestMs = 1_800_000
+
+export async function ended(program: Program, begun: Operation, id: string): Promise<Ended> {
+  const { setups, operations } = program
+  await eventually(() => {
+    if (!program.isDead() && operations.get(begun.id).state === 'running') throw new Error('it still runs')
+  }, longestMs)
+  return { id, setup: setups.get(id), operation: operations.get(begun.id) }
+}
+
+/** The step about this machine, or with this beginning. */
+export function stepOf({ operation }: Pick<Ended, 'operation'>, words: string): OperationStep {
+  const step = operation.steps.find(({ title }) => title.includes(words))
+  if (step === undefined)
+    throw new Error(`There is no step “${words}”: ${operation.steps.map(({ title }) => title).join(', ')}`)
+  return step
+}

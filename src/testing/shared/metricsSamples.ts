@@ -1,0 +1,72 @@
+// Figures for tests of every part: whole and valid, with only what a test is about spelled out.
+import type {
+  ClusterFigures,
+  MetricsHistory,
+  NodeFigures,
+  ServiceFigures,
+} from '../../shared/model/metrics.ts'
+
+const at = '2026-01-01T10:00:00.000Z'
+const gib = 2 ** 30
+
+export const sampleNodeFigures = (part: Partial<NodeFigures> = {}): NodeFigures => ({
+  nodeId: 'n1',
+  at,
+  cpuPercent: 31,
+  perCore: [31, 31, 31, 31],
+  cores: 4,
+  load: [1.2, 1.1, 0.9],
+  memoryUsed: 7 * gib,
+  memoryTotal: 16 * gib,
+  swapUsed: 0,
+  swapTotal: 0,
+  diskUsed: 50 * gib,
+  diskTotal: 96 * gib,
+  networkIn: 4.2 * 2 ** 20,
+  networkOut: 6.1 * 2 ** 20,
+  pressure: { cpu: 0, memory: 0, io: 0 },
+  uptimeSeconds: 41 * 86_400,
+  ...part,
+})
+
+const running = {
+  cpuPercent: 61,
+  throttledPercent: 0,
+  memoryUsed: 512 * 2 ** 20,
+  memoryLimit: null,
+  diskRead: 0,
+  diskWrite: 3 * 2 ** 20,
+  networkIn: 0,
+  networkOut: 0,
+}
+
+export const sampleServiceFigures = (part: Partial<ServiceFigures> = {}): ServiceFigures => ({
+  ...running,
+  serviceId: 's1',
+  measured: 2,
+  running: 2,
+  ...part,
+})
+
+export const sampleFigures = (part: Partial<ClusterFigures> = {}): ClusterFigures => ({
+  at,
+  paceMs: 5_000,
+  nodes: [],
+  services: [],
+  tasks: [],
+  missing: [],
+  ...part,
+})
+
+export const sampleHistory = (part: Partial<MetricsHistory> = {}): MetricsHistory => ({
+  times: [],
+  cpu: [],
+  memory: [],
+  disk: [],
+  network: [],
+  byNode: { cpu: [], memory: [] },
+  bounds: { cpuLimit: null, cpuReserved: null, memoryLimit: null, memoryReserved: null },
+  marks: [],
+  exits: { before: 0, list: [] },
+  ...part,
+})

@@ -1,0 +1,72 @@
+// What a check finds, for tests of every part: a sound machine, and a way between two that is open.
+import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/machineCheck.ts'
+
+const gib = 2 ** 30
+
+/** A sound machine with Docker and in no swarm. */
+export const sampleFacts = (part: Partial<MachineFacts> = {}): MachineFacts => ({
+  hostname: 'fra-1',
+  login: 'deploy',
+  root: 'sudo',
+  os: { id: 'debian', version: '12', name: 'Debian GNU/Linux 12 (bookworm)', like: [] },
+  kernel: '6.1.0-28-amd64',
+  architecture: 'x86_64',
+  cpus: 4,
+  memoryBytes: 8 * gib,
+  disk: { totalBytes: 80 * gib, freeBytes: 71 * gib },
+  docker: {
+    installed: true,
+    running: true,
+    permitted: true,
+    version: '29.1.3',
+    apiVersion: '1.52',
+    engineId: 'e1',
+    liveRestore: false,
+    storageDriver: 'overlay2',
+  },
+  swarm: { state: 'inactive', nodeId: null, clusterId: null, manager: false },
+  clockOffsetMs: 2,
+  addresses: [{ address: '10.40.0.11', interface: 'eth0', mtu: 1500, defaultRoute: true }],
+  modules: { overlay: 'yes', vxlan: 'yes', ipvs: 'yes', nfs: 'yes' },
+  firewall: 'none',
+  tools: ['bash', 'python3', 'nc'],
+  ...part,
+})
+
+export const sampleFinding = (part: Partial<Finding> = {}): Finding => ({
+  about: 'docker',
+  severity: 'fine',
+  text: 'Docker 29.1.3 runs',
+  reason: '',
+  remedies: [],
+  error: null,
+  ...part,
+})
+
+const labels: Readonly<Record<ReachPort, string>> = {
+  manage: '2377/tcp',
+  gossipTcp: '7946/tcp',
+  gossipUdp: '7946/udp',
+  data: '4789/udp',
+}
+
+export const sampleReachProbe = (
+  from: string,
+  to: string,
+  port: ReachPort,
+  part: Partial<ReachProbe> = {},
+): ReachProbe => ({
+  from,
+  to,
+  port,
+  label: labels[port],
+  state: 'open',
+  sent: 20,
+  arrived: 20,
+  latencyMs: port === 'manage' || port === 'gossipTcp' ? 0.4 : null,
+  reason: '',
+  rule: '',
+  holder: '',
+  remedies: [],
+  ...part,
+})

@@ -1,0 +1,407 @@
+// For tests: as much of the Engine API as a set-up uses, and the swarms that engines form with it.
+import { randomUUID } from 'node:crypto'
+import { z } from 'zod'
+import type { ShellOptions } from '../../main/core/hosts/host.ts'
+
+export interface FakeNode {
+  readonly id: string
+  readonly machine: string
+  role: 'manager' | 'worker'
+  availability: string
+  labels: Record<string, string>
+  version: number
+  /** When it last changed; left out, long ago. */
+  updatedAt?: string
+}
+export interface FakeSwarm {
+  readonly id: string
+  readonly labels: Record<string, string>
+  readonly nodes: Map<string, FakeNode>
+  readonly networks: Map<string, { id: string; spec: z.infer<typeof networkSpec> }>
+  readonly services: Map<string, { id: string; spec: z.infer<typeof serviceSpec> }>
+  /** Empty where autolock is off. */
+  readonly unlockKey: string
+}
+export interface FakeMachine {
+  readonly name: string
+  readonly address: string
+  state: 'inactive' | 'active' | 'pending' | 'error' | 'locked'
+  nodeId: string | null
+  swarm: FakeSwarm | null
+  /** No power: nothing there answers. */
+  dead: boolean
+  /** The engine's answer to the next request that matches, in place of doing it. `after`: does it, and the link breaks. */
+  fault: {
+    readonly path: RegExp
+    readonly status?: number
+    readonly message: string
+    readonly after?: boolean
+  } | null
+  /** So many of the next attempts over the overlay from there get no answer. */
+  unheard: number
+  /** Missed the other nodes when it joined: the overlay reaches nobody from there, and nobody reaches it. */
+  lonely: boolean
+  /** Lost its part in overlay networks: it makes none. */
+  peerless: boolean
+  /** What a shell there is asked, and what it says. */
+  shell: (script: string, options: ShellOptions) => Promise<string>
+}
+
+const labelsOf = z.record(z.string(), z.string()).nullish()
+const initSpec = z.object({
+  AdvertiseAddr: z.string(),
+  Spec: z.object({ Labels: labelsOf }),
+  AutoLockManagers: z.boolean(),
+})
+const unlockSpec = z.object({ UnlockKey: z.string() })
+const joinSpec = z.object({ RemoteAddrs: z.array(z.string()), JoinToken: z.string() })
+const nodeSpec = z.object({ Role: z.enum(['manager', 'worker']), Availability: z.string(), Labels: labelsOf })
+const networkSpec = z.looseObject({
+  Name: z.string(),
+  Labels: labelsOf,
+  Attachable: z.boolean().nullish(),
+  Options: labelsOf,
+})
+const serviceSpec = z.looseObject({
+  Name: z.string(),
+  Labels: labelsOf,
+  TaskTemplate: z.looseObject({ Networks: z.array(z.object({ Target: z.string() })).nullish() }),
+})
+const taskFilters = z.object({
+  service: z.array(z.string()).optional(),
+  node: z.array(z.string()).optional(),
+})
+const execSpec = z.object({ Cmd: z.array(z.string()) })
+
+export class Refusal extends Error {
+  readonly status: number
+  constructor(status: number, message: string) {
+    super(message)
+    this.status = status
+  }
+}
+
+/** Answers for the engines of all machines. */
+export class FakeSwarmApi {
+  readonly machines = new Map<string, FakeMachine>()
+  readonly #execs = new Map<string, string>()
+
+  machine(name: string): FakeMachine {
+    const machine = this.machines.get(name)
+    if (machine === undefined) throw new Error(`no machine ${name}`)
+    return machine
+  }
+
+  /** @throws Refusal */
+  answer(machine: FakeMachine, method: string, path: string, query: URLSearchParams, body: unknown): unknown {
+    const [, room, id, verb] = path.split('/')
+    switch (`${method} /${room ?? ''}`) {
+      case 'GET /_ping':
+        return 'OK'
+      case 'GET /info':
+        return this.#info(machine)
+      case 'POST /swarm':
+        if (id === 'init') {
+          const { Spec, AutoLockManagers } = initSpec.parse(body)
+          return this.init(machine, Spec.Labels ?? {}, AutoLockManagers)
+        }
+        if (id === 'unlock') return this.#unlock(machine, unlockSpec.parse(body).UnlockKey)
+        if (id === 'join') return this.#join(machine, joinSpec.parse(body))
+        if (id === 'leave') return this.#leave(machine, query.get('force') === '1')
+        break
+      case 'GET /swarm':
+        if (id === 'unlockkey') return { UnlockKey: this.#swarm(machine).unlockKey }
+        return {
+          ID: this.#swarm(machine).id,
+          JoinTokens: {
+            Worker: `SWMTKN-1-${this.#swarm(machine).id}-w`,
+            Manager: `SWMTKN-1-${this.#swarm(machine).id}-m`,
+          },
+        }
+      case 'GET /nodes':
+        return id === undefined
+          ? [...this.#swarm(machine).nodes.values()].map((node) => this.#node(node))
+          : this.#node(this.#nodeOf(machine, id))
+      case 'POST /nodes':
+        if (verb === 'update') return this.#updateNode(machine, id ?? '', nodeSpec.parse(body))
+        break
+      case 'DELETE /nodes': {
+        const node = this.#nodeOf(machine, id ?? '')
+        if (node.role === 'manager')
+          throw new Refusal(400, 'node is a cluster manager and is a member of the raft cluster')
+        this.#swarm(machine).nodes.delete(node.id)
+        return {}
+      }
+      case 'GET /networks':
+        return this.#networks(machine, id, query)
+      case 'POST /networks': {
+        if (machine.peerless)
+          throw new Refusal(500, 'This node is not a swarm manager. Use "docker swarm init"')
+        const spec = networkSpec.parse(body)
+        const networkId = `net-${spec.Name}`
+        this.#swarm(machine).networks.set(networkId, { id: networkId, spec })
+        return { Id: networkId }
+      }
+      case 'DELETE /networks':
+        this.#swarm(machine).networks.delete(id ?? '')
+        return {}
+      case 'GET /services':
+        return this.#services(machine, query)
+      case 'POST /services': {
+        const spec = serviceSpec.parse(body)
+        if ([...this.#swarm(machine).services.values()].some((each) => each.spec.Name === spec.Name)) {
+          throw new Refusal(
+            409,
+            `rpc error: name conflicts with an existing object: service ${spec.Name} already exists`,
+          )
+        }
+        this.#swarm(machine).services.set(`srv-${spec.Name}`, { id: `srv-${spec.Name}`, spec })
+        return { ID: `srv-${spec.Name}` }
+      }
+      case 'DELETE /services':
+        this.#swarm(machine).services.delete(id ?? '')
+        return {}
+      case 'GET /containers':
+      case 'GET /secrets':
+      case 'GET /configs':
+        return []
+      case 'GET /tasks':
+        return this.#tasks(machine, query)
+      case 'POST /containers': {
+        const exec = randomUUID()
+        this.#execs.set(exec, execSpec.parse(body).Cmd[2] ?? '')
+        return { Id: exec }
+      }
+      case 'POST /exec':
+        return this.#fetched(machine, this.#execs.get(id ?? '') ?? '')
+      case 'GET /exec':
+        return { Running: false, ExitCode: 0 }
+      default:
+    }
+    throw new Refusal(404, `${method} ${path} not found`)
+  }
+
+  #info({ name, state, nodeId, swarm, address }: FakeMachine): unknown {
+    const node = nodeId === null ? undefined : swarm?.nodes.get(nodeId)
+    const managers = [...(swarm?.nodes.values() ?? [])].filter(({ role }) => role === 'manager')
+    // It tells nothing of its swarm then.
+    if (state === 'locked') {
+      return {
+        ID: `engine of ${name}`,
+        Name: name,
+        Swarm: { NodeID: '', NodeAddr: address, LocalNodeState: state, ControlAvailable: false, Error: '' },
+      }
+    }
+    return {
+      ID: `engine of ${name}`,
+      Name: name,
+      SystemTime: new Date().toISOString(),
+      Swarm: {
+        NodeID: nodeId ?? '',
+        NodeAddr: address,
+        LocalNodeState: state,
+        ControlAvailable: node?.role === 'manager',
+        Error: state === 'error' ? 'half way' : '',
+        RemoteManagers: managers.map(({ id, machine }) => ({
+          NodeID: id,
+          Addr: `${this.machine(machine).address}:2377`,
+        })),
+        ...(node?.role === 'manager' && swarm
+          ? { Cluster: { ID: swarm.id, Spec: { Labels: swarm.labels } } }
+          : {}),
+      },
+    }
+  }
+
+  #swarm({ swarm, nodeId, state }: FakeMachine): FakeSwarm {
+    if (state === 'locked')
+      throw new Refusal(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
+    if (swarm === null || nodeId === null)
+      throw new Refusal(503, 'This node is not a swarm manager. Use "docker swarm init" …')
+    if (swarm.nodes.get(nodeId)?.role !== 'manager') {
+      throw new Refusal(
+        503,
+        "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state.",
+      )
+    }
+    const managers = [...swarm.nodes.values()].filter(({ role }) => role === 'manager')
+    const up = managers.filter((node) => this.#isUp(node))
+    if (up.length <= managers.length / 2) {
+      throw new Refusal(500, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
+    }
+    return swarm
+  }
+
+  #isUp(node: FakeNode): boolean {
+    const machine = this.machine(node.machine)
+    return machine.nodeId === node.id && !machine.dead && machine.state === 'active'
+  }
+
+  #unlock(machine: FakeMachine, key: string): unknown {
+    if (machine.state !== 'locked') throw new Refusal(409, 'swarm is not locked')
+    if (key !== machine.swarm?.unlockKey)
+      throw new Refusal(400, 'swarm could not be unlocked: invalid key provided')
+    machine.state = 'active'
+    return {}
+  }
+
+  init(machine: FakeMachine, labels: Record<string, string>, autolock = false): string {
+    if (machine.state !== 'inactive')
+      throw new Refusal(503, 'This node is already part of a swarm. Use "docker swarm leave" …')
+    const id = randomUUID().replaceAll('-', '')
+    const unlockKey = autolock ? `SWMKEY-1-${id}` : ''
+    machine.swarm = { id, labels, unlockKey, nodes: new Map(), networks: new Map(), services: new Map() }
+    return this.#enter(machine, machine.swarm, 'manager')
+  }
+
+  #join(machine: FakeMachine, { JoinToken, RemoteAddrs }: z.infer<typeof joinSpec>): string {
+    if (machine.state !== 'inactive')
+      throw new Refusal(503, 'This node is already part of a swarm. Use "docker swarm leave" …')
+    const manager = [...this.machines.values()].find(
+      ({ address, dead, swarm }) => RemoteAddrs.includes(`${address}:2377`) && !dead && swarm !== null,
+    )
+    if (manager?.swarm === undefined || manager.swarm === null) {
+      machine.state = 'pending'
+      throw new Refusal(
+        503,
+        'Timeout was reached before node joined. The attempt to join the swarm will continue in the background.',
+      )
+    }
+    if (!JoinToken.startsWith(`SWMTKN-1-${manager.swarm.id}-`)) {
+      throw new Refusal(
+        500,
+        'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster',
+      )
+    }
+    machine.swarm = manager.swarm
+    this.#enter(machine, manager.swarm, JoinToken.endsWith('-m') ? 'manager' : 'worker')
+    return ''
+  }
+
+  #enter(machine: FakeMachine, swarm: FakeSwarm, role: FakeNode['role']): string {
+    const id = randomUUID().replaceAll('-', '').slice(0, 25)
+    swarm.nodes.set(id, { id, machine: machine.name, role, availability: 'active', labels: {}, version: 1 })
+    machine.state = 'active'
+    machine.nodeId = id
+    return id
+  }
+
+  #leave(machine: FakeMachine, force: boolean): unknown {
+    if (machine.state === 'inactive') throw new Refusal(503, 'This node is not part of a swarm')
+    const node = machine.nodeId === null ? undefined : machine.swarm?.nodes.get(machine.nodeId)
+    if (node?.role === 'manager' && !force) throw new Refusal(503, 'You are participating as a manager')
+    machine.state = 'inactive'
+    machine.nodeId = null
+    machine.swarm = null
+    return {}
+  }
+
+  #nodeOf(machine: FakeMachine, id: string): FakeNode {
+    const node = this.#swarm(machine).nodes.get(id)
+    if (node === undefined) throw new Refusal(404, `node ${id} not found`)
+    return node
+  }
+
+  #node(node: FakeNode): unknown {
+    // As a join leaves it that was cut before its engine had said anything of itself.
+    if (node.machine === '') {
+      return {
+        ID: node.id,
+        Version: { Index: node.version },
+        Spec: { Role: node.role, Availability: node.availability },
+        Description: { Platform: {}, Resources: {}, Engine: {} },
+        Status: { State: 'unknown' },
+      }
+    }
+    const up = this.#isUp(node)
+    const { address } = this.machine(node.machine)
+    return {
+      ID: node.id,
+      Version: { Index: node.version },
+      UpdatedAt: node.updatedAt ?? '',
+      Spec: { Role: node.role, Availability: node.availability, Labels: node.labels },
+      Description: { Hostname: node.machine },
+      Status: { State: up ? 'ready' : 'down', Addr: address },
+      ...(node.role === 'manager'
+        ? { ManagerStatus: { Reachability: up ? 'reachable' : 'unreachable', Addr: `${address}:2377` } }
+        : {}),
+    }
+  }
+
+  #updateNode(machine: FakeMachine, id: string, spec: z.infer<typeof nodeSpec>): unknown {
+    const node = this.#nodeOf(machine, id)
+    node.role = spec.Role
+    node.availability = spec.Availability
+    node.labels = spec.Labels ?? {}
+    node.version += 1
+    return {}
+  }
+
+  /** A worker tells only what is on its own machine: here, the ingress network. */
+  #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
+    const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
+    const made = isManager ? [...this.#swarm(machine).networks.values()] : []
+    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.peerless ? null : [{}] }
+    const all = [{ id: 'net-ingress', spec: mesh }, ...made].map(({ id: networkId, spec }) => ({
+      Id: networkId,
+      Driver: 'overlay',
+      ...spec,
+    }))
+    if (id === undefined) return all.filter(({ Labels }) => labelled(query, Labels))
+    const found = all.find((network) => network.Id === id || network.Name === id)
+    if (found === undefined) throw new Refusal(404, `network ${id} not found`)
+    return found
+  }
+
+  #services(machine: FakeMachine, query: URLSearchParams): unknown {
+    const { services, nodes } = this.#swarm(machine)
+    const tasks = [...nodes.values()].filter(
+      (node) => node.availability === 'active' && this.#isUp(node),
+    ).length
+    return [...services.values()]
+      .filter(({ spec }) => labelled(query, spec.Labels))
+      .map(({ id, spec }) => ({
+        ID: id,
+        Spec: spec,
+        ServiceStatus: { RunningTasks: tasks, DesiredTasks: tasks },
+      }))
+  }
+
+  #tasks(machine: FakeMachine, query: URLSearchParams): unknown {
+    const { nodes, services } = this.#swarm(machine)
+    const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
+    // Nothing is placed here: a node is always empty.
+    if (filters.node !== undefined) return []
+    const wanted = filters.service?.[0] ?? ''
+    const network = services.get(wanted)?.spec.TaskTemplate.Networks?.[0]?.Target ?? ''
+    return [...nodes.values()]
+      .filter((node) => this.#isUp(node))
+      .map((node, index) => ({
+        NodeID: node.id,
+        DesiredState: 'running',
+        Status: { State: 'running', Err: '', ContainerStatus: { ContainerID: `container-${node.id}` } },
+        NetworksAttachments: [{ Network: { ID: network }, Addresses: [`10.1.0.${index + 1}/24`] }],
+      }))
+  }
+
+  /** Every address that the script tries answers, once both machines are heard. */
+  #fetched(machine: FakeMachine, script: string): string {
+    const deaf = machine.lonely || machine.unheard > 0
+    machine.unheard = Math.max(0, machine.unheard - 1)
+    const up = [...(machine.swarm?.nodes.values() ?? [])].filter((node) => this.#isUp(node))
+    const isLonely = (address = ''): boolean =>
+      this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').lonely
+    return [...script.matchAll(/^try (\S+) &$/gm)]
+      .map(([, address]) => `overlay ${address} ${deaf || isLonely(address) ? 'nothing' : 'whole'}\r\n`)
+      .join('')
+  }
+}
+function labelled(query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean {
+  const filters = z
+    .object({ label: z.array(z.string()).optional() })
+    .parse(JSON.parse(query.get('filters') ?? '{}'))
+  return (filters.label ?? []).every((pair) => {
+    const [key = '', value] = pair.split('=')
+    return labels?.[key] === value
+  })
+}

@@ -1,0 +1,109 @@
+// For tests: small objects as the models have them, with only what matters given.
+import type { Network } from '../../shared/model/network.ts'
+import type { SwarmNode } from '../../shared/model/node.ts'
+import * as whole from '../shared/samples.ts'
+import type { Service } from '../../shared/model/service.ts'
+import type { Task } from '../../shared/model/task.ts'
+import {
+  countStates,
+  emptyClusterState,
+  keptTasks,
+  type ClusterState,
+} from '../../main/core/state/clusterState.ts'
+import { serviceHealthOf } from '../../main/core/state/health/serviceHealth.ts'
+import { taskPhaseOf } from '../../main/core/state/taskPhase.ts'
+
+const at = '2026-01-31T10:00:00.000000000Z'
+
+export const connected = {
+  state: 'connected',
+  since: at,
+  via: 'socket',
+  latencyMs: 1,
+  engineVersion: '20.10.24',
+  apiVersion: '1.41',
+} as const
+
+/** Told by its id alone; a manager where it has a manager's standing. */
+export function sampleNode(part: Partial<SwarmNode> = {}): SwarmNode {
+  const id = part.id ?? 'node1'
+  return whole.sampleNode({ id, hostname: id, role: part.manager ? 'manager' : 'worker', ...part })
+}
+
+export const sampleManager = (id: string, reachable = true, leader = false): SwarmNode =>
+  sampleNode({
+    id,
+    role: 'manager',
+    manager: { leader, reachability: reachable ? 'reachable' : 'unreachable', address: '10.0.0.1:2377' },
+  })
+
+/** Told by its name alone; its health follows from its figures. */
+export function sampleService(part: Partial<Service> = {}): Service {
+  const service = whole.sampleService({
+    id: part.name ?? 'web',
+    image: 'web:1.0',
+    mode: { kind: 'replicated', replicas: part.desired ?? 1 },
+    running: 1,
+    desired: 1,
+    // What is missing is overdue where a test says nothing else.
+    overdue: Math.max(0, (part.desired ?? 1) - (part.running ?? 1)),
+    ...part,
+  })
+  return { ...service, health: part.health ?? serviceHealthOf(service) }
+}
+
+/** Its phase follows from its states. */
+export function sampleTask(part: Partial<Task> = {}): Task {
+  const task = whole.sampleTask({
+    id: 'task1',
+    serviceId: 'web',
+    nodeId: 'node1',
+    image: 'web:1.0',
+    since: at,
+    createdAt: at,
+    ...part,
+  })
+  return { ...task, phase: taskPhaseOf(task.state, task.desiredState) }
+}
+
+export const sampleInfo: NonNullable<ClusterState['info']> = {
+  swarmId: 's1',
+  createdAt: '2026-01-31T10:00:00Z',
+  engineVersion: '20.10.24',
+  apiVersion: '1.41',
+  nodeId: 'n1',
+  nodeName: 'node1',
+  nodeAddress: '10.0.0.11',
+  managers: 1,
+  nodes: 3,
+  operatingSystem: 'Debian',
+  autolock: false,
+  defaultAddressPool: [],
+  subnetSize: 24,
+  dataPathPort: 4789,
+  taskHistory: 5,
+  clockAhead: 0,
+}
+
+/** A synced picture of these objects. */
+export function sampleState(parts: {
+  nodes?: readonly SwarmNode[]
+  services?: readonly Service[]
+  tasks?: readonly Task[]
+  networks?: readonly Network[]
+}): ClusterState {
+  const byId = <T extends { readonly id: string }>(list: readonly T[] = []): Map<string, T> =>
+    new Map(list.map((each) => [each.id, each]))
+  const tasks = parts.tasks ?? []
+  const byService = Map.groupBy(tasks, (task) => task.serviceId)
+  return {
+    ...emptyClusterState(connected),
+    synced: true,
+    asOf: '2026-01-31T10:00:00.000Z',
+    nodes: byId(parts.nodes),
+    services: byId(parts.services),
+    networks: byId(parts.networks),
+    tasks: byId([...byService.values()].flatMap((own) => keptTasks(own))),
+    taskStates: new Map([...byService].map(([id, own]) => [id, countStates(own)])),
+  }
+}

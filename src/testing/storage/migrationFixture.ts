@@ -1,0 +1,61 @@
+// For tests of migrations: a stack that is deployed through the application, and later from its saved file.
+import { expect } from 'vitest'
+import type { ActionInput } from '../../shared/actions/index.ts'
+import type { Operation } from '../../shared/model/operation.ts'
+import type { StackPlan } from '../../shared/model/stack.ts'
+import { contract } from '../../shared/contract/index.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { told, type LabApp } from '../lab/labApp.ts'
+
+export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)
+
+export async function runToSuccess(lab: LabApp, action: ActionInput, timeoutMs?: number): Promise<Operation> {
+  const operation = await lab.ended(action, timeoutMs)
+  expect(operation.state, told(operation)).toBe('converged')
+  return operation
+}
+
+/** Deploys the service `app`, which mounts the volume `data` at /data. */
+export async function deployWithVolume(
+  lab: LabApp,
+  stack: string,
+  image: string,
+  timeoutMs?: number,
+): Promise<void> {
+  const text = `services:
+  app:
+    image: ${image}
+    stop_grace_period: 1s
+    volumes: [data:/data]
+    deploy: { update_config: { monitor: 100ms } }
+volumes:
+  data:
+`
+  const source = { files: [{ path: 'stack.yml', text, encoding: 'utf8' as const }], compose: ['stack.yml'] }
+  const { connectionId } = lab
+  const plan = await clientOf(lab).stacks.plan({
+    connectionId,
+    stack,
+    prune: false,
+    resolveImage: 'never',
+    source,
+  })
+  await runToSuccess(lab, { kind: 'stack.deploy', stack, plan: plan.id }, timeoutMs)
+}
+
+/** Plans the stack's newest revision, with its saved variables. */
+export async function planSavedFile(lab: LabApp, stack: string): Promise<StackPlan> {
+  const { connectionId } = lab
+  const client = clientOf(lab)
+  const [newest] = await client.stacks.revisions({ connectionId, stack })
+  return client.stacks.planRevision({
+    connectionId,
+    stack,
+    revision: newest?.id ?? '',
+    prune: false,
+    resolveImage: 'never',
+  })
+}
+
+export const serviceVerbs = ({ items }: StackPlan): string[] =>
+  items.flatMap(({ kind, verb }) => (kind === 'service' ? verb : []))
