@@ -1,0 +1,81 @@
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { retry, waitUntil } from './waitUntil.ts'
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }))
+afterEach(() => void vi.useRealTimers())
+
+async function finish<T>(wait: Promise<T>): Promise<T> {
+  await Promise.allSettled([wait, vi.runAllTimersAsync()])
+  return wait
+}
+
+function abortAfter(ms: number): AbortSignal {
+  const controller = new AbortController()
+  setTimeout(() => controller.abort(new Error('aborted')), ms)
+  return controller.signal
+}
+
+const fail = (): Promise<string> => Promise.reject(new Error(`failed at ${Date.now()}`))
+
+describe('waitUntil', () => {
+  const clock = { read: () => Date.now(), isDone: () => false, intervalMs: 100 }
+
+  it('reads immediately, and reports each value that it waits after', async () => {
+    const onWait = vi.fn<(now: number) => void>()
+    expect(await finish(waitUntil({ ...clock, isDone: (now) => now === 200, onWait }))).toBe(200)
+    expect(onWait.mock.calls).toEqual([[0], [100]])
+  })
+
+  it.each([{ timeoutMs: 200 }, { maxAttempts: 4 }])(
+    'returns the last value at the limit %o',
+    async (limit) => {
+      expect(await finish(waitUntil({ ...clock, ...limit }))).toBe(300)
+    },
+  )
+
+  it('throws the timeout error only if the attempt after the deadline is not done', async () => {
+    const limited = { ...clock, timeoutMs: 50, timeoutError: (now: number) => new Error(`late at ${now}`) }
+    expect(await finish(waitUntil({ ...limited, isDone: (now) => now === 100 }))).toBe(100)
+    await expect(finish(waitUntil(limited))).rejects.toThrow('late at 200')
+  })
+
+  it.each([
+    [false, [0, 100]],
+    [true, [0, 100, 150]],
+  ])('throws the abort reason (attemptAfterAbort: %s)', async (attemptAfterAbort, expected) => {
+    const reads: number[] = []
+    const wait = waitUntil({
+      ...clock,
+      read: () => reads.push(Date.now()),
+      signal: abortAfter(150),
+      attemptAfterAbort,
+    })
+    await expect(finish(wait)).rejects.toThrow('aborted')
+    expect(reads).toEqual(expected)
+  })
+})
+
+describe('retry', () => {
+  const always = { isRetryable: () => true, intervalMs: 100, timeoutMs: 250 }
+
+  it('returns the first success', async () => {
+    expect(await finish(retry(async () => (Date.now() < 200 ? fail() : Date.now()), always))).toBe(200)
+  })
+
+  it('throws an error that is not retryable immediately', async () => {
+    await expect(finish(retry(fail, { ...always, isRetryable: () => false }))).rejects.toThrow('failed at 0')
+  })
+
+  it('throws the last error after the deadline', async () => {
+    await expect(finish(retry(fail, always))).rejects.toThrow('failed at 300')
+  })
+
+  it.each([
+    [false, 'aborted'],
+    [true, 'failed at 150'],
+  ])('ends on an abort (attemptAfterAbort: %s)', async (attemptAfterAbort, message) => {
+    await expect(
+      finish(retry(fail, { ...always, signal: abortAfter(150), attemptAfterAbort })),
+    ).rejects.toThrow(message)
+  })
+})

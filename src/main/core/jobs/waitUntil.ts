@@ -1,0 +1,59 @@
+import { pause } from '../../../shared/util/pause.ts'
+
+interface Schedule {
+  /** The delay between the end of an attempt and the start of the next. */
+  readonly intervalMs: number
+  /** Checked after each attempt, so it never interrupts an attempt, and the last attempt ends after the deadline. */
+  readonly timeoutMs?: number
+  readonly maxAttempts?: number
+  /** An abort ends the delay and throws the signal's reason. */
+  readonly signal?: AbortSignal
+  /** Makes one more attempt after an abort, so that a request reports it with its own error, such as `cancelled`. */
+  readonly attemptAfterAbort?: boolean
+}
+
+interface WaitOptions<T> extends Schedule {
+  readonly read: (attempt: number) => T | Promise<T>
+  readonly isDone: (value: T) => boolean
+  /** Called before each delay, to report progress. */
+  readonly onWait?: (value: T) => void
+  /** Thrown when the time or the attempts run out. Without it, the last value is returned. */
+  readonly timeoutError?: (value: T) => Error
+}
+
+/** Reads a value immediately, and again until it is done. An error from a callback ends the wait. */
+export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
+  const { timeoutMs = Infinity, maxAttempts = Infinity, signal = new AbortController().signal } = options
+  const deadline = Date.now() + timeoutMs
+  for (let attempt = 1; ; attempt += 1) {
+    const wasAborted = signal.aborted
+    const value = await options.read(attempt)
+    if (options.isDone(value)) return value
+    if (Date.now() > deadline || attempt >= maxAttempts) {
+      if (options.timeoutError === undefined) return value
+      throw options.timeoutError(value)
+    }
+    options.onWait?.(value)
+    await pause(options.intervalMs, signal)
+    if (wasAborted || options.attemptAfterAbort !== true) signal.throwIfAborted()
+  }
+}
+
+/** Waits until `work` succeeds. Throws its last error if that is not retryable, or if the time or the attempts run out. */
+export async function retry<T>(
+  work: () => Promise<T>,
+  { isRetryable, ...schedule }: Schedule & { readonly isRetryable: (error: unknown) => boolean },
+): Promise<T> {
+  const read = async (): Promise<{ value: T } | { error: unknown }> => {
+    try {
+      return { value: await work() }
+    } catch (error) {
+      const isLast = schedule.attemptAfterAbort === true && schedule.signal?.aborted === true
+      if (isLast || !isRetryable(error)) throw error
+      return { error }
+    }
+  }
+  const last = await waitUntil({ ...schedule, read, isDone: (result) => 'value' in result })
+  if ('error' in last) throw last.error
+  return last.value
+}
