@@ -1,6 +1,8 @@
 // Typical scripts, run over HTTP against the whole app and the demo engine. The engine's own API verifies each change.
-import Docker from 'dockerode'
+import { get, type IncomingMessage } from 'node:http'
+import { json } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { z } from 'zod'
 import { type DemoEngine, startDemoEngine } from '../../../demo/engine.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
@@ -12,7 +14,6 @@ const newImage = 'registry.lab:5000/web:2.0'
 const notFound = { status: 404, code: 'engine.notFound' }
 
 let engine: DemoEngine
-let docker: Docker
 let app: TestApp
 let host: WebHost
 let rest: RestClient
@@ -25,7 +26,6 @@ beforeAll(async () => {
     life: false,
     speed: 50,
   })
-  docker = new Docker({ socketPath: engine.socketPath })
   app = await testApp()
   host = await startTestHost(app.handlers)
   rest = restClient(host)
@@ -39,9 +39,15 @@ afterAll(async () => {
 
 const addConnection = (name: string, readOnly = false) =>
   rest.post('/api/connections', { name, readOnly, endpoint: { kind: 'local', socket: engine.socketPath } })
-const poll = (path: string) => expect.poll(async () => (await rest.get(path)).data, { timeout: 30_000 })
-const serviceSpec = async (name: string) => (await docker.getService(name).inspect()).Spec
-const nodeSpec = async (name: string) => (await docker.getNode(name).inspect()).Spec
+const poll = (path: string) =>
+  expect.poll(async (): Promise<unknown> => (await rest.get(path)).data, { timeout: 30_000 })
+const readEngine = async (path: string): Promise<unknown> =>
+  json(
+    await new Promise<IncomingMessage>((resolve, reject) => {
+      get({ socketPath: engine.socketPath, path }, resolve).on('error', reject)
+    }),
+  )
+const inspect = async (path: string) => z.record(z.string(), z.any()).parse(await readEngine(path))
 
 async function createService(name: string, options: object = {}): Promise<void> {
   expect(await rest.post('services', { name, image, ...options })).toMatchObject({ status: 201 })
@@ -67,8 +73,8 @@ describe('connections', () => {
 
   it('rejects changes and hides join tokens on a read-only connection', async () => {
     await createService('fixed')
-    const before = await serviceSpec('fixed')
-    const joinToken = (await docker.swarmInspect()).JoinTokens.Worker
+    const before = (await inspect('/services/fixed')).Spec
+    const joinToken = (await inspect('/swarm')).JoinTokens.Worker
     const { id } = (await addConnection('read-only', true)).data
     onTestFinished(async () => void (await rest.delete(`/api/connections/${id}`)))
     const requests: [method: keyof RestClient, path: string, body?: object][] = [
@@ -93,20 +99,20 @@ describe('connections', () => {
       const response = await rest[method](`${path}?connection=${id}`, body)
       expect(response, path).toMatchObject({ status: 403, code: 'connection.readOnly' })
     }
-    expect(await serviceSpec('fixed')).toEqual(before)
-    expect((await docker.swarmInspect()).JoinTokens.Worker).toBe(joinToken)
+    expect((await inspect('/services/fixed')).Spec).toEqual(before)
+    expect((await inspect('/swarm')).JoinTokens.Worker).toBe(joinToken)
   })
 })
 
 describe('the cluster', () => {
   it('reports the swarm, and finds a node by name or ID', async () => {
     expect((await rest.get('info')).data).toMatchObject({
-      swarmId: (await docker.swarmInspect()).ID,
-      engineVersion: (await docker.version()).Version,
+      swarmId: (await inspect('/swarm')).ID,
+      engineVersion: (await inspect('/version')).Version,
       managers: 1,
     })
     expect(await rest.get('nodes')).toMatchObject({ count: 3 })
-    const { ID: id } = await docker.getNode('node2').inspect()
+    const { ID: id } = await inspect('/nodes/node2')
     for (const reference of ['node2', id])
       expect((await rest.get(`nodes/${reference}`)).data).toMatchObject({
         id,
@@ -121,11 +127,11 @@ describe('the cluster', () => {
     for (const availability of ['drain', 'pause', 'active']) {
       const { data } = await rest.put('nodes/node3/availability', { availability })
       expect(data).toMatchObject({ target: { kind: 'node', name: 'node3' } })
-      expect((await nodeSpec('node3')).Availability).toBe(availability)
+      expect((await inspect('/nodes/node3')).Spec.Availability).toBe(availability)
     }
     for (const labels of [{ disk: 'ssd', rack: 'r 7' }, {}]) {
       await rest.put('nodes/node3/labels', { labels })
-      expect((await nodeSpec('node3')).Labels).toEqual(labels)
+      expect((await inspect('/nodes/node3')).Spec.Labels).toEqual(labels)
     }
   })
 
@@ -173,7 +179,7 @@ describe('services', () => {
       maxPerNode: 1,
       limits: { nanoCpus: 5e8, memoryBytes: 2 ** 26 },
     })
-    const { ID: id, Spec } = await docker.getService('full').inspect()
+    const { ID: id, Spec } = await inspect('/services/full')
     expect(Spec).toMatchObject({
       Labels: { team: 'blue' },
       EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 18080, PublishMode: 'host' }] },
@@ -206,17 +212,21 @@ describe('services', () => {
 
     await rest.put('services/app/image', { image: newImage })
     await poll('services/app').toMatchObject({ update: { state: 'completed' } })
-    expect((await serviceSpec('app')).TaskTemplate.ContainerSpec.Image).toContain(`${newImage}@sha256:`)
+    expect((await inspect('/services/app')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
+      `${newImage}@sha256:`,
+    )
 
     await rest.post('services/app/rollback')
     await poll('services/app').toMatchObject({ update: { state: 'rollback_completed' } })
-    expect((await serviceSpec('app')).TaskTemplate.ContainerSpec.Image).toContain(`${image}@sha256:`)
+    expect((await inspect('/services/app')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
+      `${image}@sha256:`,
+    )
 
     await rest.post('services/app/restart')
-    expect((await serviceSpec('app')).TaskTemplate.ForceUpdate).toBe(1)
+    expect((await inspect('/services/app')).Spec.TaskTemplate.ForceUpdate).toBe(1)
 
     expect((await rest.delete('services/app')).status).toBe(200)
-    expect(await docker.listServices()).toEqual([])
+    expect(await readEngine('/services')).toEqual([])
     expect(await rest.get('services/app')).toMatchObject(notFound)
   })
 })
@@ -237,13 +247,13 @@ secrets:
     const plan = await rest.post('deploy-stack', { ...stack, dryRun: true })
     expect(plan.data).toMatchObject({ stack: 'shop', blocked: false })
     expect(JSON.stringify(plan)).not.toContain('secret value')
-    expect(await docker.listServices()).toEqual([])
+    expect(await readEngine('/services')).toEqual([])
 
     expect(await rest.post('deploy-stack', { ...stack, wait: 40 })).toMatchObject({
       status: 200,
       data: { state: 'converged' },
     })
-    expect((await serviceSpec('shop_web')).TaskTemplate.ContainerSpec.Image).toContain(newImage)
+    expect((await inspect('/services/shop_web')).Spec.TaskTemplate.ContainerSpec.Image).toContain(newImage)
     await poll('stacks').toMatchObject([{ name: 'shop', services: 1, desired: 2, running: 2 }])
     expect((await rest.get('stacks/shop')).data.members).toMatchObject([{ name: 'shop_web' }])
     await poll('events?limit=1000').toContainEqual(
@@ -251,7 +261,7 @@ secrets:
     )
 
     expect((await rest.delete('stacks/shop')).data).toMatchObject({ state: 'converged' })
-    expect(await docker.listServices()).toEqual([])
+    expect(await readEngine('/services')).toEqual([])
     expect((await rest.get('stacks/shop')).status).toBe(404)
   })
 
@@ -264,7 +274,7 @@ secrets:
     ],
   ])('deploys nothing after %i %s', async (status, code, compose) => {
     expect(await rest.post('deploy-stack', { name: 'broken', compose })).toMatchObject({ status, code })
-    expect(await docker.listServices()).toEqual([])
+    expect(await readEngine('/services')).toEqual([])
   })
 })
 
@@ -280,7 +290,7 @@ describe('configs and networks', () => {
   it('creates a network, and removes it only when no service uses it', async () => {
     const network = { name: 'back', attachable: true, subnets: [{ subnet: '10.211.0.0/24' }] }
     expect((await rest.post('networks', network)).status).toBe(201)
-    expect(await docker.getNetwork('back').inspect()).toMatchObject({
+    expect(await inspect('/networks/back')).toMatchObject({
       Driver: 'overlay',
       Attachable: true,
       IPAM: { Config: [{ Subnet: '10.211.0.0/24' }] },
