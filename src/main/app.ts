@@ -21,7 +21,7 @@ import { openBackups } from './features/backups/open.ts'
 import { openSwarm } from './features/cluster/open.ts'
 import { goneAddress } from './features/cluster/recovery/goneAddress.ts'
 import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
-import { socketOf } from './core/docker/endpoint.ts'
+import { socketOf } from './core/endpoints/endpoint.ts'
 import { guardHandlers } from './core/jobs/guardHandlers.ts'
 import { openImages } from './features/images/open.ts'
 import { openCore } from './core/core.ts'
@@ -73,7 +73,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...wish) => operations.operations.run(...wish)
 
-  const activity = openActivity(core, () => metrics.metrics)
+  const activity = openActivity(core, (...kill) => metrics.metrics.noteKill(...kill))
   const metrics = openMetrics(core, activity.activity)
   const registries = openRegistries(core)
   const swarm = openSwarm(core)

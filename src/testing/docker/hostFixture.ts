@@ -1,5 +1,5 @@
 // For tests: the surroundings of a link, with a home folder of its own, and a machine behind an SSH server.
-import type { LinkDeps } from '../../main/core/docker/linkDeps.ts'
+import type { LinkDeps } from '../../main/core/endpoints/linkDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'

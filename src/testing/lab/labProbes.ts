@@ -8,7 +8,8 @@ import type { Host } from '../../main/core/hosts/host.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
 import { probes } from '../../main/features/setup/probe/makeProbes.ts'
-import type { MachineLook, ReachMachine } from '../../main/features/setup/probe/probes.ts'
+import type { MachineLook } from '../../main/features/setup/probe/probes.ts'
+import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
 
 const never = new AbortController().signal
 

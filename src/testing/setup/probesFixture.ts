@@ -6,7 +6,8 @@ import {
   sampleReachProbe as reachProbe,
 } from '../shared/setupSamples.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
-import type { Probes, ReachMachine } from '../../main/features/setup/probe/probes.ts'
+import type { Probes } from '../../main/features/setup/probe/probes.ts'
+import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
 
 /** A sound machine with Docker and in no swarm. */
 export const soundFacts = (

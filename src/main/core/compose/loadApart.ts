@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
-import { Slots } from '../hosts/slots.ts'
+import { Slots } from '../jobs/slots.ts'
 import { threadFile } from '../platform/threadFile.ts'
 import { loadStack, type Loaded } from './loadStack.ts'
 

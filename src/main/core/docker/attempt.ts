@@ -1,6 +1,6 @@
 // One attempt to open something on another machine, within a time limit that stands still while the user is asked.
 import { AppError } from '../../../shared/errors.ts'
-import type { Ask, Attempt } from './linkDeps.ts'
+import type { Ask, Attempt } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
 

@@ -8,7 +8,7 @@ import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/docker/sshServerFixture.ts'
 
 let folder = ''

@@ -4,17 +4,17 @@ import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { backoffMs, isWorthRetrying } from './backoff.ts'
-import { addressOf } from './endpoint.ts'
+import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
 import type { EngineLink } from './engineLink.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import type { LinkDeps, Question } from './linkDeps.ts'
+import type { LinkDeps, Question } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
-export type { LinkDeps } from './linkDeps.ts'
+export type { LinkDeps } from '../endpoints/linkDeps.ts'
 
 /** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
 const STALE_ATTEMPT_MS = 2_000

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import { endpoint as endpointSchema, type Endpoint } from '../../../shared/model/connection.ts'
 import { jsonOf } from '../platform/jsonOf.ts'
-import { sshTarget } from './endpoint.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import { sshTarget } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { configuredOptions, osLogin } from '../ssh/sshConfig.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env'>

@@ -5,7 +5,7 @@ import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { addressOf } from './endpoint.ts'
+import { addressOf } from '../endpoints/endpoint.ts'
 import { findPlaces } from './foundPlaces.ts'
 
 let home = ''

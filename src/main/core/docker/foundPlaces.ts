@@ -7,8 +7,8 @@ import {
   type FoundPlace,
 } from '../../../shared/model/connection.ts'
 import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
-import { addressOf, sshTarget } from './endpoint.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import { addressOf, sshTarget } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { configuredOptions, namedHosts, osLogin } from '../ssh/sshConfig.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>

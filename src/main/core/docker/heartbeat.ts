@@ -1,7 +1,7 @@
 // Notices a dead link: pings an engine steadily, and calls it dead when neither an answer nor anything else arrives.
 import { AppError } from '../../../shared/errors.ts'
 import type { EngineLink } from './engineLink.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

@@ -15,7 +15,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { EngineConnection } from './connection.ts'
 import { usualTiming } from './heartbeat.ts'
 import { hostKeyOf, trustHostKey } from '../ssh/hostKeys.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { testConnection } from './testConnection.ts'
 
 const lab = process.env['SWARMDECK_LAB'] ?? ''

@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
 import { findProgram } from '../platform/processes.ts'
 import { linkOver, type EngineLink } from './engineLink.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { socketCount } from './socketCount.ts'
 
 /**

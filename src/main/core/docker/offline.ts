@@ -2,7 +2,7 @@
 // hides a cluster that answers.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
-import { bareHost } from './endpoint.ts'
+import { bareHost } from '../endpoints/endpoint.ts'
 
 const NETWORK_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.unreachable',

@@ -12,7 +12,7 @@ import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { EngineConnection } from './connection.ts'
 import { trustHostKey } from '../ssh/hostKeys.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import {
   endpointAt,
   fakeEngine,

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
-import type { Attempt, LinkDeps } from './linkDeps.ts'
+import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
 

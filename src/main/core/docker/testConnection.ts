@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openLink } from './openLink.ts'
 import { toAppError } from './toAppError.ts'

@@ -7,9 +7,9 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
 import { expandPath } from '../platform/paths.ts'
-import { bareHost, hostAndPort } from './endpoint.ts'
+import { bareHost, hostAndPort } from '../endpoints/endpoint.ts'
 import { linkOver, type EngineLink } from './engineLink.ts'
-import type { LinkDeps } from './linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { socketCount } from './socketCount.ts'
 
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>

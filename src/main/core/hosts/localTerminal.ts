@@ -4,7 +4,7 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { startProcess } from '../platform/processes.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { HostTerminal } from './host.ts'
 
 /** @throws AppError host.noShell where this machine has no such `script` */

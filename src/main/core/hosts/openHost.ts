@@ -1,6 +1,6 @@
 // Opens the way to one machine, whatever kind of endpoint leads there.
 import { assertNever } from '../../../shared/errors.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { OpenHost } from './host.ts'
 import { EngineHost } from './engineHost.ts'
 import { SshHost } from './sshHost.ts'

@@ -1,7 +1,7 @@
 // Sharing one opening, and places for a few at once.
 import { expect, test } from 'vitest'
 import { Opening } from './opening.ts'
-import { Slots } from './slots.ts'
+import { Slots } from '../jobs/slots.ts'
 
 const never = new AbortController().signal
 

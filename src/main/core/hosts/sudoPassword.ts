@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { Slots } from './slots.ts'
+import { Slots } from '../jobs/slots.ts'
 
 /** Once refused, it is not offered again for so long; milliseconds. */
 const restMs = 60_000

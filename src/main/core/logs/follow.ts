@@ -4,7 +4,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { Slots } from '../hosts/slots.ts'
+import { Slots } from '../jobs/slots.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 import { LineWindow } from './lineWindow.ts'
 import { stamp, type Line } from './lines.ts'

@@ -1,7 +1,7 @@
 // How a connection goes, with what ~/.ssh/config adds: what the ways to its other nodes are guessed from.
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { configuredWay } from '../ssh/configuredWay.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { osLogin } from '../ssh/sshConfig.ts'
 import { namedIdentities } from '../ssh/sshSettings.ts'

@@ -7,7 +7,7 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import {
   addressOfNode,
   hasLab,

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { connectionWay } from './connectionWay.ts'

@@ -2,7 +2,7 @@
 import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeWay } from '../../../shared/model/nodeLink.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { hopName } from '../docker/endpoint.ts'
+import { hopName } from '../endpoints/endpoint.ts'
 
 export interface Candidate {
   readonly way: NodeWay

@@ -7,7 +7,7 @@ import ssh2, {
   type SignCallback,
   type SigningRequestOptions,
 } from 'ssh2'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { publicKeyOf } from './privateKey.ts'
 import { usualAgent } from './sshSettings.ts'
 

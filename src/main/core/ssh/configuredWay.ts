@@ -1,9 +1,9 @@
 // The way to a machine as ssh would take it: the addresses behind aliases, and the jump hosts of the configuration.
 import { createHash } from 'node:crypto'
 import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
-import { sshTarget } from '../docker/endpoint.ts'
+import { sshTarget } from '../endpoints/endpoint.ts'
 import { knownName } from './knownHosts.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { sshSettings, type SshSettings } from './sshSettings.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>

@@ -4,9 +4,9 @@ import { appendFile, chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
-import { hostAndPort } from '../docker/endpoint.ts'
+import { hostAndPort } from '../endpoints/endpoint.ts'
 import { knownName, nameBehind, parseKnownHosts, type KnownHost } from './knownHosts.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'dataDir' | 'platform'>
 

@@ -1,7 +1,7 @@
 // The keys of this account, to choose one from.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
 /** As in `~/.ssh/id_ed25519`; `….pub` where only an agent can hold the private half. */
 export async function keyFiles({ homeDir }: Pick<LinkDeps, 'homeDir'>): Promise<string[]> {

@@ -2,8 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
-import { hostAndPort } from '../docker/endpoint.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import { hostAndPort } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 
 export interface Proxy {

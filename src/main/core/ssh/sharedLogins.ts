@@ -1,9 +1,9 @@
 // Asks the user once for all ways that need the same login: whoever comes later uses the session that the answer opened.
 import { AppError } from '../../../shared/errors.ts'
-import { hopName } from '../docker/endpoint.ts'
+import { hopName } from '../endpoints/endpoint.ts'
 import type { WayHop } from './configuredWay.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { Ask, Attempt } from '../docker/linkDeps.ts'
+import type { Ask, Attempt } from '../endpoints/linkDeps.ts'
 import type { SshSession } from './sshSession.ts'
 
 type Outcome = 'over' | 'gaveUp'

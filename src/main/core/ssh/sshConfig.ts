@@ -5,8 +5,8 @@ import { dirname, isAbsolute, join } from 'node:path'
 import { glob as matchesPattern, parse, SSHConfig } from 'ssh-config'
 import { expandPath } from '../platform/paths.ts'
 import { readTextFile } from '../platform/textFiles.ts'
-import { bareHost } from '../docker/endpoint.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import { bareHost } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
 

@@ -2,8 +2,8 @@
 import { isAbsolute, join } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
-import { bareHost } from '../docker/endpoint.ts'
-import type { LinkDeps } from '../docker/linkDeps.ts'
+import { bareHost } from '../endpoints/endpoint.ts'
+import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import {
   accountHome,
   configuredOptions,

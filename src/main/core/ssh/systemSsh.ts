@@ -11,7 +11,7 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { Ask, LinkDeps } from '../docker/linkDeps.ts'
+import type { Ask, LinkDeps } from '../endpoints/linkDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
 import { usualAgent, type SshSettings } from './sshSettings.ts'
 

@@ -2,8 +2,8 @@
 import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
-import { hostAndPort } from '../docker/endpoint.ts'
-import type { Attempt } from '../docker/linkDeps.ts'
+import { hostAndPort } from '../endpoints/endpoint.ts'
+import type { Attempt } from '../endpoints/linkDeps.ts'
 
 /**
  * Connects without Nagle's delay, which would cost 40 ms and more a request.

@@ -1,7 +1,6 @@
 // Activity: what happened in each cluster, and the cluster as a whole.
 import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
-import type { Metrics } from '../metrics/metrics.ts'
 import { passingDatabase } from '../../core/store/database.ts'
 import { containerEnd } from '../tasks/taskContainer.ts'
 import { Activity } from './activity.ts'
@@ -10,7 +9,7 @@ import { clusterHandlers } from './handlers.ts'
 
 export function openActivity(
   { store, clusters, nodeLinks, deps }: Core,
-  metrics: () => Pick<Metrics, 'noteKill'>,
+  noteKill: (connectionId: string, serviceId: string, at: number) => void,
 ) {
   const recorded = activityBook(store.database)
   let recordedOfDemo: ActivityBook | null = null
@@ -27,7 +26,7 @@ export function openActivity(
       // Containers of the demo end as part of the show.
       if (end.outOfMemory && !clusters.connection(id).demo) {
         const age = clusterTime(clusters.picture(id)?.info ?? null, Date.now()) - end.endedAt
-        metrics().noteKill(id, end.serviceId, Date.now() - age)
+        noteKill(id, end.serviceId, Date.now() - age)
       }
       return end
     },

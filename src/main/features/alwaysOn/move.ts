@@ -1,6 +1,6 @@
 // Takes a cluster to the always-on host: how it is reached, with its passwords, its stacks, and the rules that run by themselves.
 import { z } from 'zod'
-import { addressOf } from '../../core/docker/endpoint.ts'
+import { addressOf } from '../../core/endpoints/endpoint.ts'
 import { configuredWay, type WayHop } from '../../core/ssh/configuredWay.ts'
 import { hostKeyOf, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
 import type { Client } from '../../../shared/contract/index.ts'

@@ -11,8 +11,8 @@ import {
   type Around,
   type Settings,
 } from './appSpec.ts'
-import { proxyOf } from './proxy.ts'
-import { optionsOfArgs } from './traefikOptions.ts'
+import { proxyOf } from '../../core/proxy/proxy.ts'
+import { optionsOfArgs } from '../../core/proxy/traefikOptions.ts'
 
 const record: AppRecord = {
   source: { url: 'https://git.example/shop', ref: '', path: '' },

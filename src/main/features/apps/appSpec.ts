@@ -1,7 +1,7 @@
 // The service of an app: made anew, with another version, or with other settings. Pure.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { addressIn, loginKey, networkOfProxy, type AppAddress } from '../../../shared/apps/appAddress.ts'
+import { addressIn, loginKey, networkOfProxy } from '../../../shared/apps/appAddress.ts'
 import { imageLabels, recordIn, recordLabel, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
@@ -12,7 +12,14 @@ import { attached, detached, withNetworks, type FoundNetworks } from './appNetwo
 import { withVolumes, type FoundVolumes } from './appVolumes.ts'
 import { healthCheckOf, type HealthCheck } from './healthCheck.ts'
 import type { ImageMeans } from './imageMeans.ts'
-import { portKey, routeLabels, withoutRoute, type Proxy, type Route } from './proxy.ts'
+import {
+  noAddress,
+  portKey,
+  routeLabels,
+  withoutRoute,
+  type Proxy,
+  type Route,
+} from '../../core/proxy/proxy.ts'
 import { shippedName } from './shipImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
@@ -138,8 +145,6 @@ export function withSettings(
   if (networks !== null) next = withNetworks(next, networks, networkOfProxy(labelsOf(next)))
   return withRecord(inOrder(next), { ...record, pinnedTo })
 }
-
-export const noAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 
 export const withRecord = (spec: RawSpec, record: AppRecord): RawSpec => ({
   ...spec,

@@ -25,7 +25,7 @@ import { changeService } from '../services/changeService.ts'
 import { created, labelsOf, switched } from './appSpec.ts'
 import { besideSpec, nextName, refuseUnequal, replacedBy, withWeight } from './besideSpec.ts'
 import { errorLines } from './errorLines.ts'
-import { findProxy } from './findProxy.ts'
+import { findProxy } from '../../core/proxy/findProxy.ts'
 import { followVersion, type NewVersion, type Start } from './followVersion.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

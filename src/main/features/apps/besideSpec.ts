@@ -6,7 +6,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/mountVolume.ts'
 import { takenOver, withoutAliases } from './appNetworks.ts'
 import { labelsOf, withPort, withRecord } from './appSpec.ts'
-import { portKey } from './proxy.ts'
+import { portKey } from '../../core/proxy/proxy.ts'
 
 export const nextName = (app: string): string => `${app}-next`
 

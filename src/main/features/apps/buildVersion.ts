@@ -4,7 +4,7 @@ import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { buildFrom } from '../images/buildImage.ts'
-import { whileSpeaking } from '../../core/docker/whileSpeaking.ts'
+import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 import { versionLabels } from './appSpec.ts'
 import { refuseForgotten, secretsFor } from './buildSecrets.ts'
 import { imageMeans, type ImageMeans } from './imageMeans.ts'

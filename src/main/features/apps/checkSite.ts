@@ -11,7 +11,7 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readLogs } from '../../core/logs/logs.ts'
 import { askSite, type Heard } from './askSite.ts'
-import { portKey } from './proxy.ts'
+import { portKey } from '../../core/proxy/proxy.ts'
 import { isUnanswered, noClues, siteInWords, type Clues, type Site } from './siteInWords.ts'
 import { listeningOn } from './watchPort.ts'
 

@@ -10,7 +10,7 @@ import { listObjects } from '../../core/state/read/swarmObjects.ts'
 import type { Around, DeployApp } from './appSpec.ts'
 import { findNetworks } from './appNetworks.ts'
 import { findVolumes } from './appVolumes.ts'
-import { findProxy } from './findProxy.ts'
+import { findProxy } from '../../core/proxy/findProxy.ts'
 import { paceOf } from './healthCheck.ts'
 import { comingProxy } from './proxyFirst.ts'
 

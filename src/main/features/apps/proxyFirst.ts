@@ -4,9 +4,9 @@ import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyS
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { proxyOf, type Proxy } from './proxy.ts'
+import { proxyOf, type Proxy } from '../../core/proxy/proxy.ts'
 import { setUpProxy } from './setUpProxy.ts'
-import { optionsOfArgs } from './traefikOptions.ts'
+import { optionsOfArgs } from '../../core/proxy/traefikOptions.ts'
 
 export const comingProxy = (settings: ProxySettings): Proxy | null => {
   const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)

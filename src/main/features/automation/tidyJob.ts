@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { askJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fields.ts'
-import { dropContainer } from '../images/makeContainer.ts'
+import { dropContainer } from '../../core/containers/makeContainer.ts'
 
 /** On each node, for their logs. */
 const kept = 5

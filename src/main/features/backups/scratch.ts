@@ -7,7 +7,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { askJson } from '../../core/docker/ask.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { labelMap, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
-import { dropContainer } from '../images/makeContainer.ts'
+import { dropContainer } from '../../core/containers/makeContainer.ts'
 import { isGone, thisProgram } from '../../core/store/program.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'

@@ -8,8 +8,8 @@ import { askJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { runContainer } from '../images/runContainer.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { runContainer } from '../../core/containers/runContainer.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */

@@ -8,7 +8,7 @@ import { dumpDatabase } from '../backups/dumpDatabase.ts'
 import { loadDatabase, type NewServer } from '../backups/loadDatabase.ts'
 import { tidyScratch } from '../backups/scratch.ts'
 import { whileReading } from '../backups/whileReading.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 import type { Running } from './findDatabase.ts'
 
 /** @returns what the new server holds, as in `1 database, 42 tables`. Errors: those of the dump and the load. */

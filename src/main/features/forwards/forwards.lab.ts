@@ -5,7 +5,7 @@ import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { hasLab, labDeps, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import type { LinkDeps } from '../../core/docker/linkDeps.ts'
+import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const context: HandlerContext = {

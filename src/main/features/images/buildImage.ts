@@ -11,9 +11,9 @@ import { contextFor } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { takeSteps, type Step } from '../../core/actions/steps.ts'
 import { buildOn, pushFrom, type Build } from './buildStream.ts'
-import { pullImage } from './pullImage.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
 import { dockerfileIn, imagesUsed } from './dockerfile.ts'
-import { whileSpeaking } from '../../core/docker/whileSpeaking.ts'
+import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 

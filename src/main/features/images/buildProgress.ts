@@ -1,7 +1,7 @@
 // What BuildKit says of a build, as the lines of `docker build --progress=plain`. Each message is a moby.buildkit.v1.StatusResponse:
 // 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest, 4 text), 4 warnings (3 text).
 import protobuf from 'protobufjs/minimal.js'
-import { linesOf } from '../../core/docker/whileSpeaking.ts'
+import { linesOf } from '../../core/actions/whileSpeaking.ts'
 
 interface Step {
   readonly number: number

@@ -6,7 +6,7 @@ import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { buildImage } from './buildImage.ts'
 import { buildOn, pushFrom } from './buildStream.ts'
 import { imagesUsed } from './dockerfile.ts'
-import { linesOf, whileSpeaking } from '../../core/docker/whileSpeaking.ts'
+import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 
 let standIn: EngineStandIn | null = null
 afterEach(async () => {

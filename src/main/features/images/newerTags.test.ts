@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewerTag } from '../../../shared/model/image.ts'
-import type { Login } from '../registries/dockerLogins.ts'
-import { newestVersions, newestWithin } from './newestVersion.ts'
+import type { Login } from '../../core/images/credentials.ts'
+import { newestVersions, newestWithin } from '../../core/images/newestVersion.ts'
 import { newerTags, type NewerTagBook } from './newerTags.ts'
 import { registryReader, type RegistryReader } from './registryReader.ts'
 

@@ -2,13 +2,13 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { newerTag, type NewerTag } from '../../../shared/model/image.ts'
-import type { Login } from '../registries/dockerLogins.ts'
-import { Slots } from '../../core/hosts/slots.ts'
+import type { Login } from '../../core/images/credentials.ts'
+import { Slots } from '../../core/jobs/slots.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { jsonOf } from '../../core/platform/jsonOf.ts'
 import { inStore } from '../../core/store/database.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { looksLikeVersion, newestVersions } from './newestVersion.ts'
+import { looksLikeVersion, newestVersions } from '../../core/images/newestVersion.ts'
 import type { RegistryReader } from './registryReader.ts'
 
 /** With whether a login was known: one that is saved later is a reason to look again. */

@@ -13,7 +13,7 @@ import { imagesHandlers } from './handlers.ts'
 import { Held } from './held.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { newerTagBook } from './newerTags.ts'
-import { looksLikeVersion, newestWithin } from './newestVersion.ts'
+import { looksLikeVersion, newestWithin } from '../../core/images/newestVersion.ts'
 import { registryReader } from './registryReader.ts'
 import { watchImageUses } from './watchImageUses.ts'
 

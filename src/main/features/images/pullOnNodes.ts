@@ -7,7 +7,7 @@ import { naming, takeEach } from '../../core/actions/takeEach.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { nodesOf } from '../storage/storageScene.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { pullImage } from './pullImage.ts'
+import { pullImage } from '../../core/images/pullImage.ts'
 
 type Wish = ActionOf<'image.pull'>
 

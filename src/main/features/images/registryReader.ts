@@ -2,7 +2,7 @@
 // such request; and a manifest that it fetches counts as a pull on Docker Hub, which limits those.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Login } from '../registries/dockerLogins.ts'
+import type { Login } from '../../core/images/credentials.ts'
 
 export interface Repository {
   /** As in `docker.io` or `registry.example.com:5000`. */

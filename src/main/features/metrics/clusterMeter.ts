@@ -2,7 +2,7 @@
 import type { ClusterFigures, TaskFigures, TasksOf } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { changesOf } from '../../core/jobs/changesOf.ts'
-import { Slots } from '../../core/hosts/slots.ts'
+import { Slots } from '../../core/jobs/slots.ts'
 import { Pulse } from '../../core/jobs/pulse.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { nodeFiguresOf } from './figures.ts'

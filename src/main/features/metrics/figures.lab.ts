@@ -6,7 +6,7 @@ import type { ClusterFigures, TaskFigures } from '../../../shared/model/metrics.
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
-import type { LinkDeps } from '../../core/docker/linkDeps.ts'
+import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
 
 const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }

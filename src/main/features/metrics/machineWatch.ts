@@ -2,7 +2,7 @@
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { Slots } from '../../core/hosts/slots.ts'
+import { Slots } from '../../core/jobs/slots.ts'
 import { readMachine } from '../../core/nodeLinks/readMachine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Strain } from '../../core/state/health/strain.ts'

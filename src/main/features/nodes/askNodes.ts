@@ -5,9 +5,9 @@ import type { NodeReading } from '../../../shared/model/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { Slots } from '../../core/hosts/slots.ts'
+import { Slots } from '../../core/jobs/slots.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { findShareHang } from '../storage/shareMounts.ts'
+import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 /** So many nodes are asked at once. */
 const together = 8

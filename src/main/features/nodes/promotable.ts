@@ -1,6 +1,6 @@
 // Before one more manager is made: whether it could reach those that are there.
 import type { Engine } from '../../core/docker/engine.ts'
-import { oldAddresses, refuseOldAddress } from '../cluster/oldAddress.ts'
+import { oldAddresses, refuseOldAddress } from './oldAddress.ts'
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { RoleAction } from './rolePreview.ts'
 

@@ -7,17 +7,9 @@ import { changeService, movedMeanwhile } from '../services/changeService.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import type { PinJournal } from '../storage/nodePin.ts'
+import type { NotedTasks } from '../../core/actions/tools.ts'
 import type { ScaleUp } from './drainPlan.ts'
 import { followAll } from './followAll.ts'
-
-/** Errors: `store.failed`. */
-export interface NotedTasks {
-  note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
-  forget(serviceId: string): void
-  /** Keeps stopped services on their nodes. */
-  readonly pins?: PinJournal | undefined
-}
 
 export interface SecondTasks {
   /** To be taken before the node is drained. */

@@ -8,7 +8,7 @@ import { passes } from '../../core/actions/follow.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
-import type { NotedTasks } from '../nodes/secondTasks.ts'
+import type { NotedTasks } from '../../core/actions/tools.ts'
 import type { AddedTask } from './secondTaskBook.ts'
 
 const POLL_INTERVAL_MS = 500

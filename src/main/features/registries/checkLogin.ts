@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import type { Login } from './dockerLogins.ts'
+import type { Login } from '../../core/images/credentials.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
 
 const answer = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })

@@ -7,15 +7,7 @@ import type { AppDeps } from '../../core/deps.ts'
 import { jsonOf } from '../../core/platform/jsonOf.ts'
 import { isProgramMissing, runProcess, type ProcessResult } from '../../core/platform/processes.ts'
 import { readTextFile } from '../../core/platform/textFiles.ts'
-
-/** As engines take it. */
-export interface Login {
-  readonly username?: string
-  readonly password?: string
-  readonly identitytoken?: string
-  readonly registrytoken?: string
-  readonly serveraddress: string
-}
+import type { Login } from '../../core/images/credentials.ts'
 
 const text = z.string().nullish()
 const configFile = z.looseObject({

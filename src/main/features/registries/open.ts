@@ -1,9 +1,10 @@
 // Registries: the logins that are kept here, and those of docker on this machine.
 import type { Core } from '../../core/core.ts'
-import { dockerLogins, type Login } from './dockerLogins.ts'
+import { dockerLogins } from './dockerLogins.ts'
+import type { Login, RegistryLogins } from '../../core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
 import { registries } from './registries.ts'
-import { registryLogins, type RegistryLogins } from './registryLogin.ts'
+import { registryLogins } from './registryLogin.ts'
 import { registryTable } from './registryTable.ts'
 
 declare module '../../core/actions/accepted.ts' {

@@ -3,11 +3,9 @@ import { z } from 'zod'
 import { registryNamed } from '../../../shared/model/registry.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import { jsonOf } from '../../core/platform/jsonOf.ts'
-import { dockerLogins, type DockerLogins, type Login } from './dockerLogins.ts'
+import { dockerLogins, type DockerLogins } from './dockerLogins.ts'
+import type { Login, RegistryLogins } from '../../core/images/credentials.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-
-/** The value of X-Registry-Auth for an image's registry, or null where this machine has no login there. */
-export type RegistryLogins = (image: string) => Promise<string | null>
 
 /** A helper that could not tell is left alone for so long: a deploy asks for each of its services; milliseconds. */
 const restMs = 60_000

@@ -2,7 +2,7 @@
 import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import type { ResolvedImage } from '../images/resolveImage.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 import { type NamedService, sharedNames } from '../../../shared/network/sharedNames.ts'

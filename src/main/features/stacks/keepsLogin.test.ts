@@ -1,7 +1,7 @@
 // Whose registry login a deploy gives a service: a login that works is never replaced by one that nobody checked.
 import { expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { ResolvedImage } from '../images/resolveImage.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { isLoginNewer, keepsLogin } from './keepsLogin.ts'
 import { liveService } from './liveStack.ts'
 import { planServices } from './planServices.ts'

@@ -2,7 +2,7 @@
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { ownLogin, type OwnLogin } from '../registries/ownLogin.ts'
-import type { ResolvedImage } from '../images/resolveImage.ts'
+import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 

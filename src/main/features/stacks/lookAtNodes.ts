@@ -5,6 +5,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fields.ts'
 import { engineContainers, engineVolumes, type EngineContainer } from '../storage/nodeVolumes.ts'
 import { each } from '../../core/jobs/several.ts'
+import type { SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import { optionsWithDriver } from './wantedVolumes.ts'
 
 /** A plan waits no longer than this for all nodes together; milliseconds. */
@@ -12,18 +13,6 @@ const patienceMs = 4000
 /** The same where only ports are asked for: a warning more is not worth a long wait. */
 const shortPatienceMs = 1000
 const atOnce = 8
-
-export interface SeenVolume {
-  readonly name: string
-  /** The stack that made it, or null. */
-  readonly stack: string | null
-  /** The driver under `driver`; passwords left out. */
-  readonly options: Readonly<Record<string, string>>
-  /** Of the options, to compare what they leave out. */
-  readonly passwordMark: string
-}
-/** By the node's id; a node that is not there could not be asked. */
-export type SeenVolumes = ReadonlyMap<string, readonly SeenVolume[]>
 
 /** A running container that has published a port on its node. */
 export interface PortHolder {

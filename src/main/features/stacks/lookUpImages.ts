@@ -1,7 +1,7 @@
 // Asks the registries, through the engine, what the images of a stack are now: each once, a few at a time.
 import type { Engine } from '../../core/docker/engine.ts'
-import { resolveImage, unresolved, type ResolvedImage } from '../images/resolveImage.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import { resolveImage, unresolved, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 import { each } from '../../core/jobs/several.ts'
 
 /** One registry has this long; milliseconds. The engine itself waits far longer for one that is silent. */

@@ -19,7 +19,7 @@ import type { StackTools } from './stackTools.ts'
 import { standingDeploys } from './standingDeploys.ts'
 import { isNewer, newestOfTemplate } from './templates/newerTemplate.ts'
 import type { Shelf } from './templates/shelf.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 
 interface Parts {
   readonly clusters: Clusters

@@ -10,7 +10,7 @@ import type {
 import { engineName } from '../../core/compose/convert/converting.ts'
 import { loadApart } from '../../core/compose/loadApart.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { declaredPlace } from './declaredPlaces.ts'
 import { itemsWithout, secretValues } from './filledIn.ts'

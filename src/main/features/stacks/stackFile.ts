@@ -2,12 +2,12 @@
 // the change back.
 import { AppError } from '../../../shared/errors.ts'
 import { stable } from '../../../shared/util/json.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { Asked, PreviewBody } from '../../core/actions/define.ts'
 import { labelMap, stackOf } from '../../core/docker/fields.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { Kept } from '../../core/actions/tools.ts'
 import { changeInStackFile, keepChangedFile, type FileChange } from './changeInFile.ts'
 
 /** A service's spec as it is, and as it is to be. */
@@ -17,8 +17,6 @@ interface Wish {
   readonly service: string
   readonly stackFile?: boolean | undefined
 }
-
-export type Kept = Pick<Accepted, 'warnings' | 'ended'>
 
 /** What to warn with where the file stays as it is: a text and its detail. */
 type Stale = (stack: string) => readonly [string, string]

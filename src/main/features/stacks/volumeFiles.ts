@@ -7,7 +7,7 @@ import { folderLabel } from '../../core/compose/adapt/names.ts'
 import type { VolumeFilling } from '../storage/fillVolume.ts'
 import { nodesFor } from '../services/findPlaces.ts'
 import type { WantedService } from './heldPlans.ts'
-import type { SeenVolumes } from './lookAtNodes.ts'
+import type { SeenVolumes } from '../../core/actions/tools.ts'
 
 export interface VolumeFill extends VolumeFilling {
   readonly node: Pick<SwarmNode, 'id' | 'hostname'>

@@ -5,7 +5,7 @@ import { passwordMark } from '../storage/passwordMark.ts'
 import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { WantedService } from './heldPlans.ts'
 import type { LiveService } from './liveStack.ts'
-import type { SeenVolumes } from './lookAtNodes.ts'
+import type { SeenVolumes } from '../../core/actions/tools.ts'
 import { planVolumes, type VolumeScene } from './volumeItems.ts'
 
 const node = (hostname: string): SwarmNode => ({

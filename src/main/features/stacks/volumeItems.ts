@@ -10,7 +10,7 @@ import { nodesFor } from '../services/findPlaces.ts'
 import { at, recordOf } from '../../../shared/util/json.ts'
 import type { WantedService } from './heldPlans.ts'
 import type { LiveService } from './liveStack.ts'
-import type { SeenVolume, SeenVolumes } from './lookAtNodes.ts'
+import type { SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import { wantedVolumes, type WantedVolume } from './wantedVolumes.ts'
 
 export interface VolumeScene {

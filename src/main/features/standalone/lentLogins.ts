@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { registryNamed } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { checkLogin } from '../registries/checkLogin.ts'
-import type { Login } from '../registries/dockerLogins.ts'
+import type { Login } from '../../core/images/credentials.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { FoundCompose } from './findCompose.ts'
 

@@ -1,5 +1,5 @@
 // Compose projects on an engine without a swarm.
-import { socketOf } from '../../core/docker/endpoint.ts'
+import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
 import { Held } from '../images/held.ts'
 import { standaloneHandlers } from './handlers.ts'

@@ -19,7 +19,7 @@ import { listProjects } from './projects.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { Accepted, ActionTools, StepTools } from '../../core/actions/accepted.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { linesOf, whileSpeaking } from '../../core/docker/whileSpeaking.ts'
+import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 
 /** Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` where the files are gone. What is done are the steps. */
 export async function projectUp(

@@ -11,7 +11,7 @@ import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/changeService.ts'
-import type { Kept } from '../stacks/stackFile.ts'
+import type { Kept } from '../../core/actions/tools.ts'
 import { serviceMounts } from './serviceMounts.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 

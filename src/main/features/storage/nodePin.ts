@@ -7,29 +7,11 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import type { Pin, PinJournal } from '../../core/actions/tools.ts'
 import { changeService } from '../services/changeService.ts'
 import { readMountedTasks } from '../services/dataLocation.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
-
-export interface Pin {
-  /** Of the service. */
-  readonly id: string
-  readonly name: string
-  /** Ids of the nodes with its data; empty if it may run anywhere. */
-  readonly nodes: readonly string[]
-  /** Added to the spec; empty if the service's own constraints are enough. */
-  readonly constraints: readonly string[]
-}
-
-/** Survives a crash, so that the next start removes the constraints. Errors: `store.failed`. */
-export interface PinJournal {
-  get(serviceId: string): Pin | null
-  add(pin: Pin): void
-  remove(serviceId: string): void
-  /** Removes the pin in the background, once the service runs. Does nothing if there is no pin. */
-  releaseLater(serviceId: string): void
-}
 
 const constraintsOf = (spec: RawSpec): readonly string[] => spec.TaskTemplate.Placement?.Constraints ?? []
 const ownConstraints = (spec: RawSpec, pin: Pin | null): string[] =>

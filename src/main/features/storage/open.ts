@@ -2,7 +2,7 @@
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Core } from '../../core/core.ts'
 import { volumesHandlers } from './handlers.ts'
-import { checkShareMounts } from './shareMounts.ts'
+import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { shareProfiles } from './shareProfiles.ts'
 import { ShareWatch } from './shareWatch.ts'
 

@@ -2,7 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { LastLocation } from '../services/assessData.ts'
-import type { Pin } from './nodePin.ts'
+import type { Pin } from '../../core/actions/tools.ts'
 import { inStore } from '../../core/store/database.ts'
 import { isGone, thisProgram } from '../../core/store/program.ts'
 

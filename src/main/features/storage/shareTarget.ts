@@ -6,9 +6,9 @@ import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/s
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { runContainer } from '../images/runContainer.ts'
+import { runContainer } from '../../core/containers/runContainer.ts'
 import { mountFailure, type MountFailure } from '../../core/state/health/mountInWords.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { RegistryLogins } from '../../core/images/credentials.ts'
 import { testLabel } from './shareTest/testJob.ts'
 import { mountPoint, portScript, readPort } from './shareTest/testScript.ts'
 

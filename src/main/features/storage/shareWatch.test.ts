@@ -11,7 +11,7 @@ import {
   sampleState,
   sampleTask,
 } from '../../../testing/state/samples.ts'
-import type { NodeShare } from './shareMounts.ts'
+import type { NodeShare } from '../../core/state/health/shareMounts.ts'
 import { ShareWatch } from './shareWatch.ts'
 
 const GIB = 1024 ** 3

@@ -3,9 +3,9 @@ import type { MountedShare } from '../../../shared/model/share.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'
-import { Slots } from '../../core/hosts/slots.ts'
+import { Slots } from '../../core/jobs/slots.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from './shareMounts.ts'
+import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
 
 export interface ShareWatchDeps {
   /** The open clusters by connection id, without demos. */

@@ -7,20 +7,12 @@ import { followService } from '../../core/actions/followService.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { NotedTasks } from '../nodes/secondTasks.ts'
+import type { NotedTasks, Pin, PinJournal } from '../../core/actions/tools.ts'
 import { changeService } from '../services/changeService.ts'
 import { locateData, readMountedTasks } from '../services/dataLocation.ts'
 import { leftDataBehind, nodeNames } from '../services/dataRisk.ts'
 import { specFacts } from '../services/specFacts.ts'
-import {
-  addPin,
-  checkPin,
-  pinService,
-  removePin,
-  removePinCommand,
-  type Pin,
-  type PinJournal,
-} from './nodePin.ts'
+import { addPin, checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000

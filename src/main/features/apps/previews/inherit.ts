@@ -15,7 +15,7 @@ import { consequence, listed } from '../../../core/actions/consequence.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
-import { withoutRoute } from '../proxy.ts'
+import { withoutRoute } from '../../../core/proxy/proxy.ts'
 
 /** Named as `app.deploy` names it. */
 export interface Environment {

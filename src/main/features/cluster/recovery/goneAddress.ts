@@ -7,7 +7,7 @@ import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { hostOf, portOf, withHost } from '../../../core/state/savedAddresses.ts'
-import { machineAddresses } from '../../setup/probe/machine/machineAddresses.ts'
+import { machineAddresses } from '../../../core/hosts/machineAddresses.ts'
 import { readStanding } from '../../../core/docker/membership.ts'
 
 /** Exits with 0 where something answers. Whoever has neither of these cannot tell. */

@@ -1,6 +1,6 @@
 // Machines that take part in a test: each is reached, and told what to do from then on.
 import type { Host } from '../../../core/hosts/host.ts'
-import { Slots } from '../../../core/hosts/slots.ts'
+import { Slots } from '../../../core/jobs/slots.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { openStation, type Station } from './station.ts'
 

@@ -1,13 +1,26 @@
 // Who reaches whom among machines that are to become a swarm, or to join one. Nothing listens there for it: that a packet or a
 // connection arrived is told by the counters of the machine that got it.
 import type { ReachPort, ReachProbe } from '../../../../shared/model/machineCheck.ts'
-import type { ReachMachine } from '../../setup/probe/probes.ts'
+import type { MachineFacts } from '../../../../shared/model/setup.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import type { Cause } from './explainLoss.ts'
 import { explainWays } from './explainWays.ts'
 import { openStations } from './openStations.ts'
 import { portHolders } from './portHolders.ts'
 import { swarmPorts } from './testNetwork.ts'
 import type { Tried, Way } from './tryWays.ts'
+
+export interface ReachMachine {
+  readonly id: string
+  readonly name: string
+  readonly host: Host
+  readonly facts: MachineFacts
+  /** Where the others will reach it. */
+  readonly address: string
+  readonly manager: boolean
+  /** In a swarm already, or on its way into one: its engine holds the ports, or will, so nothing else may listen there. */
+  readonly member: boolean
+}
 
 interface Wanted extends Way {
   readonly name: ReachPort

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { Slots } from '../../../core/hosts/slots.ts'
+import { Slots } from '../../../core/jobs/slots.ts'
 import { reachFindings } from '../reachFindings.ts'
 import { memberCheck } from './members.ts'
 import { SideBySide, type SideBySideParts } from './sideBySide.ts'

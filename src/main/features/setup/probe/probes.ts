@@ -1,23 +1,12 @@
 // What the set-up asks of machines before it changes anything on them. Nothing here leaves a trace there.
 import type { Finding, MachineCheck, MachineFacts, ReachProbe } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
+import type { ReachMachine } from '../../nodes/network/reachAll.ts'
 
 export interface MachineLook {
   /** Null where not even the login worked. */
   readonly facts: MachineFacts | null
   readonly findings: readonly Finding[]
-}
-
-export interface ReachMachine {
-  readonly id: string
-  readonly name: string
-  readonly host: Host
-  readonly facts: MachineFacts
-  /** Where the others will reach it. */
-  readonly address: string
-  readonly manager: boolean
-  /** In a swarm already, or on its way into one: its engine holds the ports, or will, so nothing else may listen there. */
-  readonly member: boolean
 }
 
 export interface AcrossScene {

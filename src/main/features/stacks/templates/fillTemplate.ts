@@ -1,7 +1,6 @@
 // A template with a user's answers, as files that a swarm takes: volumes on the chosen node, its page at a domain or a port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
-import { noAddress } from '../../apps/appSpec.ts'
-import { routeLabels, type Proxy } from '../../apps/proxy.ts'
+import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/proxy.ts'
 import { routerOf } from '../../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'

@@ -1,5 +1,5 @@
 // All templates, own and added, and what they are filled in with.
-import { findProxy } from '../../apps/findProxy.ts'
+import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFirstVisit } from '../../../../shared/model/template.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'

@@ -1,6 +1,6 @@
 // What keeps an opened port open when its machine restarts, by where its distribution keeps such rules. Pure.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
-import { familyOf, type Family } from '../../../setup/probe/findings/dockerPackages.ts'
+import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
 
 /**
  * What saves the rules of iptables, or of ip6tables, and loads them again before Docker starts. All of them are saved: of its own

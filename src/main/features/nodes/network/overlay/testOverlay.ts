@@ -5,7 +5,7 @@ import type { StepTools } from '../../../../core/actions/accepted.ts'
 import { consequence } from '../../../../core/actions/consequence.ts'
 import { defineAction } from '../../../../core/actions/define.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../../core/actions/steps.ts'
-import { whileSpeaking } from '../../../../core/docker/whileSpeaking.ts'
+import { whileSpeaking } from '../../../../core/actions/whileSpeaking.ts'
 import { isTooLong, tryOverlay, verdictOf, works, type TriedOverlay } from './tryOverlay.ts'
 
 /** By this it is found again where it was cut off. */

@@ -3,7 +3,7 @@ import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
 import { preciseBytes } from '../../../../../shared/text/units.ts'
 import { asRoot, blocking, byHand, fine, patientOf, warning, type Patient, type Seen } from './finding.ts'
-import { familyOf } from './dockerPackages.ts'
+import { familyOf } from '../../../../core/hosts/osFamily.ts'
 
 const gibibyte = 1024 ** 3
 const leastFree = 2 * gibibyte

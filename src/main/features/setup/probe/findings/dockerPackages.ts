@@ -1,26 +1,10 @@
 // How Docker gets onto a machine: from its distribution's own packages where they are recent, else by Docker's script. Only
 // Debian's were ever run from here; the others are as the handbooks say.
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
+import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
 import { asRoot, byHand, type Patient } from './finding.ts'
 import { dockerService } from './service.ts'
 import { versionBelow } from './version.ts'
-
-export type Family = 'debian' | 'fedora' | 'rhel' | 'amazon' | 'alpine' | 'suse' | 'arch' | 'other'
-
-/** By ID and ID_LIKE of os-release. Amazon Linux calls itself like Fedora, yet has packages of its own. */
-export function familyOf(os: MachineFacts['os']): Family {
-  const names = [os.id, ...os.like]
-  const any = (...ids: string[]): boolean => names.some((name) => ids.includes(name))
-  if (os.id === 'amzn') return 'amazon'
-  if (os.id === 'fedora') return 'fedora'
-  if (any('debian', 'ubuntu')) return 'debian'
-  if (any('rhel', 'centos', 'rocky', 'almalinux', 'ol')) return 'rhel'
-  if (any('fedora')) return 'fedora'
-  if (any('alpine')) return 'alpine'
-  if (names.some((name) => /^(opensuse|suse|sles|sled|sle)/.test(name))) return 'suse'
-  if (any('arch')) return 'arch'
-  return 'other'
-}
 
 const script = 'curl -fsSL https://get.docker.com | sh'
 

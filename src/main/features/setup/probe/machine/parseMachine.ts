@@ -1,6 +1,8 @@
 // Reads what machineScript printed. Whatever is missing or strange there becomes "could not be read", never an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import { Lines } from '../../../../core/hosts/scriptLines.ts'
+import { addressesOf } from '../../../../core/hosts/machineAddresses.ts'
 import type { Reading } from './reading.ts'
 
 /** @param said the script's stdout, whole or cut */
@@ -43,14 +45,7 @@ export function parseMachine(said: string): Reading {
       // What an engine left behind counts again once there is one.
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
-      addresses: [
-        ...addressesOf({
-          addr: lines.all('addr'),
-          route: lines.all('route'),
-          route6: lines.all('route6'),
-          mtu: lines.all('mtu'),
-        }),
-      ],
+      addresses: addressesOf(lines),
       modules: modulesOf(lines.all('module')),
       firewall: firewallOf(lines),
       tools: lines.all('tool'),
@@ -62,31 +57,6 @@ export function parseMachine(said: string): Reading {
     snap,
     liveRestoreInFile,
     time: timeOf(lines.first('time')),
-  }
-}
-
-/** The lines by their first word. */
-class Lines {
-  readonly #lines = new Map<string, string[]>()
-
-  constructor(text: string) {
-    for (const line of text.split('\n')) {
-      const space = line.indexOf(' ')
-      if (space <= 0) continue
-      const word = line.slice(0, space)
-      const told = this.#lines.get(word)
-      if (told) told.push(line.slice(space + 1))
-      else this.#lines.set(word, [line.slice(space + 1)])
-    }
-  }
-  all(word: string): string[] {
-    return this.#lines.get(word) ?? []
-  }
-  first(word: string): string {
-    return this.all(word)[0]?.trim() ?? ''
-  }
-  has(word: string): boolean {
-    return this.first(word) !== ''
   }
 }
 
@@ -164,83 +134,3 @@ const kibibytes = (text: string | undefined): number | null =>
   text === undefined ? null : Math.max(0, Number(text)) * 1024
 const oneOf = <T extends string>(text: string, words: readonly T[]): T | null =>
   words.find((word) => word === text) ?? null
-
-// A machine's own global addresses out of `ip -o addr`, the one of the default route first.
-
-type Address = MachineFacts['addresses'][number]
-
-/** Interfaces that containers and virtual machines hang on: no other machine reaches these. */
-const inner =
-  /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
-
-/** The lines of the machine's script that concern addresses, each without its first word. */
-interface AddressLines {
-  readonly addr: readonly string[]
-  /** Default routes of /proc/net/route and /proc/net/ipv6_route. */
-  readonly route: readonly string[]
-  readonly route6: readonly string[]
-  /** `eth0 1500` */
-  readonly mtu: readonly string[]
-}
-
-interface Found {
-  readonly address: string
-  readonly interface: string
-  /** An alias beside the interface's own address. */
-  readonly secondary: boolean
-}
-
-/** Sorted by how well they serve others: the default route's interface first, IPv4 before IPv6, aliases last. */
-function addressesOf(lines: AddressLines): readonly Address[] {
-  const mtus = new Map(
-    lines.mtu.map((line) => {
-      const [name = '', mtu = ''] = line.split(' ')
-      return [name, Number(mtu)] as const
-    }),
-  )
-  const routes = { 4: defaultInterfaces4(lines.route), 6: defaultInterfaces6(lines.route6) }
-  const found = fromIp(lines.addr)
-  const rank = (each: Found): number => {
-    const six = each.address.includes(':')
-    const place = routes[six ? 6 : 4].indexOf(each.interface)
-    return (six ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (place < 0 ? 1000 : place)
-  }
-  return found
-    .filter((each) => !inner.test(each.interface))
-    .toSorted((one, other) => rank(one) - rank(other))
-    .map((each) => ({
-      address: each.address,
-      interface: each.interface,
-      mtu: mtus.get(each.interface) ?? 1500,
-      defaultRoute: routes[each.address.includes(':') ? 6 : 4][0] === each.interface,
-    }))
-}
-
-/** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
-function fromIp(lines: readonly string[]): Found[] {
-  return lines.flatMap((line): Found[] => {
-    const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
-    const [, name = '', address = '', rest = ''] = match ?? []
-    if (match === null || !/\bscope (global|site)\b/.test(rest)) return []
-    if (/\b(temporary|deprecated|tentative|dadfailed)\b/.test(rest)) return []
-    const flags = Number.parseInt(/\bflags ([0-9a-f]+)/.exec(rest)?.[1] ?? '0', 16)
-    const temporary = address.includes(':') && (flags & 0x21) !== 0
-    if (temporary || /^(127\.|169\.254\.)/.test(address)) return []
-    return [{ address, interface: name, secondary: /\bsecondary\b/.test(rest) }]
-  })
-}
-
-/** By metric: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
-const defaultInterfaces4 = (lines: readonly string[]): string[] =>
-  lines
-    .map((line) => line.trim().split(/\s+/))
-    .filter((words) => words[1] === '00000000' && words[7] === '00000000')
-    .toSorted((one, other) => Number(one[6]) - Number(other[6]))
-    .map((words) => words[0] ?? '')
-
-/** The metric is hexadecimal, the interface last. */
-const defaultInterfaces6 = (lines: readonly string[]): string[] =>
-  lines
-    .map((line) => line.trim().split(/\s+/))
-    .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))
-    .map((words) => words.at(-1) ?? '')

@@ -8,6 +8,8 @@ import {
 } from '../../../shared/apps/appAddress.ts'
 import type { TraefikOptions } from './traefikOptions.ts'
 
+export const noAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
+
 /** How a swarm's Traefik is set up, as far as an app needs it. */
 export interface Proxy {
   /** As its labels name it. */

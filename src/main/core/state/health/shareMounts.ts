@@ -1,11 +1,11 @@
 // Checks the NFS and CIFS volumes that are mounted on one node. It uses the node's shell, because the engine's volume list blocks
 // for as long as a share hangs.
-import { AppError } from '../../../shared/errors.ts'
-import type { MountedShare } from '../../../shared/model/share.ts'
-import { mountOption } from '../../../shared/storage/shareOptions.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import type { Host, Shell } from '../../core/hosts/host.ts'
-import { hungShareRemedy, listNames } from '../../core/state/health/shareFindings.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { MountedShare } from '../../../../shared/model/share.ts'
+import { mountOption } from '../../../../shared/storage/shareOptions.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import type { Host, Shell } from '../../hosts/host.ts'
+import { hungShareRemedy, listNames } from './shareFindings.ts'
 
 export type NodeShare = Omit<MountedShare, 'nodeId'>
 

@@ -2,9 +2,9 @@
 // a service, so that every node runs the same image.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { familiarImage, parseImage } from '../../core/docker/imageReference.ts'
+import type { Engine } from '../docker/engine.ts'
+import { engineRequest } from '../docker/engineRequest.ts'
+import { familiarImage, parseImage } from '../docker/imageReference.ts'
 
 export interface ResolvedImage {
   /** What goes into the spec: `name:tag@sha256:…`, or without the digest where it could not be had. */

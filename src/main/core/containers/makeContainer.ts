@@ -1,11 +1,11 @@
 // A container for a short job on one engine, made of an image that is pulled where the engine lacks it.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { parseRecord } from '../../core/docker/fields.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
-import { pullImage } from './pullImage.ts'
+import type { Engine } from '../docker/engine.ts'
+import { engineRequest } from '../docker/engineRequest.ts'
+import { parseRecord } from '../docker/fields.ts'
+import type { RegistryLogins } from '../images/credentials.ts'
+import { pullImage } from '../images/pullImage.ts'
 
 const created = z.object({ Id: z.string() })
 

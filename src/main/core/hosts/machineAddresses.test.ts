@@ -1,7 +1,7 @@
 // The addresses to advertise, as one machine tells them.
 import { expect, it } from 'vitest'
-import { AppError } from '../../../../../shared/errors.ts'
-import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { machineAddresses } from './machineAddresses.ts'
 
 const never = new AbortController().signal

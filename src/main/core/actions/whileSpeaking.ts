@@ -1,5 +1,5 @@
 // Work that says much while it is under way: its lines reach the operation's log a few times a second, in bunches.
-import type { Glimpse } from '../actions/steps.ts'
+import type { Glimpse } from './steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const everyMs = 250

@@ -1,10 +1,10 @@
 // Has an engine pull an image.
 import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest, messagesIn } from '../../core/docker/engineRequest.ts'
-import { streamFailure } from '../../core/docker/streamFailure.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
-import type { RegistryLogins } from '../registries/registryLogin.ts'
+import type { Engine } from '../docker/engine.ts'
+import { engineRequest, messagesIn } from '../docker/engineRequest.ts'
+import { streamFailure } from '../docker/streamFailure.ts'
+import { parseImage } from '../docker/imageReference.ts'
+import type { RegistryLogins } from './credentials.ts'
 
 /** POST /images/create, read to its end: its errors come in the stream. Errors: `image.unresolved`, `link.lost`. */
 export async function pullImage(

@@ -1,0 +1,97 @@
+// The addresses that others may reach a machine at, read by themselves: for forms that ask which one to advertise.
+import { AppError } from '../../../shared/errors.ts'
+import type { MachineFacts } from '../../../shared/model/setup.ts'
+import type { Host } from './host.ts'
+import { Lines } from './scriptLines.ts'
+
+/** The part of machineScript that concerns addresses. */
+const addressScript = String.raw`
+LC_ALL=C; export LC_ALL
+PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH
+exec 2>/dev/null
+each() { while IFS= read -r line || [ -n "$line" ]; do printf '%s %s\n' "$1" "$line"; done; }
+ip -o addr show | each addr
+grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
+grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
+exit 0
+`
+
+/** The likeliest first; none where there is no shell to ask. Errors: `ssh.*`, `link.lost`. */
+export async function machineAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
+  try {
+    const shell = await host.shell(signal)
+    const { stdout } = await shell.run(addressScript, { signal })
+    return addressesOf(new Lines(stdout)).map(({ address }) => address)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'host.noShell') return []
+    throw error
+  }
+}
+
+type Address = MachineFacts['addresses'][number]
+
+/** Interfaces that containers and virtual machines hang on: no other machine reaches these. */
+const inner =
+  /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
+
+interface Found {
+  readonly address: string
+  readonly interface: string
+  /** An alias beside the interface's own address. */
+  readonly secondary: boolean
+}
+
+/** Sorted by how well they serve others: the default route's interface first, IPv4 before IPv6, aliases last. */
+export function addressesOf(lines: Lines): Address[] {
+  const mtus = new Map(
+    lines.all('mtu').map((line) => {
+      const [name = '', mtu = ''] = line.split(' ')
+      return [name, Number(mtu)] as const
+    }),
+  )
+  const routes = { 4: defaultInterfaces4(lines.all('route')), 6: defaultInterfaces6(lines.all('route6')) }
+  const found = fromIp(lines.all('addr'))
+  const rank = (each: Found): number => {
+    const six = each.address.includes(':')
+    const place = routes[six ? 6 : 4].indexOf(each.interface)
+    return (six ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (place < 0 ? 1000 : place)
+  }
+  return found
+    .filter((each) => !inner.test(each.interface))
+    .toSorted((one, other) => rank(one) - rank(other))
+    .map((each) => ({
+      address: each.address,
+      interface: each.interface,
+      mtu: mtus.get(each.interface) ?? 1500,
+      defaultRoute: routes[each.address.includes(':') ? 6 : 4][0] === each.interface,
+    }))
+}
+
+/** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
+function fromIp(lines: readonly string[]): Found[] {
+  return lines.flatMap((line): Found[] => {
+    const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
+    const [, name = '', address = '', rest = ''] = match ?? []
+    if (match === null || !/\bscope (global|site)\b/.test(rest)) return []
+    if (/\b(temporary|deprecated|tentative|dadfailed)\b/.test(rest)) return []
+    const flags = Number.parseInt(/\bflags ([0-9a-f]+)/.exec(rest)?.[1] ?? '0', 16)
+    const temporary = address.includes(':') && (flags & 0x21) !== 0
+    if (temporary || /^(127\.|169\.254\.)/.test(address)) return []
+    return [{ address, interface: name, secondary: /\bsecondary\b/.test(rest) }]
+  })
+}
+
+/** By metric: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
+const defaultInterfaces4 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .filter((words) => words[1] === '00000000' && words[7] === '00000000')
+    .toSorted((one, other) => Number(one[6]) - Number(other[6]))
+    .map((words) => words[0] ?? '')
+
+/** The metric is hexadecimal, the interface last. */
+const defaultInterfaces6 = (lines: readonly string[]): string[] =>
+  lines
+    .map((line) => line.trim().split(/\s+/))
+    .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))
+    .map((words) => words.at(-1) ?? '')
