@@ -7,8 +7,8 @@ import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
 import { forwardCommand } from '../main/core/platform/openInBrowser.ts'
-import { pause } from '../shared/util/pause.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
+import { waitUntil } from '../main/core/jobs/waitUntil.ts'
 
 export const usage = `Usage: swarmdeck service install [options]   run Swarmdeck always on this machine, as a systemd service
        swarmdeck service status              whether it runs, and since when
@@ -253,16 +253,18 @@ function take(step: Step): boolean {
 
 async function tellHowToReach({ port, user }: { port: number; user: string }): Promise<number> {
   const address = `http://127.0.0.1:${port}/`
-  const until = Date.now() + readyMs
-  while (!(await answers(address))) {
-    if (Date.now() > until) {
-      console.error('swarmdeck: the service was started, but does not answer. Its last words:')
-      spawnSync('journalctl', ['-u', 'swarmdeck.service', '-n', '10', '--no-pager', '-o', 'cat'], {
-        stdio: ['ignore', 2, 2],
-      })
-      return 1
-    }
-    await pause(300, new AbortController().signal)
+  const isReady = await waitUntil({
+    read: () => answers(address),
+    isDone: Boolean,
+    intervalMs: 300,
+    timeoutMs: readyMs,
+  })
+  if (!isReady) {
+    console.error('swarmdeck: the service was started, but does not answer. Its last words:')
+    spawnSync('journalctl', ['-u', 'swarmdeck.service', '-n', '10', '--no-pager', '-o', 'cat'], {
+      stdio: ['ignore', 2, 2],
+    })
+    return 1
   }
   const token = process.stdout.isTTY ? `#token=${readFileSync(tokenFile, 'utf8').trim()}` : ''
   console.log(`Swarmdeck runs at ${address}${token}, also after a restart of this machine.`)

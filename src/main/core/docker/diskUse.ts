@@ -5,7 +5,7 @@ import { askJson } from './ask.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, whole } from './fields.ts'
 import { compareApi } from './negotiate.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { retry } from '../jobs/waitUntil.ts'
 
 export type DiskUseOf = 'image' | 'container' | 'volume' | 'build-cache'
 
@@ -68,14 +68,12 @@ export function diskUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortS
 /** Waits while the engine counts something else, or for another program. */
 async function countedInTurn(engine: Engine, of: readonly DiskUseOf[]): Promise<DiskUse> {
   const limit = AbortSignal.timeout(patienceMs)
-  for (;;) {
-    try {
-      return await countedUse(engine, of, limit)
-    } catch (error) {
-      if (limit.aborted || !/disk usage operation is already running/i.test(String(error))) throw error
-      await pause(500, limit)
-    }
-  }
+  return retry(() => countedUse(engine, of, limit), {
+    isRetryable: (error) => /disk usage operation is already running/i.test(String(error)),
+    intervalMs: 500,
+    signal: limit,
+    attemptAfterAbort: true,
+  })
 }
 
 async function countedUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortSignal): Promise<DiskUse> {

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
 import { engineRequest } from './engineRequest.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
 
 export interface ExecOptions {
   readonly signal: AbortSignal
@@ -132,17 +132,22 @@ const mostSaid = 4000
 const idIn = (answer: unknown): string =>
   typeof answer === 'object' && answer !== null && 'Id' in answer ? String(answer.Id) : ''
 
+const isRunning = (exec: unknown): boolean =>
+  typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
+
 /** The engine closes the output a moment before it knows how the program ended. */
 async function exitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
-  for (let tries = 0; tries < 20; tries += 1) {
-    const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this program' } as const
-    const said = await engineRequest(engine, request, signal)
-    if (typeof said !== 'object' || said === null) return null
-    if (!('Running' in said && said.Running === true))
-      return 'ExitCode' in said && typeof said.ExitCode === 'number' ? said.ExitCode : null
-    await pause(50, signal)
-  }
-  return null
+  const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this program' } as const
+  const exec = await waitUntil({
+    read: () => engineRequest(engine, request, signal),
+    isDone: (state) => !isRunning(state),
+    intervalMs: 50,
+    maxAttempts: 20,
+    signal,
+    attemptAfterAbort: true,
+  })
+  if (typeof exec !== 'object' || exec === null || isRunning(exec)) return null
+  return 'ExitCode' in exec && typeof exec.ExitCode === 'number' ? exec.ExitCode : null
 }
 
 interface Piece {

@@ -9,7 +9,7 @@ import { rawRequest } from './engineRequest.ts'
 import { askJson } from './ask.ts'
 import { joinError, leaveError, memberError, stillJoins } from './membershipError.ts'
 import { flag, labelMap, list, oneOf, parseRecord, text } from './fields.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
 
 export interface InitOptions {
   /** Address or interface, with or without a port. */
@@ -143,15 +143,18 @@ export async function joinSwarm(engine: Engine, options: JoinOptions, signal: Ab
   const limitMs = options.limitMs ?? joinLimitMs
   const deadline = Date.now() + limitMs
   await askToJoin(engine, options, signal)
-  for (;;) {
-    const standing = await readStanding(engine, signal)
-    if (standing.state === 'active' && standing.nodeId !== null) return standing.nodeId
-    if (standing.state === 'error' || standing.state === 'inactive') {
-      throw joinError(standing.error || 'the engine gave up without a reason', options.remoteAddrs)
-    }
-    if (Date.now() > deadline) throw notJoined(standing, limitMs)
-    await pause(lookEveryMs, signal)
-  }
+  const standing = await waitUntil({
+    read: () => readStanding(engine, signal),
+    isDone: ({ state, nodeId }) =>
+      (state === 'active' && nodeId !== null) || state === 'error' || state === 'inactive',
+    intervalMs: lookEveryMs,
+    timeoutMs: deadline - Date.now(),
+    timeoutError: (last) => notJoined(last, limitMs),
+    signal,
+    attemptAfterAbort: true,
+  })
+  if (standing.state === 'active' && standing.nodeId !== null) return standing.nodeId
+  throw joinError(standing.error || 'the engine gave up without a reason', options.remoteAddrs)
 }
 
 /**

@@ -1,6 +1,5 @@
 // One SSH connection to one machine, through its jump hosts, reused for everything that goes there.
 import type { Duplex } from 'node:stream'
-import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
@@ -8,6 +7,7 @@ import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
+import { retry } from '../jobs/waitUntil.ts'
 
 /** What a command on the far machine said. */
 export interface CommandResult {
@@ -186,15 +186,13 @@ export class SshLink {
 }
 
 async function onceTidy<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  const deadline = Date.now() + tidyMs
-  for (;;) {
-    try {
-      return await open()
-    } catch (error) {
-      if (signal.aborted || !isRefused(error) || Date.now() > deadline) throw error
-      await pause(50)
-    }
-  }
+  return retry(open, {
+    isRetryable: isRefused,
+    intervalMs: 50,
+    timeoutMs: tidyMs,
+    signal,
+    attemptAfterAbort: true,
+  })
 }
 
 /** SSH_OPEN_CONNECT_FAILED (RFC 4254, 5.1): what sshd answers where it has too many sessions. */

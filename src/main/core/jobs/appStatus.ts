@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Log } from '../deps.ts'
 import type { RunningWork, WorkTracker } from './runningWork.ts'
+import { startPeriodicJob } from './periodicJob.ts'
 
 export interface AppStatus {
   /** Everything that quitting would interrupt. The demo does not count. */
@@ -49,13 +50,18 @@ export function watchStatus(
     }
   }
   work.onChange(notify)
-  const timer = setInterval(() => {
-    if (listeners.size === 0) return
-    refresh()
-    if (isDeepStrictEqual(counts, notified)) return
-    notified = counts
-    notify()
-  }, POLL_INTERVAL_MS).unref()
+  const stopPolling = startPeriodicJob({
+    intervalMs: POLL_INTERVAL_MS,
+    log,
+    failureMessage: 'The status could not be read',
+    run: () => {
+      if (listeners.size === 0) return
+      refresh()
+      if (isDeepStrictEqual(counts, notified)) return
+      notified = counts
+      notify()
+    },
+  })
 
   return {
     status: (): AppStatus => {
@@ -69,7 +75,7 @@ export function watchStatus(
     /** Stops reading the database. Running work is still reported. */
     freezeCounts: (): void => {
       isFrozen = true
-      clearInterval(timer)
+      stopPolling()
     },
   }
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { changesOf } from './changesOf.ts'
+import { pollChanges, changesOf } from './changesOf.ts'
 
 test('ticks at once, once for many changes, and ends with its signal', async () => {
   const end = new AbortController()
@@ -21,4 +21,15 @@ test('ticks at once, once for many changes, and ends with its signal', async () 
   end.abort()
   expect((await waiting).done).toBe(true)
   expect(unsubscribed).toBe(true)
+})
+
+test('polls a value and yields it only when it differs', async () => {
+  const stop = new AbortController()
+  const counts = [1, 1, 2, 2, 1]
+  const seen = []
+  for await (const { count } of pollChanges(() => ({ count: counts.shift() }), 1, stop.signal)) {
+    seen.push(count)
+    if (counts.length === 0) stop.abort()
+  }
+  expect(seen).toEqual([1, 2, 1])
 })

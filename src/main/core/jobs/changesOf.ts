@@ -1,4 +1,5 @@
-// Turns a listener into something to iterate: one tick at once, then one after each burst of changes.
+// Turns changes into streams.
+import { isDeepStrictEqual } from 'node:util'
 import { pause } from '../../../shared/util/pause.ts'
 
 /**
@@ -34,5 +35,20 @@ export async function* changesOf(
   } finally {
     unsubscribe()
     signal.removeEventListener('abort', onAbort)
+  }
+}
+
+/** Yields the current value, then each different value. For data that another process can write, which no listener reports. */
+export async function* pollChanges<T extends object>(
+  read: () => T,
+  intervalMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  let previous: T | null = null
+  while (!signal.aborted) {
+    const value = read()
+    if (!isDeepStrictEqual(value, previous)) yield value
+    previous = value
+    await pause(intervalMs, signal)
   }
 }

@@ -23,7 +23,10 @@ describe('waitUntil', () => {
   it('reads immediately, and reports each value that it waits after', async () => {
     const onWait = vi.fn<(now: number) => void>()
     expect(await finish(waitUntil({ ...clock, isDone: (now) => now === 200, onWait }))).toBe(200)
-    expect(onWait.mock.calls).toEqual([[0], [100]])
+    expect(onWait.mock.calls).toEqual([
+      [0, 1],
+      [100, 2],
+    ])
   })
 
   it.each([{ timeoutMs: 200 }, { maxAttempts: 4 }])(
@@ -32,6 +35,10 @@ describe('waitUntil', () => {
       expect(await finish(waitUntil({ ...clock, ...limit }))).toBe(300)
     },
   )
+
+  it('makes one attempt if the timeout is 0', async () => {
+    expect(await finish(waitUntil({ ...clock, timeoutMs: 0 }))).toBe(0)
+  })
 
   it('throws the timeout error only if the attempt after the deadline is not done', async () => {
     const limited = { ...clock, timeoutMs: 50, timeoutError: (now: number) => new Error(`late at ${now}`) }

@@ -3,7 +3,7 @@ import { pause } from '../../../shared/util/pause.ts'
 interface Schedule {
   /** The delay between the end of an attempt and the start of the next. */
   readonly intervalMs: number
-  /** Checked after each attempt, so it never interrupts an attempt, and the last attempt ends after the deadline. */
+  /** Checked after each attempt, so it never interrupts an attempt. With 0, there is exactly one attempt. */
   readonly timeoutMs?: number
   readonly maxAttempts?: number
   /** An abort ends the delay and throws the signal's reason. */
@@ -16,7 +16,7 @@ interface WaitOptions<T> extends Schedule {
   readonly read: (attempt: number) => T | Promise<T>
   readonly isDone: (value: T) => boolean
   /** Called before each delay, to report progress. */
-  readonly onWait?: (value: T) => void
+  readonly onWait?: (value: T, attempt: number) => void
   /** Thrown when the time or the attempts run out. Without it, the last value is returned. */
   readonly timeoutError?: (value: T) => Error
 }
@@ -29,11 +29,11 @@ export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
     const wasAborted = signal.aborted
     const value = await options.read(attempt)
     if (options.isDone(value)) return value
-    if (Date.now() > deadline || attempt >= maxAttempts) {
+    if (timeoutMs === 0 || Date.now() > deadline || attempt >= maxAttempts) {
       if (options.timeoutError === undefined) return value
       throw options.timeoutError(value)
     }
-    options.onWait?.(value)
+    options.onWait?.(value, attempt)
     await pause(options.intervalMs, signal)
     if (wasAborted || options.attemptAfterAbort !== true) signal.throwIfAborted()
   }

@@ -1,5 +1,6 @@
 // Notices that the computer woke up or came back online. The desktop shell also reports a wake; the browser host has only this.
 import type { Log } from '../deps.ts'
+import { startPeriodicJob } from './periodicJob.ts'
 
 const POLL_INTERVAL_MS = 2_000
 /** Timers do not run during sleep, so a longer gap between two polls means that the computer slept. */
@@ -9,7 +10,7 @@ export class WakeWatch {
   readonly #isOnline: () => boolean
   readonly #log: Log
   readonly #listeners = new Set<() => void>()
-  readonly #timer = setInterval(() => this.check(), POLL_INTERVAL_MS).unref()
+  readonly #stopPolling: () => void
   #checkedAt = Date.now()
   #wasOnline: boolean
 
@@ -17,6 +18,12 @@ export class WakeWatch {
     this.#isOnline = isOnline
     this.#log = log
     this.#wasOnline = isOnline()
+    this.#stopPolling = startPeriodicJob({
+      intervalMs: POLL_INTERVAL_MS,
+      log,
+      failureMessage: 'The wake check failed',
+      run: () => this.check(),
+    })
   }
 
   onResume(listener: () => void): () => void {
@@ -42,7 +49,7 @@ export class WakeWatch {
   }
 
   close(): void {
-    clearInterval(this.#timer)
+    this.#stopPolling()
     this.#listeners.clear()
   }
 }

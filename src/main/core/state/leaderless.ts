@@ -1,6 +1,6 @@
 // Managers that are choosing a leader answer nobody for a while: how that is told from other trouble, and waited for.
 import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { retry } from '../jobs/waitUntil.ts'
 
 /**
  * After a manager has come in, the others may decide nothing for a minute and a half (Engine 20.10 on a busy machine);
@@ -51,14 +51,5 @@ export async function patiently<T>(
   signal: AbortSignal,
   withinMs = patienceMs,
 ): Promise<T> {
-  const deadline = Date.now() + withinMs
-  for (;;) {
-    try {
-      return await ask()
-    } catch (error) {
-      if (!gaveUp(error) || Date.now() > deadline) throw error
-    }
-    await pause(lookEveryMs, signal)
-    signal.throwIfAborted()
-  }
+  return retry(ask, { isRetryable: gaveUp, intervalMs: lookEveryMs, timeoutMs: withinMs, signal })
 }

@@ -9,7 +9,7 @@ import { askJson } from '../docker/ask.ts'
 import { readStanding } from '../docker/membership.ts'
 import { listNetworks } from './read/networks.ts'
 import { list, parseRecord } from '../docker/fields.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
 
 /** It has its part a tenth of a second after its unlock key; on a busy machine later. Milliseconds. */
 const usuallyMs = 6000
@@ -30,14 +30,14 @@ export async function lacksOverlays(
   signal: AbortSignal,
   withinMs = usuallyMs,
 ): Promise<boolean> {
-  const deadline = Date.now() + withinMs
-  for (;;) {
-    const isPeer = await isIngressPeer(engine, signal)
-    if (isPeer === true) return false
-    if (Date.now() > deadline) return isPeer === false
-    await pause(lookEveryMs, signal)
-    signal.throwIfAborted()
-  }
+  const isPeer = await waitUntil({
+    read: () => isIngressPeer(engine, signal),
+    isDone: Boolean,
+    intervalMs: lookEveryMs,
+    timeoutMs: withinMs,
+    signal,
+  })
+  return isPeer === false
 }
 
 /** Null where there is no ingress network, or none yet: a manager that comes back has to be told all that the swarm has. */

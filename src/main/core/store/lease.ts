@@ -3,6 +3,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { Log } from '../deps.ts'
+import { startPeriodicJob } from '../jobs/periodicJob.ts'
 import { inStore } from './database.ts'
 import { isGone, thisProgram } from './program.ts'
 
@@ -74,7 +75,12 @@ export function lease(
     if (held !== before) for (const listener of listeners) listener()
   }
   renew()
-  const timer = setInterval(renew, options.renewedMs ?? renewedMs).unref()
+  const stopRenewing = startPeriodicJob({
+    intervalMs: options.renewedMs ?? renewedMs,
+    log,
+    failureMessage: 'A lease listener failed',
+    run: renew,
+  })
 
   return {
     get held() {
@@ -87,7 +93,7 @@ export function lease(
       return () => listeners.delete(listener)
     },
     close: () => {
-      clearInterval(timer)
+      stopRenewing()
       if (!held) return
       held = false
       try {

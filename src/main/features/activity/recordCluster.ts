@@ -9,6 +9,7 @@ import { pastEvents } from '../../core/state/read/events.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { rawServices } from '../../core/state/read/rawServices.ts'
 import { eventId } from '../../core/state/records/eventRecord.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { ActivityBook, NewExits } from './activityBook.ts'
 import { imagesApart, nodeChanges, serviceChanges } from './changesInWords.ts'
 
@@ -104,12 +105,17 @@ export function recordCluster({ book, feed, engine, log, containerEnd, tell }: R
       attempt(takeExits)
     }, exitsEveryMs).unref()
   })
-  const timer = setInterval(() => attempt(keepWatched), watchedEveryMs).unref()
+  const stopJob = startPeriodicJob({
+    intervalMs: watchedEveryMs,
+    log,
+    failureMessage: 'Cluster activity could not be recorded',
+    run: () => attempt(keepWatched),
+  })
 
   return () => {
     stopHearing()
     stopWatching()
-    clearInterval(timer)
+    stopJob()
     if (gathering !== null) clearTimeout(gathering)
     if (looking !== null) clearTimeout(looking)
     ending.abort()

@@ -1,6 +1,5 @@
 // Watches all open clusters by the rules, in one program at a time, and tells of what lasts.
 import { randomUUID } from 'node:crypto'
-import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type {
   Alert,
@@ -27,6 +26,8 @@ import {
   type SelfChecks,
 } from './observe.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { pollChanges } from '../../core/jobs/changesOf.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 export interface AlertParts {
   readonly book: AlertBook
@@ -102,30 +103,23 @@ export class Alerts {
   /** @returns how to stop @param isOurs whether this program is the one that watches */
   start(isOurs: () => boolean, wake: Pick<WakeWatch, 'check' | 'onResume'>): () => void {
     const unsubscribe = wake.onResume(() => this.#restartWaiting())
-    const timer = setInterval(() => {
-      wake.check()
-      if (!isOurs()) return
-      try {
-        this.look()
-      } catch (error) {
-        this.#parts.log('error', 'Alerts could not be watched', { error: String(error) })
-      }
-    }, lookEvery).unref()
+    const stop = startPeriodicJob({
+      intervalMs: lookEvery,
+      log: this.#parts.log,
+      failureMessage: 'Alerts could not be checked',
+      run: () => {
+        wake.check()
+        if (isOurs()) this.look()
+      },
+    })
     return () => {
-      clearInterval(timer)
+      stop()
       unsubscribe()
     }
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Alert[]> {
-    let shown: Alert[] | null = null
-    while (!signal.aborted) {
-      const next = this.#parts.book.latest(connectionId)
-      if (!isDeepStrictEqual(next, shown)) yield next
-      shown = next
-      // Another program may have written them.
-      await pause(2_000, signal)
-    }
+    yield* pollChanges(() => this.#parts.book.latest(connectionId), 2_000, signal)
   }
 
   /** One notice for what begins together on a cluster, and one for its end. */

@@ -4,7 +4,6 @@ import { addressOf } from '../../core/endpoints/endpoint.ts'
 import { configuredWay, type WayHop } from '../../core/ssh/configuredWay.ts'
 import { hostKeyOf, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
 import type { Client } from '../../../shared/contract/index.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
@@ -17,6 +16,7 @@ import type { Core } from '../../core/core.ts'
 import { each as several } from '../../core/jobs/several.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { isInterruption, withDeadline, type FarHost } from './farHost.ts'
 import { readRules, type Handovers } from './handover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
@@ -437,12 +437,14 @@ async function trustNodes(
 ): Promise<void> {
   const test = () => far.client.nodes.testLink({ connectionId }, { signal })
   try {
-    let links = await test()
-    // It has only just heard of the nodes.
-    while (links.length === 0) {
-      await pause(500, signal)
-      links = await test()
-    }
+    // The host has only just connected, so it may not know the nodes yet.
+    const links = await waitUntil({
+      read: test,
+      isDone: ({ length }) => length > 0,
+      intervalMs: 500,
+      signal,
+      attemptAfterAbort: true,
+    })
     const failed = links.flatMap(({ state }) => (state.state === 'failed' ? [state.error] : []))
     const trusted = await Promise.all(failed.map((error) => trustKnown(AppError.fromData(error), far, parts)))
     if (trusted.includes(true)) await test()

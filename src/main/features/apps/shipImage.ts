@@ -18,7 +18,7 @@ import { checkLogin } from '../registries/checkLogin.ts'
 import { decodedLogin, encodedLogin } from '../registries/registryLogin.ts'
 import { each } from '../../core/jobs/several.ts'
 import type { ImageRegistry } from '../../core/store/imageRegistry.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /** The same on every node, since it is a part of the image's name. */
 const port = 47_271
@@ -247,28 +247,35 @@ async function listen(
   if (host.listen === undefined)
     throw new AppError('ssh.forwardRefused', `${host.address} has no way back to Swarmdeck.`)
   let refusals = 0
-  const deadline = Date.now() + PORT_TIMEOUT_MS
-  for (let isFirst = true; ; isFirst = false) {
+  const tryListen = async (): Promise<(() => void) | undefined> => {
     try {
-      return await host.listen(port, serve, signal)
+      return await host.listen?.(port, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
       // The port may have become free just now: only a second refusal says that the server forwards none.
       refusals = (await answers(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
+      return undefined
     }
-    if (Date.now() > deadline)
-      throw new AppError(
-        'timeout',
-        `Port ${port} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
-        {
-          hint: 'Swarmdeck sends images through this port. Wait for the other transfer, or stop the program that uses the port.',
-        },
-      )
-    if (isFirst) say(`${host.address} may be getting another image: waiting for that`)
-    await pause(everyMs, signal)
-    signal.throwIfAborted()
   }
+  const close = await waitUntil({
+    read: tryListen,
+    isDone: Boolean,
+    onWait: (_, attempt) => {
+      if (attempt === 1) say(`${host.address} may be getting another image: waiting for that`)
+    },
+    intervalMs: everyMs,
+    timeoutMs: PORT_TIMEOUT_MS,
+    signal,
+  })
+  if (close !== undefined) return close
+  throw new AppError(
+    'timeout',
+    `Port ${port} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
+    {
+      hint: 'Swarmdeck sends images through this port. Wait for the other transfer, or stop the program that uses the port.',
+    },
+  )
 }
 
 async function answers(host: Host, signal: AbortSignal): Promise<boolean> {

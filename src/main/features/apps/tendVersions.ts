@@ -8,6 +8,7 @@ import type { App } from '../../../shared/model/app.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Log } from '../../core/deps.ts'
 import { each } from '../../core/jobs/several.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
 /** Milliseconds. */
@@ -43,26 +44,20 @@ export function inTurns<T>(
   { every, all, isOurs, log }: Turns<T>,
   work: (one: T, signal: AbortSignal) => Promise<void>,
 ): () => void {
-  const ending = new AbortController()
-  let isBusy = false
-  const tellFailure = (error: unknown): void => {
-    if (!ending.signal.aborted) log('warn', 'Apps could not be tended', { error: String(error) })
-  }
-  const turn = async (): Promise<void> => {
-    if (!isOurs() || isBusy) return
-    isBusy = true
-    try {
-      await each(all(), atOnce, (one) => work(one, ending.signal).catch(tellFailure))
-    } catch (error) {
-      tellFailure(error)
-    }
-    isBusy = false
-  }
-  const timer = setInterval(() => void turn(), every).unref()
-  return () => {
-    clearInterval(timer)
-    ending.abort()
-  }
+  const failureMessage = 'App maintenance failed'
+  return startPeriodicJob({
+    intervalMs: every,
+    holdsLease: isOurs,
+    log,
+    failureMessage,
+    failureLevel: 'warn',
+    run: (signal) =>
+      each(all(), atOnce, (one) =>
+        work(one, signal).catch((error: unknown) => {
+          if (!signal.aborted) log('warn', failureMessage, { error: String(error) })
+        }),
+      ),
+  })
 }
 
 /** @returns how to stop @param isOurs whether this program is the one that does it */

@@ -7,6 +7,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Log } from '../../core/deps.ts'
 import type { AppBook } from '../../core/store/appBook.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { isCutOff } from './recordBuild.ts'
 
 export interface WatchedApp {
@@ -83,9 +84,15 @@ export class CommitWatch {
   /** @returns how to stop @param isOurs whether this program is the one that looks */
   start(isOurs: () => boolean): () => void {
     this.#isOurs = isOurs
-    const timer = setInterval(() => this.#turn(), turnMs).unref()
+    const stop = startPeriodicJob({
+      intervalMs: turnMs,
+      log: this.#parts.log,
+      failureMessage: 'New commits could not be looked up',
+      // Does not wait for the checks, so that a slow repository does not delay the others.
+      run: () => this.#turn(),
+    })
     return () => {
-      clearInterval(timer)
+      stop()
       this.#ending.abort()
     }
   }

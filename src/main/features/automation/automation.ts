@@ -1,5 +1,4 @@
 // Checks the triggers of all rules, in one process at a time, and reports the state of the rules.
-import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type {
   AutomationRule,
@@ -8,6 +7,8 @@ import type {
   RuleProblem,
 } from '../../../shared/model/automation.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { pollChanges } from '../../core/jobs/changesOf.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
 import { mostRuns, type KeptRule } from './automationBook.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
@@ -59,14 +60,13 @@ export class Automation {
 
   /** @returns a function that stops the checks */
   start(holdsLease: () => boolean): () => void {
-    const timer = setInterval(() => {
-      try {
-        if (holdsLease()) this.check(new Date())
-      } catch (error) {
-        this.#deps.log('error', 'Rules could not be run', { error: String(error) })
-      }
-    }, POLL_INTERVAL_MS).unref()
-    return () => clearInterval(timer)
+    return startPeriodicJob({
+      intervalMs: POLL_INTERVAL_MS,
+      holdsLease,
+      log: this.#deps.log,
+      failureMessage: 'Rules could not be run',
+      run: () => this.check(new Date()),
+    })
   }
 
   /** Starts the rules that are due. */
@@ -152,8 +152,7 @@ export class Automation {
     signal: AbortSignal,
     runsOf?: string,
   ): AsyncGenerator<{ rules: AutomationState[]; runs: AutomationRun[]; followsLabels: boolean }> {
-    let shown: unknown = null
-    while (!signal.aborted) {
+    const read = () => {
       const { book } = this.#deps
       const rules = book
         .rules(connectionId)
@@ -161,12 +160,9 @@ export class Automation {
         .sort((a, b) => a.name.localeCompare(b.name))
       const followsLabels = book.followingLabels().has(connectionId)
       const runs = book.runs(connectionId, runsOf === undefined ? MAX_LISTED_RUNS : mostRuns, runsOf)
-      const next = { rules, runs, followsLabels }
-      if (!isDeepStrictEqual(next, shown)) yield next
-      shown = next
-      // Polls, because another process may write to the same database.
-      await pause(1_000, signal)
+      return { rules, runs, followsLabels }
     }
+    yield* pollChanges(read, 1_000, signal)
   }
 
   /** Rules that need an alert: their last run failed, or their problem has lasted too long. */

@@ -11,6 +11,7 @@ import { passes } from '../../core/actions/follow.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'
 import { takeEach, type Place } from '../../core/actions/takeEach.ts'
 import { execStream } from '../../core/docker/execIn.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext } from './backUpVolume.ts'
 import type { KeptCopy, NewCopy } from './copies.ts'
@@ -179,13 +180,15 @@ async function backUpDatabase(
 ): Promise<KeptCopy> {
   const { name, kind, image } = data
   if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
-  const until = Date.now() + timeoutMs
-  let task = runningTask(steps, name)
-  while (task === undefined && Date.now() < until && !signal.aborted) {
-    reading.say(`Waiting until ${name} runs again`)
-    await pause(RETRY_DELAY_MS, signal)
-    task = runningTask(steps, name)
-  }
+  const task = await waitUntil({
+    read: () => runningTask(steps, name),
+    isDone: (running) => running !== undefined || signal.aborted,
+    onWait: () => reading.say(`Waiting until ${name} runs again`),
+    intervalMs: RETRY_DELAY_MS,
+    timeoutMs,
+    signal,
+    attemptAfterAbort: true,
+  })
   reading.say(null)
   if (task === undefined || task.nodeId === null || task.containerId === null)
     throw new AppError('engine.conflict', `${name} does not run any more, so its database cannot be dumped.`)

@@ -1,7 +1,6 @@
 // Restores a backup. It is loaded into a staging area while the services keep running, and verified there. It then becomes a new volume,
 // to which services can move, or replaces the current data, which is kept.
 import { AppError } from '../../../shared/errors.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
 import { listed } from '../../core/actions/consequence.ts'
@@ -10,6 +9,7 @@ import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/act
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { atRisk } from '../services/atRisk.ts'
 import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
 import { startingAgain, stopping, suspendRecovery, type StoppedService } from '../storage/stopServices.ts'
@@ -418,8 +418,7 @@ class Restore {
 
 /** Errors: `volume.inUse`. */
 async function untilFree(host: Host, volume: string, signal: AbortSignal): Promise<void> {
-  const deadline = Date.now() + STOP_TIMEOUT_MS
-  for (;;) {
+  const readHolders = async (): Promise<string[]> => {
     const engine = await host.engine(signal)
     const names: string[] = []
     for (const holder of await holdersOf(engine, volume, signal)) {
@@ -430,9 +429,14 @@ async function untilFree(host: Host, volume: string, signal: AbortSignal): Promi
       )
         names.push(isScratch(holder) ? 'A running backup' : holder.name)
     }
-    if (names.length === 0) return
-    if (Date.now() > deadline) throw new AppError('volume.inUse', `${listed(names)} still uses ${volume}.`)
-    await pause(500, signal)
-    signal.throwIfAborted()
+    return names
   }
+  await waitUntil({
+    read: readHolders,
+    isDone: (names) => names.length === 0,
+    intervalMs: 500,
+    timeoutMs: STOP_TIMEOUT_MS,
+    timeoutError: (names) => new AppError('volume.inUse', `${listed(names)} still uses ${volume}.`),
+    signal,
+  })
 }

@@ -2,12 +2,12 @@
 import { secretOf } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import type { ActionTools } from '../../core/actions/accepted.ts'
 import { followRemoval } from '../../core/actions/followRemoval.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { retry } from '../../core/jobs/waitUntil.ts'
 import { removeNetwork } from '../networks/networkActions.ts'
 import { deleteObject } from '../secrets/rawObject.ts'
 import { refuseMounted } from '../storage/removeVolumes.ts'
@@ -19,19 +19,16 @@ import { engineOn } from './findDatabase.ts'
 const lettingGoMs = 20_000
 
 async function onceFree<T>(removal: () => Promise<T>, signal: AbortSignal): Promise<T> {
-  const until = Date.now() + lettingGoMs
-  for (;;) {
-    try {
-      return await removal()
-    } catch (error) {
-      const isHeld =
-        error instanceof AppError &&
-        ['object.inUse', 'volume.inUse', 'engine.conflict'].includes(error.code) &&
-        error.details?.['services'] === undefined
-      if (!isHeld || signal.aborted || Date.now() > until) throw error
-      await pause(500, signal)
-    }
-  }
+  return retry(removal, {
+    isRetryable: (error) =>
+      error instanceof AppError &&
+      ['object.inUse', 'volume.inUse', 'engine.conflict'].includes(error.code) &&
+      error.details?.['services'] === undefined,
+    intervalMs: 500,
+    timeoutMs: lettingGoMs,
+    signal,
+    attemptAfterAbort: true,
+  })
 }
 
 /** What others still use stays. */

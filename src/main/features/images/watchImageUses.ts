@@ -3,6 +3,7 @@ import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 import { latestUses, type ImageUses } from '../../core/store/imageUses.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 const everyMs = 10 * 60_000
 
@@ -33,7 +34,10 @@ export function watchImageUses(parts: {
       }
     }
   }
-  const timer = setInterval(note, everyMs)
-  timer.unref()
-  return () => clearInterval(timer)
+  return startPeriodicJob({
+    intervalMs: everyMs,
+    log: parts.log,
+    failureMessage: 'Image usage could not be recorded',
+    run: note,
+  })
 }

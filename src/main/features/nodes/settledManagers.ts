@@ -4,7 +4,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { managerTime } from '../../core/state/read/managerTime.ts'
 import { patiently } from '../../core/state/leaderless.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /**
  * How long a manager may need to read from the leader what was decided before: some hundred entries a second, of ten
@@ -80,14 +80,14 @@ async function untilCalm(
   unsettled: Unsettled,
   onWait?: (nodes: readonly SwarmNode[]) => void,
 ): Promise<void> {
-  const deadline = Date.now() + withinMs
-  for (;;) {
-    const nodes = await patiently(() => unsettledNow(engine, signal, unsettled), signal)
-    if (nodes.length === 0 || Date.now() > deadline) return
-    onWait?.(nodes)
-    await pause(lookEveryMs, signal)
-    signal.throwIfAborted()
-  }
+  await waitUntil({
+    read: () => patiently(() => unsettledNow(engine, signal, unsettled), signal),
+    isDone: (nodes) => nodes.length === 0,
+    onWait: (nodes) => onWait?.(nodes),
+    intervalMs: lookEveryMs,
+    timeoutMs: withinMs,
+    signal,
+  })
 }
 
 async function unsettledNow(

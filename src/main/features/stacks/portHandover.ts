@@ -5,7 +5,7 @@ import { engineWords } from '../../core/docker/engineRequest.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { clash, publishedPorts } from '../services/findPorts.ts'
 import type { WantedService } from './heldPlans.ts'
-import { pause } from '../../../shared/util/pause.ts'
+import { retry } from '../../core/jobs/waitUntil.ts'
 
 type Sent = Pick<WantedService, 'name' | 'spec' | 'live'>
 
@@ -72,14 +72,15 @@ export async function onceFree<T>(
   send: () => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  const deadline = Date.now() + handoverMs
-  for (;;) {
-    try {
-      return await send()
-    } catch (error) {
-      const holder = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(engineWords(error))?.[1]
-      if (holder === undefined || givers?.has(holder) !== true || Date.now() > deadline) throw error
-      await pause(everyMs, signal)
-    }
+  const isRetryable = (error: unknown): boolean => {
+    const holder = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(engineWords(error))?.[1]
+    return holder !== undefined && givers?.has(holder) === true
   }
+  return retry(send, {
+    isRetryable,
+    intervalMs: everyMs,
+    timeoutMs: handoverMs,
+    signal,
+    attemptAfterAbort: true,
+  })
 }

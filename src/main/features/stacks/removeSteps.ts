@@ -17,6 +17,7 @@ import type { LiveService } from './liveStack.ts'
 import type { HeldBack } from './removal.ts'
 import { each } from '../../core/jobs/several.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { retry } from '../../core/jobs/waitUntil.ts'
 
 /** How far it got, for whoever stops in the middle, and for the end. */
 export interface Gone {
@@ -237,21 +238,24 @@ async function removeVolume(
   gone: Gone,
   signal: AbortSignal,
 ): Promise<{ readonly state: 'done' | 'skipped'; readonly detail: string }> {
-  const deadline = Date.now() + volumeMs
-  for (;;) {
-    try {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(volumeMs)])
-      const engine = await (await links.nodeHost(node, limit)).engine(limit)
-      const path = `/volumes/${encodeURIComponent(name)}`
-      await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, limit)
-      gone.said.push(`volume ${name} on ${hostname}`)
-      return { state: 'done', detail: 'Removed with its data' }
-    } catch (error) {
-      if (error instanceof AppError && error.code === 'engine.notFound') {
-        return { state: 'done', detail: 'It was gone already' }
-      }
-      if (signal.aborted || !isInUse(error) || Date.now() > deadline) throw error
-      await pause(everyMs, signal)
-    }
+  const remove = async (): Promise<void> => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(volumeMs)])
+    const engine = await (await links.nodeHost(node, limit)).engine(limit)
+    const path = `/volumes/${encodeURIComponent(name)}`
+    await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, limit)
   }
+  try {
+    await retry(remove, {
+      isRetryable: isInUse,
+      intervalMs: everyMs,
+      timeoutMs: volumeMs,
+      signal,
+      attemptAfterAbort: true,
+    })
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    return { state: 'done', detail: 'It was gone already' }
+  }
+  gone.said.push(`volume ${name} on ${hostname}`)
+  return { state: 'done', detail: 'Removed with its data' }
 }

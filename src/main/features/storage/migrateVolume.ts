@@ -2,7 +2,6 @@
 // old one removed where asked.
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
 import type { Accepted, ActionTools, StepTools } from '../../core/actions/accepted.ts'
 import { counted, listed } from '../../core/actions/consequence.ts'
@@ -11,6 +10,7 @@ import type { Asked } from '../../core/actions/define.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { takeSteps, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { each as forEachLimited } from '../../core/jobs/several.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { copyData } from './copyData.ts'
 import { migrationPlan, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec, moving } from './moveService.ts'
@@ -155,12 +155,16 @@ async function waitForExit(
     running && task && stops.some((service) => name.startsWith(`${service.name}.`))
   for (const { node } of scene.held) {
     const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-    const deadline = Date.now() + TASK_STOP_TIMEOUT_MS
-    while ((await holdersOf(engine, volume, signal)).some(isWriting)) {
-      if (Date.now() > deadline)
-        throw stallError(TASK_STOP_TIMEOUT_MS, `a container on ${node.hostname} still uses ${volume}`)
-      await pause(POLL_INTERVAL_MS, signal)
-    }
+    await waitUntil({
+      read: () => holdersOf(engine, volume, signal),
+      isDone: (holders) => !holders.some(isWriting),
+      intervalMs: POLL_INTERVAL_MS,
+      timeoutMs: TASK_STOP_TIMEOUT_MS,
+      timeoutError: () =>
+        stallError(TASK_STOP_TIMEOUT_MS, `a container on ${node.hostname} still uses ${volume}`),
+      signal,
+      attemptAfterAbort: true,
+    })
   }
 }
 

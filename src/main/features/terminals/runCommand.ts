@@ -10,6 +10,7 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { demultiplexed, execIn } from '../../core/docker/execIn.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { inspectExec } from './place.ts'
 import { stopCommandScript } from './shellScripts.ts'
 
@@ -127,12 +128,15 @@ async function readOutput(
 
 async function pollExitCode(engine: Engine, execId: string): Promise<number | null> {
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
-  for (let poll = 0; poll < EXIT_CODE_POLLS; poll += 1) {
-    const { Running: isRunning, ExitCode: exitCode } = await inspectExec(engine, execId, signal)
-    if (!isRunning) return exitCode
-    await pause(POLL_INTERVAL_MS, signal)
-  }
-  return null
+  const exec = await waitUntil({
+    read: () => inspectExec(engine, execId, signal),
+    isDone: ({ Running }) => !Running,
+    intervalMs: POLL_INTERVAL_MS,
+    maxAttempts: EXIT_CODE_POLLS,
+    signal,
+    attemptAfterAbort: true,
+  })
+  return exec.Running ? null : exec.ExitCode
 }
 
 /** Reconnects if necessary. Docker forgets a command together with its container. */

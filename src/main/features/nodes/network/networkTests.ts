@@ -2,7 +2,6 @@
 // row found broken stands in the cluster's health, in every program.
 import { byName } from '../../../../shared/text/byName.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
-import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import {
@@ -13,11 +12,12 @@ import {
   type OverlayTest,
 } from '../../../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { pause } from '../../../../shared/util/pause.ts'
 import type { Log } from '../../../core/deps.ts'
 import { addressIn } from '../../../core/nodeLinks/knownNodes.ts'
 import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { pollChanges } from '../../../core/jobs/changesOf.ts'
+import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
 import type { KeptNetwork, NetworkBook } from './networkBook.ts'
 import { demoTest } from './demoTest.ts'
 import { testNetwork, type TestWish } from './testNetwork.ts'
@@ -70,19 +70,20 @@ export class NetworkTests {
    * @returns how to stop
    */
   start(all: () => readonly string[], ours: () => readonly string[]): () => void {
-    const timer = setInterval(() => {
-      try {
+    const stop = startPeriodicJob({
+      intervalMs: lookEvery,
+      log: this.#parts.log,
+      failureMessage: 'The network between nodes could not be tested',
+      run: () => {
         const saved = new Set(all())
         for (const id of this.#known.keys()) if (!saved.has(id)) this.#known.delete(id)
         for (const id of saved) this.#follow(id)
         for (const id of ours())
           if (this.#running.size < together && this.#isDue(id, Date.now())) void this.#begin(id, false)
-      } catch (error) {
-        this.#parts.log('error', 'The network between nodes could not be tested', { error: String(error) })
-      }
-    }, lookEvery).unref()
+      },
+    })
     return () => {
-      clearInterval(timer)
+      stop()
       this.#closed.abort(new AppError('cancelled', 'Swarmdeck ends.'))
     }
   }
@@ -94,19 +95,15 @@ export class NetworkTests {
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NetworkState> {
-    let shown: NetworkState | null = null
-    while (!signal.aborted) {
+    const read = (): NetworkState => {
       // The demo is tested only while somebody looks.
       if ([...(this.#parts.picture(connectionId)?.nodes.values() ?? [])].some(isSimulated)) {
         this.#follow(connectionId)
         if (this.#isDue(connectionId, Date.now(), 0)) void this.#begin(connectionId, false)
       }
-      const next = this.state(connectionId)
-      if (!isDeepStrictEqual(next, shown)) yield next
-      shown = next
-      // Another program may have written it.
-      await pause(1_000, signal)
+      return this.state(connectionId)
     }
+    yield* pollChanges(read, 1_000, signal)
   }
 
   setInterval(connectionId: string, minutes: number): void {

@@ -10,7 +10,7 @@ import { managerEngine } from './managerEngine.ts'
 import { removeNode, nodesPatiently, setRole, untilNodes } from './nodeObject.ts'
 import { isOurs, isOursToClear, otherSwarm, refuseLocked } from './sameSwarm.ts'
 import { type RunContext, engineOf, machineOf, type Work } from './work.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 /** The docker command line waits as long; the engine itself answers after 20 s and goes on. */
 const joinMs = 60_000
@@ -105,16 +105,18 @@ async function enter(
 
 /** A manager that was cut off in the middle may count already: it is given the time to come up by itself. */
 async function comeUp(context: RunContext, machine: SceneMachine, engine: Engine): Promise<Standing> {
-  const deadline = Date.now() + comeUpMs
-  for (;;) {
-    const standing = await readStanding(engine, context.signal)
-    const stuck = standing.state === 'pending' || standing.state === 'error'
-    const mayCount = context.begunBefore && machine.role === 'manager' && standing.nodeId !== null
-    if (!stuck || !mayCount || Date.now() > deadline) return standing
-    context.say('Waiting whether it finds back by itself')
-    await pause(lookEveryMs, context.signal)
-    context.signal.throwIfAborted()
-  }
+  return waitUntil({
+    read: () => readStanding(engine, context.signal),
+    isDone: ({ state, nodeId }) => {
+      const stuck = state === 'pending' || state === 'error'
+      const mayCount = context.begunBefore && machine.role === 'manager' && nodeId !== null
+      return !stuck || !mayCount
+    },
+    onWait: () => context.say('Waiting whether it finds back by itself'),
+    intervalMs: lookEveryMs,
+    timeoutMs: comeUpMs,
+    signal: context.signal,
+  })
 }
 
 async function settle(

@@ -8,7 +8,7 @@ import type { SceneMachine } from '../setupDocument.ts'
 import { managersInside } from './managerEngine.ts'
 import { nodesPatiently, removeNode } from './nodeObject.ts'
 import type { RunContext } from './work.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 const lookEveryMs = 1000
 
@@ -25,20 +25,19 @@ export async function mendHalfJoined(
 ): Promise<string> {
   const first = loneManager(context, machine)
   if (first === null) return ''
-  const deadline = Date.now() + context.tools.electionMs
-  for (;;) {
-    try {
-      const stale = await entriesOf(context, machine, manager)
-      if (stale.every((node) => node.manager === null)) return ''
-      break
-    } catch (error) {
-      if (!isLeaderless(error)) throw error
-      if (Date.now() >= deadline) break
-    }
-    context.say(`${first.name} looks for a leader; waiting for it`)
-    await pause(lookEveryMs, context.signal)
-    context.signal.throwIfAborted()
-  }
+  const stale = await waitUntil({
+    read: () =>
+      entriesOf(context, machine, manager).catch((error: unknown) => {
+        if (isLeaderless(error)) return null
+        throw error
+      }),
+    isDone: (entries) => entries !== null,
+    onWait: () => context.say(`${first.name} looks for a leader; waiting for it`),
+    intervalMs: lookEveryMs,
+    timeoutMs: context.tools.electionMs,
+    signal: context.signal,
+  })
+  if (stale?.every((node) => node.manager === null) === true) return ''
   await goOnAlone(context, first)
   for (const { id } of await entriesOf(context, machine, manager))
     await removeNode(manager, id, context.signal)

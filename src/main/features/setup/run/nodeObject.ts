@@ -7,7 +7,7 @@ import { managersSettled } from '../../nodes/settledManagers.ts'
 import { changeNode } from '../../nodes/rawNode.ts'
 import { patiently } from '../../../core/state/leaderless.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 const lookEveryMs = 200
 const patienceMs = 20_000
@@ -33,19 +33,17 @@ export async function untilNodes<T>(
   },
   signal: AbortSignal,
 ): Promise<T> {
-  const deadline = Date.now() + options.withinMs
-  for (;;) {
-    const nodes = await nodesPatiently(engine, signal)
-    const found = enough(nodes)
-    if (found !== null) return found
-    if (Date.now() > deadline) {
-      throw new AppError('timeout', `${options.waiting(nodes)} after ${options.withinMs / 1000} s.`, {
-        hint: options.hint,
-      })
-    }
-    await pause(lookEveryMs, signal)
-    signal.throwIfAborted()
-  }
+  const last = await waitUntil({
+    read: () => nodesPatiently(engine, signal).then((nodes) => ({ nodes, found: enough(nodes) })),
+    isDone: ({ found }) => found !== null,
+    intervalMs: lookEveryMs,
+    timeoutMs: options.withinMs,
+    signal,
+  })
+  if (last.found !== null) return last.found
+  throw new AppError('timeout', `${options.waiting(last.nodes)} after ${options.withinMs / 1000} s.`, {
+    hint: options.hint,
+  })
 }
 
 /** POST /nodes/{id}/update with another role, and nothing else changed; a demotion waits for managers that have just come. */

@@ -15,7 +15,7 @@ import { managerEngine } from './managerEngine.ts'
 import { demote, nodesPatiently, removeNode } from './nodeObject.ts'
 import { removeTests, verifyLabel } from '../../nodes/network/overlay/testService.ts'
 import { machineOf, type RunContext, type Work } from './work.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 /** One of a new swarm only leaves: the swarm goes as a whole. Else its tasks move on first, and the others forget it. */
 export const takeOut: Work = {
@@ -57,14 +57,14 @@ async function emptyNode(
   if (state !== 'ready') return
   await changeNode(manager, id, ({ Spec }) => ({ ...Spec, Availability: 'drain' }), signal)
   const drain = followDrain(id)
-  const deadline = Date.now() + emptyMs
-  for (;;) {
-    const seen = await drain.look(manager, new Map(), signal)
-    if (seen.state !== 'running' || Date.now() > deadline) return
-    say(`${hostname}: ${seen.detail}`)
-    await pause(lookEveryMs, signal)
-    signal.throwIfAborted()
-  }
+  await waitUntil({
+    read: () => drain.look(manager, new Map(), signal),
+    isDone: (progress) => progress.state !== 'running',
+    onWait: ({ detail }) => say(`${hostname}: ${detail}`),
+    intervalMs: lookEveryMs,
+    timeoutMs: emptyMs,
+    signal,
+  })
 }
 
 const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })

@@ -33,6 +33,7 @@ import {
   shareScript,
 } from './testScript.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 export interface ShareTestParts {
   readonly engine: Engine
@@ -330,16 +331,18 @@ async function removeFromNodes(
         release = await slots.take(signal)
         const host = await tools.nodeHost(id, signal)
         let clean = 0
-        for (let attempt = 1; ; attempt += 1) {
-          const found = await removeRemains(await host.engine(signal), testId, olderThanMs, signal)
-          clean = found === 0 ? clean + 1 : 0
-          if (clean >= looks) return null
-          if (attempt === tries) {
-            return `${hostname} keeps the empty volume ${testId}: its mount has not ended yet; the next test removes it`
-          }
-          await pause(againMs, signal)
-          signal.throwIfAborted()
-        }
+        await waitUntil({
+          read: async () => {
+            const found = await removeRemains(await host.engine(signal), testId, olderThanMs, signal)
+            clean = found === 0 ? clean + 1 : 0
+          },
+          isDone: () => clean >= looks,
+          intervalMs: againMs,
+          maxAttempts: tries,
+          signal,
+        })
+        if (clean >= looks) return null
+        return `${hostname} keeps the empty volume ${testId}: its mount has not ended yet; the next test removes it`
       } catch (error) {
         const why = signal.aborted ? 'it did not answer in time' : toAppError(error, hostname).message
         return `${hostname} keeps the volume ${testId}, which holds nothing, since it cannot be reached: ${why.replace(/\.$/, '')}`

@@ -6,7 +6,7 @@ import { engineRequest } from '../../../../core/docker/engineRequest.ts'
 import { overlayRefusal } from '../../../../core/state/overlayPart.ts'
 import { list, listOf, parseRecord, text } from '../../../../core/docker/fields.ts'
 import { serveScript } from './overlayScript.ts'
-import { pause } from '../../../../../shared/util/pause.ts'
+import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 
 /** By this the test is found again where its run was cut off. */
 export const verifyLabel = 'swarmdeck.verify'
@@ -116,13 +116,12 @@ export async function runningTasks(
   },
   signal: AbortSignal,
 ): Promise<TestTask[]> {
-  const deadline = Date.now() + options.withinMs
-  for (let look = 1; ; look += 1) {
+  const readRunning = async (attempt: number): Promise<TestTask[]> => {
     const tasks = await readTasks(engine, test.serviceId, signal)
     const running = [...nodes.keys()].flatMap((nodeId) => taskOn(tasks, nodeId, test.networkId) ?? [])
     if (running.length === nodes.size) return running
     options.onCount(running.length)
-    if (look % 4 === 0) await options.stillThere()
+    if (attempt % 4 === 0) await options.stillThere()
     for (const [nodeId, name] of nodes) {
       const failed = givenUp(tasks.filter((task) => task.NodeID === nodeId))
       if (failed !== null)
@@ -133,20 +132,26 @@ export async function runningTasks(
           failed,
         )
     }
-    if (Date.now() > deadline) {
+    return running
+  }
+  return waitUntil({
+    read: readRunning,
+    isDone: (running) => running.length === nodes.size,
+    intervalMs: 250,
+    timeoutMs: options.withinMs,
+    timeoutError: (running) => {
       const waiting = [...nodes].filter(([nodeId]) => !running.some((task) => task.nodeId === nodeId))
       const names = waiting.map(([, name]) => name).join(', ')
-      throw new AppError(
+      return new AppError(
         'timeout',
         `The test’s container did not start on ${names} within ${options.withinMs / 1000} s.`,
         {
           hint: `Look there whether ${image} can be pulled; or turn the test of the network off under Advanced.`,
         },
       )
-    }
-    await pause(250, signal)
-    signal.throwIfAborted()
-  }
+    },
+    signal,
+  })
 }
 
 async function readTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<TaskRecord[]> {
@@ -223,17 +228,14 @@ export async function removeTests(engine: Engine, setupId: string, signal: Abort
 const removeTries = 50
 
 async function removeNetwork(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      await gone(
-        engineRequest(engine, { method: 'DELETE', path: `/networks/${id}`, about: 'network' }, signal),
-      )
-      return
-    } catch (error) {
-      if (attempt === removeTries || signal.aborted) throw error
-      await pause(250, signal)
-    }
-  }
+  const request = { method: 'DELETE', path: `/networks/${id}`, about: 'network' } as const
+  await retry(() => gone(engineRequest(engine, request, signal)), {
+    isRetryable: () => true,
+    intervalMs: 250,
+    maxAttempts: removeTries,
+    signal,
+    attemptAfterAbort: true,
+  })
 }
 
 async function gone(removing: Promise<unknown>): Promise<void> {

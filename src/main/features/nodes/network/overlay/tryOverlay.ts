@@ -1,9 +1,9 @@
 // Who reaches whom over the overlay: a container on each node, in a network of their own, fetches from all others. A way that does
 // not work is tried until the engines had time enough to find each other.
 import { AppError } from '../../../../../shared/errors.ts'
-import { pause } from '../../../../../shared/util/pause.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execIn } from '../../../../core/docker/execIn.ts'
+import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { fetchScript, readFetched, type Fetched } from './overlayScript.ts'
 import { createTest, removeTests, runningTasks, type TestTask } from './testService.ts'
 import { whyNoImage } from './whyNoImage.ts'
@@ -104,8 +104,7 @@ async function waysFrom(
   const unheard = (): TestTask[] =>
     others.filter(({ address }) => (found.get(address) ?? 'nothing') === 'nothing')
   const nameOf = ({ nodeId }: TestTask): string => names.get(nodeId) ?? nodeId
-  const deadline = Date.now() + patienceMs
-  for (;;) {
+  const probe = async (): Promise<TestTask[] | null> => {
     const script = fetchScript(
       unheard().map(({ address }) => address),
       tries,
@@ -119,14 +118,20 @@ async function waysFrom(
       if (signal.aborted || !mayBeSilent(own.nodeId)) throw error
       return null
     }
-    const missing = unheard()
-    if (missing.length === 0 || Date.now() >= deadline) break
-    say(
-      `${nameOf(own)} does not reach ${missing.map(nameOf).join(', ')} yet; engines look for each other once a minute`,
-    )
-    await pause(betweenMs, signal)
-    signal.throwIfAborted()
+    return unheard()
   }
+  const unreachable = await waitUntil({
+    read: probe,
+    isDone: (missing) => missing === null || missing.length === 0,
+    onWait: () =>
+      say(
+        `${nameOf(own)} does not reach ${unheard().map(nameOf).join(', ')} yet; engines look for each other once a minute`,
+      ),
+    intervalMs: betweenMs,
+    timeoutMs: patienceMs,
+    signal,
+  })
+  if (unreachable === null) return null
   return others.map(({ nodeId, address }) => ({
     from: own.nodeId,
     to: nodeId,
