@@ -1,14 +1,13 @@
 // One setting of a running service that shall change: its field, named as in a ServiceDraft, what it was when the user looked,
 // and what it shall be. null: not set, so that the engine or the image decides.
 import { z } from 'zod'
+import { kinds, type KindName } from '../services/settingKinds.ts'
 import {
   isSingle,
-  kinds,
   rowOf,
   settings,
   singleFields,
   type FieldOf,
-  type KindName,
   type SingleField,
 } from '../services/settings.ts'
 

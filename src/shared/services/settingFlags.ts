@@ -3,7 +3,8 @@ import { mountFlag, publishFlag } from './flagWords.ts'
 import { listOf, textOf } from '../util/json.ts'
 import type { FileSetting, ServiceChange } from '../model/serviceChange.ts'
 import { isSameValue } from './serviceSettings.ts'
-import { kinds, rowOf, type SingleField } from './settings.ts'
+import { kinds } from './settingKinds.ts'
+import { rowOf, type SingleField } from './settings.ts'
 import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
 const pairs = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const

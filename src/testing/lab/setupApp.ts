@@ -63,7 +63,8 @@ export async function openProgram(
     clusters,
     audit: store.audit,
     log: () => {},
-    tools: (connection, caller) => toolsWith({ connection, caller, setup: (id) => setups.session(id) }),
+    tools: (connection, caller) =>
+      toolsWith({ connection, caller, setup: (id) => setups.session(id).runner }),
     unfinished: { note: onStep, forget: () => {} },
     work: new WorkTracker(),
     guard: { run: runAction },

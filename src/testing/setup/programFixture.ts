@@ -193,7 +193,8 @@ async function openFakeProgram(
     clusters: all,
     audit: store.audit,
     log: () => {},
-    tools: (connection, by) => toolsWith({ connection, caller: by, setup: (id) => setups.session(id) }),
+    tools: (connection, by) =>
+      toolsWith({ connection, caller: by, setup: (id) => setups.session(id).runner }),
     unfinished: unfinishedBook(store.database),
     work: new WorkTracker(),
     guard: { run: runAction },
@@ -266,11 +267,11 @@ export interface Ended {
 
 /** Runs it, or goes on with it, to the end of it or of the program. @param gone machines that are given up */
 export async function ran(program: Program, id: string, gone: readonly string[] = []): Promise<Ended> {
-  return ended(program, await program.setups.session(id).run(gone, caller), id)
+  return ended(program, await program.setups.session(id).runner.run(gone, caller), id)
 }
 
 export async function undone(program: Program, id: string): Promise<Ended> {
-  return ended(program, await program.setups.session(id).undo(caller), id)
+  return ended(program, await program.setups.session(id).runner.undo(caller), id)
 }
 
 /** No longer than the test may take: closing the program ends it, too. */

@@ -1,6 +1,7 @@
 // A service's spec as the fields of a stack file, in words and values as a reader would write them.
 import { mayBeSecret, withoutSecretParts } from '../../../shared/access/mayBeSecret.ts'
-import { kinds, settings } from '../../../shared/services/settings.ts'
+import { kinds } from '../../../shared/services/settingKinds.ts'
+import { settings } from '../../../shared/services/settings.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { preciseBytes, formatDuration } from '../../../shared/text/units.ts'
 import { maskedText } from '../../../shared/storage/volumeOptions.ts'

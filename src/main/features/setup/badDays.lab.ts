@@ -42,7 +42,7 @@ describe.skipIf(!ready)('a run that is disturbed, on the lab', () => {
 
   /** Runs it until the step with this beginning is under way. */
   const runUntil = async (id: string, words: string): Promise<Operation> => {
-    const operation = await program.setups.session(id).run([], caller)
+    const operation = await program.setups.session(id).runner.run([], caller)
     await eventually(() => {
       const { state } = stepOf({ operation: program.operations.get(operation.id) }, words)
       if (state === 'waiting') throw new Error(`${words} has not begun`)

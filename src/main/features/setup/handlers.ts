@@ -14,8 +14,8 @@ export function setupHandlers(setups: Setups): Handlers['setup'] {
     stopChecking: async ({ id }) => setups.session(id).stopChecking(),
     provideSecret: ({ id, machineId, hop, secret }) =>
       setups.session(id).provideSecret(machineId, hop, secret),
-    run: ({ id, without = [] }, { caller }) => setups.session(id).run(without, caller),
-    undo: ({ id }, { caller }) => setups.session(id).undo(caller),
+    run: ({ id, without = [] }, { caller }) => setups.session(id).runner.run(without, caller),
+    undo: ({ id }, { caller }) => setups.session(id).runner.undo(caller),
     unlockKey: async ({ id }) => ({ key: setups.unlockKey(id) }),
   }
 }

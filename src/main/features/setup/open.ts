@@ -3,7 +3,7 @@ import type { RunAction } from '../../core/actions/accepted.ts'
 import type { Core } from '../../core/core.ts'
 import { setupHandlers } from './handlers.ts'
 import { probes } from './probe/makeProbes.ts'
-import type { MachineSetup } from './setupSession.ts'
+import type { MachineSetup } from './setupRunner.ts'
 import { Setups } from './setups.ts'
 import { setupTable } from './setupTable.ts'
 
@@ -26,7 +26,7 @@ export function openSetups({ deps, store, openHost, clusters, nodeLinks }: Core,
     nodeLinks,
   })
   return {
-    tools: { setup: (id: string): MachineSetup => setups.session(id) },
+    tools: { setup: (id: string): MachineSetup => setups.session(id).runner },
     handlers: { setup: setupHandlers(setups) },
     close: () => setups.close(),
   }

@@ -194,8 +194,8 @@ describe('a draft', () => {
     const program = await start()
     const id = await checkedDraft(program, ['m1', 'm2'], 1)
     const second = await checkedDraft(program, ['m1'], 1, { name: 'other' })
-    const running = await program.setups.session(id).run([], caller)
-    await expect(program.setups.session(second).run([], caller)).rejects.toMatchObject({
+    const running = await program.setups.session(id).runner.run([], caller)
+    await expect(program.setups.session(second).runner.run([], caller)).rejects.toMatchObject({
       code: 'setup.running',
       message: 'm1 is being set up as a part of prod at this moment.',
     })
@@ -204,7 +204,7 @@ describe('a draft', () => {
     const operation = { id: '', program: `${process.ppid} another`, at: new Date().toISOString() }
     setupTable(program.store.database, () => {}).change(id, { ended: 'stopped', operation })
     expect(program.setups.get(id).state).toBe('running')
-    await expect(program.setups.session(id).run([], caller)).rejects.toThrow('by another Swarmdeck')
+    await expect(program.setups.session(id).runner.run([], caller)).rejects.toThrow('by another Swarmdeck')
   })
 
   it('is unknown by another id', async () => {

@@ -68,7 +68,7 @@ export class Setups {
 
   async remove(id: string): Promise<void> {
     const session = this.session(id)
-    session.refuseRunning()
+    session.state.refuseRunning()
     await session.close()
     this.#parts.table.remove(id)
     this.#sessions.delete(id)
@@ -79,7 +79,7 @@ export class Setups {
     const session = this.session(id)
     let seen = ''
     const subscribe = (listener: () => void): (() => void) => {
-      const unsubscribe = session.onChange(listener)
+      const unsubscribe = session.state.onChange(listener)
       // Another program may have changed it.
       const look = setInterval(() => {
         if (this.#changedAt(id) !== seen) listener()
@@ -132,7 +132,7 @@ export class Setups {
     const others = [...this.#sessions].filter(([id]) => id !== except)
     return new Map(
       others.flatMap(([id, session]) =>
-        session.placesInUse.map((place) => [place, this.#parts.table.read(id).choices.name] as const),
+        session.runner.placesInUse.map((place) => [place, this.#parts.table.read(id).choices.name] as const),
       ),
     )
   }

@@ -1,13 +1,8 @@
 // A service's spec as groups of labelled values, for reading. Only what is set is shown; mounts stand in ServiceMounts.
 import { at, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
-import {
-  fieldsIn,
-  kinds,
-  rowOf,
-  type SettingSection,
-  type SingleField,
-} from '../../../shared/services/settings.ts'
+import { kinds } from '../../../shared/services/settingKinds.ts'
+import { fieldsIn, rowOf, type SettingSection, type SingleField } from '../../../shared/services/settings.ts'
 import { serviceSpecRecord, type ServiceSpecRecord } from './serviceSpecRecord.ts'
 
 export interface Setting {

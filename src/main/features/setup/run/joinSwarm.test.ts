@@ -123,7 +123,7 @@ describe('a manager that joins a swarm', () => {
     const came = await joinByHand(ground, 'm2', 'manager')
     came.updatedAt = new Date().toISOString()
     const id = await checkedDraft(program, ['m3'], 1, {}, connectionId)
-    const operation = await program.setups.session(id).run([], caller)
+    const operation = await program.setups.session(id).runner.run([], caller)
     await eventually(() =>
       expect(stepOf({ operation: program.operations.get(operation.id) }, 'Join m3').detail).toBe(waits),
     )

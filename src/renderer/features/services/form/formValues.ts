@@ -1,9 +1,9 @@
 // What the form of a service holds: text as typed. For a new one, turned into a ServiceDraft, or into the reason at each field.
 import { at, textOf, withAt } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
+import { kinds } from '../../../../shared/services/settingKinds.ts'
 import {
   isSingle,
-  kinds,
   rowOf,
   settings,
   singleFields,

@@ -12,7 +12,8 @@ import {
   type SpecNames,
 } from '../../../../shared/services/serviceSettings.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { kinds, settings, singleFields } from '../../../../shared/services/settings.ts'
+import { kinds } from '../../../../shared/services/settingKinds.ts'
+import { settings, singleFields } from '../../../../shared/services/settings.ts'
 import { withTyped, type FileValues, type FormValues, type PairValues, type Reader } from './formValues.ts'
 
 /** The form as the spec has it. What is not set stays empty, or shows what the engine does then. */

@@ -1,0 +1,46 @@
+// The saved connection of a new swarm.
+import { endpointWithSecrets } from './choiceSecrets.ts'
+import type { RunScene } from './setupDocument.ts'
+import { freeName, type SetupParts } from './setupParts.ts'
+import type { SetupState } from './setupState.ts'
+
+/** Saves the first machine as a connection, which connects once the swarm exists. */
+export async function saveConnection(
+  { clusters }: SetupParts,
+  state: SetupState,
+  { name, first }: RunScene,
+): Promise<NonNullable<RunScene['connection']>> {
+  const { endpoint, secrets } = state.routeTo(first ?? '')
+  const saved = clusters.savedAs(endpoint)
+  if (saved !== null) {
+    const others = clusters.all().filter(({ id }) => id !== saved)
+    const nameBefore = clusters.connection(saved).name
+    await clusters.update(saved, { name: freeName(others, name) })
+    return { id: saved, added: false, nameBefore }
+  }
+  const draft = {
+    name: freeName(clusters.all(), name),
+    readOnly: false,
+    endpoint: endpointWithSecrets(endpoint, secrets),
+  }
+  const { id } = await clusters.add(draft)
+  await clusters.disconnect(id)
+  return { id, added: true }
+}
+
+/** Removes the connection if the setup added it, and otherwise restores its name. Never rejects. */
+export async function releaseConnection(
+  { clusters, nodeLinks, log }: SetupParts,
+  { connection, name }: RunScene,
+): Promise<void> {
+  if (connection === null) return
+  const { id, added, nameBefore } = connection
+  try {
+    await nodeLinks.forget(id)
+    if (added) await clusters.remove(id)
+    else if (nameBefore !== undefined && clusters.connection(id).name === name)
+      await clusters.update(id, { name: nameBefore })
+  } catch (error) {
+    log('warn', 'The connection of a swarm that was undone stays', { error: String(error) })
+  }
+}
