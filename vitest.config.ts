@@ -16,11 +16,6 @@ const posixOnly = [
   'src/main/features/standalone/{composeScript,lentLogins,lookThere}.test.ts',
   'src/main/features/storage/{copyScript,shareTest/testScript}.test.ts',
 ]
-const setUp = ['src/main/features/setup/**/*.lab.ts']
-const badDays = [
-  'src/main/features/setup/{badDays,everyStep}.lab.ts',
-  'src/main/features/cluster/{raftState,recovery}/**/*.lab.ts',
-]
 
 /** Milliseconds, for tests on real machines: a leader may take a minute and a half for what it mostly does at once. */
 const patient = { testTimeout: 300_000, hookTimeout: 300_000 }
@@ -81,7 +76,6 @@ export default defineConfig({
           ...patient,
           environment: 'node',
           include: ['src/**/*.lab.ts'],
-          exclude: [...setUp, ...badDays],
           setupFiles: ['src/testing/lab/wholeSwarm.ts'],
           fileParallelism: false,
         },
@@ -101,23 +95,6 @@ export default defineConfig({
         // Needs a lab that can reach the public registries: `npm run test:templates`.
         extends: true,
         test: { name: 'templates', ...patient, environment: 'node', include: ['e2e/templates/*.test.ts'] },
-      },
-      {
-        // Where machines become a swarm: each file brings up a lab of its own.
-        extends: true,
-        test: {
-          name: 'machines',
-          ...patient,
-          environment: 'node',
-          include: setUp,
-          exclude: badDays,
-          fileParallelism: false,
-        },
-      },
-      {
-        // Where they die, or lose their swarm, each file with its own too: `npm run test:badDays`.
-        extends: true,
-        test: { name: 'badDays', ...patient, environment: 'node', include: badDays, fileParallelism: false },
       },
     ],
   },

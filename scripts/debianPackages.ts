@@ -25,6 +25,12 @@ export const labPackages: Needs = {
 /** For labs with hosts of other Debian releases. */
 export const labBasePackages: Needs = { ...labPackages, debootstrap: ['debootstrap'] }
 
+export const vmPackages: Needs = {
+  'user-mode-linux': ['linux.uml'],
+  debootstrap: ['debootstrap'],
+  e2fsprogs: ['mke2fs'],
+}
+
 /** Resolves to null when all is there (installed now or before), else to a sentence that says what is missing. */
 export async function installMissing(wanted: Needs = labPackages): Promise<string | null> {
   const missing = missingPackages(wanted, (name) => (/\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name)))

@@ -41,7 +41,7 @@ export async function whyNoLab(): Promise<string | null> {
  */
 export async function startLab({ hosts = 3, suite = '', name, range }: LabOptions): Promise<RunningLab> {
   let said = ''
-  for (const [slot, letter] of ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].entries()) {
+  for (const [slot, letter] of 'abcdefghijklmnop'.split('').entries()) {
     const folder = `/var/tmp/swarmdeck-${name}-${letter}`
     const net = `10.78.${range + slot}`
     const env = {
@@ -71,6 +71,6 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
 
 /** Makes the base system for `suite` where it is missing (once, under a minute); rejects with lab.sh's words. */
 export async function makeBase(suite: string): Promise<void> {
-  const { code, output } = await run(script, ['base', suite], { timeout: 15 * 60_000 })
+  const { code, output } = await run(script, ['base', suite], { timeout: 30 * 60_000 })
   if (code !== 0) throw new Error(output.trim())
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { root } from './nodeVersion.mjs'
-import { add, closingLine, inOrder, judge, none, parseReport, slowest } from './reports.ts'
+import { add, closingLine, inOrder, judge, none, parseClosingLine, parseReport, slowest } from './reports.ts'
 
 const vitest = {
   numPassedTests: 1,
@@ -92,5 +92,11 @@ describe('the reports of both runners', () => {
     const sum = add({ passed: 1, failed: 0, skipped: 0 }, { passed: 2, failed: 1, skipped: 0 })
     expect(closingLine(sum)).toBe('3 passed, 1 failed')
     expect(closingLine({ ...sum, skipped: 2 })).toBe('3 passed, 1 failed, 2 skipped')
+    expect(parseClosingLine('log\n13 passed, 0 failed, 2 skipped\n')).toEqual({
+      passed: 13,
+      failed: 0,
+      skipped: 2,
+    })
+    expect(parseClosingLine('13 passed, 0 failed\ncrashed')).toEqual({ ...none, failed: 1 })
   })
 })

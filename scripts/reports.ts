@@ -182,6 +182,13 @@ export const add = (a: Counts, b: Counts): Counts => ({
 export const closingLine = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
+/** Output that does not end with a closing line counts as one failure. */
+export function parseClosingLine(output: string): Counts {
+  const [, passed = 0, failed = 1, skipped = 0] =
+    /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? []
+  return { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) }
+}
+
 export function slowest(files: readonly FileTime[], most = 10): string {
   const sorted = files.filter(({ seconds }) => seconds > 0).toSorted((a, b) => b.seconds - a.seconds)
   const lines = sorted

@@ -2,31 +2,32 @@
 // on the demo engine, and the core on a real swarm. All of it runs even when something fails. Everything else: `npm run test:all`.
 //   npm test -- --only unit,shell       some parts: types lint format unit shell lab e2e
 //   npm test -- --grep "drain"          only tests whose name has this in it (of unit, shell, lab and e2e)
+//   npm test -- --no-lab                leaves out the tests on a real swarm; without it, a missing lab is an error in CI
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
-import { labFilesTagged } from './testParts.ts'
-import { TestRun } from './testRun.ts'
-import { check, type Outcome, playwright, type SpecHosts, vitest } from './testRunners.ts'
+import { filesTagged, isSpec } from './testParts.ts'
+import { type LabEnvironment, TestRun } from './testRun.ts'
+import { check, failure, type Outcome, playwright, skipped, type SpecHosts, vitest } from './testRunners.ts'
 
 const partNames = ['types', 'lint', 'format', 'unit', 'shell', 'lab', 'e2e'] as const
 type PartName = (typeof partNames)[number]
 
-const { only, grep } = options()
+const { only, grep, useLab } = options()
 const run = new TestRun()
 const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void> => {
   if (only.has(name)) await run.part(name, work)
 }
 
-// Tests on the lab mostly wait for the swarm, so they run beside everything else.
-const prepared = only.has('lab') || only.has('e2e') ? run.prepare() : Promise.resolve()
-const lab = prepared.then(() => (only.has('lab') || only.has('e2e') ? run.lab() : {}))
-const specHosts = only.has('e2e') ? prepared.then(() => run.specHosts()) : null
-const core = part('lab', async () => {
-  const env = await lab
-  if ('SWARMDECK_NO_LAB' in env) return run.skipped('lab', 'there is none')
-  return await vitest('lab', ['lab', 'machines'], { env, files: labFilesTagged('core'), tag: 'core', grep })
-})
+const prepared = only.has('lab') || only.has('e2e') ? run.installPackages() : Promise.resolve()
+const onLab = (work: (env: LabEnvironment) => Promise<Outcome>): Promise<Outcome> =>
+  run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
+
+// Lab tests mostly wait for the swarm, so they run alongside everything else.
+const files = filesTagged('core').filter((file) => !isSpec(file))
+const core = useLab
+  ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
+  : Promise.resolve()
 // The longest part starts first. It often waits for programs that it started, and the other parts use that time.
 const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
 await Promise.all([
@@ -41,10 +42,13 @@ run.end()
 /** What needs the built program. */
 async function built(): Promise<void> {
   if (!only.has('shell') && !only.has('e2e')) return
-  const failure = await run.build()
-  if (failure !== null) return await run.part('build', () => Promise.resolve(failure))
+  try {
+    await Promise.all([run.build(), only.has('e2e') ? run.specHosts() : null])
+  } catch (error) {
+    return await run.part('build', () => Promise.resolve(failure(String(error))))
+  }
   await part('shell', () => vitest('shell', ['shell'], { grep }))
-  if (specHosts !== null) await specs(await specHosts)
+  if (only.has('e2e')) await specs(await run.specHosts())
 }
 
 /** Those on the demo engine beside those on the lab, once its other tests are through. */
@@ -53,15 +57,23 @@ async function specs(hosts: SpecHosts): Promise<void> {
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
     part('e2e', () => playwright('demo', hosts, { tag: 'demo', grep, show: true, workers })),
-    core.then(() =>
-      part('e2e', async () => playwright('smoke', hosts, { tag: 'smoke', grep, show: true, env: await lab })),
-    ),
+    useLab
+      ? core.then(() =>
+          part('e2e', () =>
+            onLab((env) => playwright('smoke', hosts, { tag: 'smoke', grep, show: true, env })),
+          ),
+        )
+      : null,
   ])
 }
 
-function options(): { only: ReadonlySet<PartName>; grep: string | undefined } {
+function options(): { only: ReadonlySet<PartName>; grep: string | undefined; useLab: boolean } {
   const { values } = parseArgs({
-    options: { only: { type: 'string' }, grep: { type: 'string', short: 'g' } },
+    options: {
+      only: { type: 'string' },
+      grep: { type: 'string', short: 'g' },
+      'no-lab': { type: 'boolean' },
+    },
     strict: true,
   })
   const asked: readonly string[] = values.only?.split(',') ?? partNames
@@ -72,5 +84,9 @@ function options(): { only: ReadonlySet<PartName>; grep: string | undefined } {
     )
     process.exit(2)
   }
-  return { only: new Set(partNames.filter((name) => asked.includes(name))), grep: values.grep }
+  return {
+    only: new Set(partNames.filter((name) => asked.includes(name))),
+    grep: values.grep,
+    useLab: !values['no-lab'],
+  }
 }

@@ -1,8 +1,5 @@
-import { readdirSync } from 'node:fs'
-import { join, sep } from 'node:path'
 import { expect, test } from 'vitest'
-import { root } from './nodeVersion.mjs'
-import { hasTag, testParts } from './testParts.ts'
+import { hasTag, isSelected, requirementsOf } from './testParts.ts'
 
 test.each([
   ["it('x', { tags: 'data' }, run)", true],
@@ -11,13 +8,35 @@ test.each([
   ["it('x', { tags: 'core' }, () => mount('data'))", false],
   ["it('x', { tags: ['core'] }, () => mount(['data']))", false],
   ["it('x', { tags: ['databases'] }, run)", false],
+  ["test('x', { tag: ['@demo', '@data'] }, run)", true],
+  ["test('x', { tag: '@databases' }, run)", false],
 ])('finds the tag "data" in %j: %s', (source, expected) => {
   expect(hasTag(source, 'data')).toBe(expected)
 })
 
-test('every lab test belongs to a part of test:all', () => {
-  const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.lab.ts'))
-    .map((file) => `src/${file.split(sep).join('/')}`)
-  expect(testParts().flatMap(({ lab }) => lab)).toEqual(expect.arrayContaining(files))
+test.each([
+  ['src/main/features/setup/newSwarm.lab.ts', [], true],
+  ['src/main/features/setup/newSwarm.lab.ts', ['apps', 'setup'], true],
+  ['src/main/features/setup/badDays.lab.ts', ['setup'], false],
+  ['src/main/features/setup/badDays.lab.ts', ['setup/'], true],
+  ['src/main/core/docker/link.lab.ts', ['connections'], true],
+  ['src/main/server/rest/routes.lab.ts', ['rest'], true],
+  ['e2e/specs/logs.spec.ts', ['logs'], true],
+  ['e2e/specs/logs.spec.ts', ['.lab.ts'], false],
+])('selects %s by %j: %s', (file, selectors, expected) => {
+  expect(isSelected(file, selectors)).toBe(expected)
+})
+
+const demoTest = "test('a', { tag: '@demo' }, async ({ swarm }) => {})\n"
+
+test.each([
+  ['a.slow.test.ts', '', 'none', []],
+  ['a.lab.ts', "hasLab; labScript('databases', 'newer')", 'provided', ['databases-newer']],
+  ['a.lab.ts', "canStartLab; noBase('bare', 'sid')", 'own', ['bare', 'sid']],
+  ['a.lab.ts', 'canStartLab; hasLab', 'provided', []],
+  ['a.spec.ts', demoTest, 'none', []],
+  ['a.spec.ts', `${demoTest}test('lists machines', async ({ lab }) => {})`, 'provided', []],
+  ['a.spec.ts', `${demoTest}test('b', async ({\n  machines,\n}) => {})`, 'own', []],
+])('finds the requirements of %s with %j', (file, source, lab, bases) => {
+  expect(requirementsOf(file, source)).toEqual({ lab, bases })
 })

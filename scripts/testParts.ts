@@ -1,17 +1,10 @@
-// Which lab tests and browser specs belong together, so that `npm run test:all -- storage` can run one part by its name.
+// Finds the files of `npm run test:all`, the parts that they belong to, and what they need in order to run.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { root } from './nodeVersion.mjs'
 
-export interface TestPart {
-  readonly name: string
-  /** Tests of main on real machines, and unit tests too slow for each run; vitest runs both. */
-  readonly lab: readonly string[]
-  readonly specs: readonly string[]
-}
-
-/** The part of lab tests whose folder in src/main has another name. The first that fits counts. */
-const elsewhere: ReadonlyArray<readonly [start: string, part: string]> = [
+/** Lab tests whose part is not named after their folder. The first match wins. */
+const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/badDays', 'badDays'],
   ['setup/everyStep', 'badDays'],
   ['apps/traefik', 'traefik'],
@@ -30,34 +23,64 @@ const elsewhere: ReadonlyArray<readonly [start: string, part: string]> = [
   ['compose/', 'stacks'],
 ]
 
-/** All parts by name. Specs belong to the part that their folder in e2e/specs names, or their file where they lie in none. */
-export function testParts(): readonly TestPart[] {
-  const lab = Map.groupBy(labFiles(), (file) => {
-    const place = file.replace(/^src\/main\/(core\/|features\/)?/, '')
-    return elsewhere.find(([start]) => place.startsWith(start))?.[1] ?? firstIn(place)
-  })
-  const specs = Map.groupBy(filesIn('e2e/specs', /\.spec\.ts$/), (file) =>
-    firstIn(file.slice('e2e/specs/'.length)),
-  )
-  return [...new Set([...lab.keys(), ...specs.keys()])]
-    .sort()
-    .map((name) => ({ name, lab: lab.get(name) ?? [], specs: specs.get(name) ?? [] }))
+export const testFiles = (): string[] => [
+  ...filesIn('src', /\.(lab|slow\.test)\.ts$/),
+  ...filesIn('e2e/specs', /\.spec\.ts$/),
+]
+
+export const isSpec = (file: string): boolean => file.endsWith('.spec.ts')
+
+export const readSource = (file: string): string => readFileSync(join(root, file), 'utf8')
+
+export function partOf(file: string): string {
+  const path = file.replace(/^(e2e\/specs|src(\/main(\/core|\/features|\/server)?)?)\//, '')
+  const listed = isSpec(file) ? undefined : partsByPrefix.find(([prefix]) => path.startsWith(prefix))
+  return listed?.[1] ?? path.replace(/[/.].*/, '')
 }
 
-/** Lab tests that hold a test with this tag: loading the others takes longer than running it. */
-export const labFilesTagged = (tag: string): string[] =>
-  labFiles().filter((file) => hasTag(readFileSync(join(root, file), 'utf8'), tag))
+/** A selector with a dot or a slash matches paths, and any other names a part. Without selectors, every file is selected. */
+export const isSelected = (file: string, selectors: readonly string[]): boolean =>
+  selectors.length === 0 ||
+  selectors.some((selector) => (/[./]/.test(selector) ? file.includes(selector) : partOf(file) === selector))
 
-/** Whether the source has `tags: 'tag'`, or a `tags: [...]` list that contains the tag. */
+/** Searches the source, because loading every file takes longer than running the tagged tests. */
+export const filesTagged = (tag: string): string[] =>
+  testFiles().filter((file) => hasTag(readSource(file), tag))
+
+/** Finds Vitest's `tags: 'tag'` and `tags: [...]`, and Playwright's `@tag`. */
 export const hasTag = (source: string, tag: string): boolean =>
-  new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]`).test(source)
+  new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]|@${tag}['" ]`).test(source)
 
-const labFiles = (): string[] => filesIn('src/main', /\.(lab|slow\.test)\.ts$/)
+export interface Requirements {
+  /** Whether the runner provides a three-node swarm, or the file starts its own labs. */
+  readonly lab: 'provided' | 'own' | 'none'
+  /** Base systems, as `lab.sh base` names them. */
+  readonly bases: readonly string[]
+}
+
+export function requirementsOf(file: string, source: string): Requirements {
+  const bases = Object.entries({
+    bare: /(noBase\(.*|node\d: )'bare'/,
+    sid: /(noBase\(.*|node\d: )'sid'/,
+    trixie: /(noBase\(.*|node\d: )'trixie'/,
+    databases: /\('databases'\)/,
+    'databases-newer': /\('databases', 'newer'\)/,
+  }).flatMap(([base, pattern]) => (pattern.test(source) ? [base] : []))
+  return { lab: labOf(file, source), bases }
+}
+
+function labOf(file: string, source: string): Requirements['lab'] {
+  if (file.endsWith('.slow.test.ts')) return 'none'
+  if (!isSpec(file)) return source.includes('canStartLab') && !source.includes('hasLab') ? 'own' : 'provided'
+  const tests = source.match(/^\s*test\([^]*?=>/gm) ?? []
+  const onLab = tests.filter((head) => !hasTag(head, 'demo'))
+  if (tests.length === 0) return 'provided'
+  if (onLab.length === 0) return 'none'
+  return onLab.every((head) => /\(\{[^}]*\b(machines|cli)\b/.test(head)) ? 'own' : 'provided'
+}
 
 const filesIn = (folder: string, name: RegExp): string[] =>
   readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && name.test(entry.name))
     .map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'))
     .sort()
-
-const firstIn = (place: string): string => place.split('/')[0]?.replace(/\..*/, '') ?? place

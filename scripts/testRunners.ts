@@ -15,7 +15,21 @@ export interface Outcome {
   readonly output: string
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
+  /** A type, lint or format check, which does not count as a selected test. */
+  readonly isStaticCheck?: boolean
 }
+
+export const failure = (output: string): Outcome => ({ counts: { ...none, failed: 1 }, output })
+export const skipped: Outcome = { counts: { ...none, skipped: 1 }, output: '' }
+
+/** Fails if the files or the tag select nothing. `--grep` only has to match somewhere in the whole run. */
+export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome {
+  const isEmpty = Object.values(outcome.counts).every((count) => count === 0)
+  return isEmpty && grep === undefined
+    ? failure(`${outcome.output}\nNo test matches the selection.`)
+    : outcome
+}
+
 interface RunnerOptions {
   /** What the tests find in their environment besides this process's own. */
   readonly env?: Readonly<Record<string, string>>
@@ -33,7 +47,7 @@ interface RunnerOptions {
 export async function check(program: string, ...args: string[]): Promise<Outcome> {
   const { code, output } = await node([join(modules, program), ...args], {})
   const passed = code === 0 ? 1 : 0
-  return { counts: { passed, failed: 1 - passed, skipped: 0 }, output: passed === 1 ? '' : output }
+  return { counts: { passed, failed: 1 - passed, skipped: 0 }, output, isStaticCheck: true }
 }
 
 /** Projects of vitest.config.ts. `name` names the report. */
@@ -61,7 +75,8 @@ export async function vitest(
   const read = readReport(report, code)
   // Tests that were not asked for count as skipped there, and are left out.
   const isNarrowed = options.tag !== undefined || options.grep !== undefined
-  return { output, ...read, counts: isNarrowed ? { ...read.counts, skipped: 0 } : read.counts }
+  const counts = isNarrowed ? { ...read.counts, skipped: 0 } : read.counts
+  return requireTests({ output, ...read, counts }, options)
 }
 
 /** What the specs can run in on this machine. */
@@ -99,7 +114,7 @@ export async function playwright(
     readonly workers?: number
   },
 ): Promise<Outcome> {
-  if (hosts.projects.length === 0) return { counts: { ...none, skipped: 1 }, output: '' }
+  if (hosts.projects.length === 0) return skipped
   const report = join(reports, `${name}.json`)
   const { tag, grep = '' } = options
   const { code, output } = await node(
@@ -117,7 +132,7 @@ export async function playwright(
     ],
     { ...options, env: { ...hosts.env, ...options.env, SWARMDECK_REPORT: report } },
   )
-  return { output, ...readReport(report, code) }
+  return requireTests({ output, ...readReport(report, code) }, options)
 }
 
 const node = (args: readonly string[], { env, show = false }: RunnerOptions): Promise<Ended> =>

@@ -4,6 +4,7 @@
 import { mkdirSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { installMissing, vmPackages } from './debianPackages.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
 import { closingLine } from './reports.ts'
@@ -30,10 +31,12 @@ const vm = async (verb: string, limit: number, ...more: string[]): Promise<void>
 }
 
 mkdirSync(join(root, 'test-results', 'reports'), { recursive: true })
+await installMissing(vmPackages)
 await vm('check', minutes)
 process.stdout.write('Starting the virtual machine (its disk is made the first time)\n')
-up = true
 await vm('up', 30 * minutes)
+// Set only now: `up` fails if another run owns the machine, and that run must keep it.
+up = true
 await vm('exec', 5 * minutes, 'lab.sh', 'swarm')
 const { counts } = await vitest('vm', ['vm'], {
   env: { SWARMDECK_VM: folder, SWARMDECK_VM_ADDRESS: `${net}.2` },

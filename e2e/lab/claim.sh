@@ -64,14 +64,16 @@ guard() {
     sleep 2
     [ "$(cat "$LAB/owner" 2>/dev/null)" = "$owner" ] || exit 0       # taken down meanwhile
   done
-  rm -f "$LAB/guard"
-  with_lock sweep
+  with_lock sweep_owned "$owner"
 }
+
+# Another run may have claimed the folder since owner $1 released it.
+sweep_owned() { [ "$(cat "$LAB/owner" 2>/dev/null)" != "$1" ] || sweep; }
 
 # Removes everything this lab consists of: processes, namespaces, links, control groups, files.
 sweep() {
   local space pid
-  if [ -e "$LAB/guard" ]; then kill "$(cat "$LAB/guard")" 2>/dev/null || true; fi
+  if [ -e "$LAB/guard" ] && [ "$(cat "$LAB/guard")" != $$ ]; then kill "$(cat "$LAB/guard")" 2>/dev/null || true; fi
   uplink off 2>/dev/null || true
   for pid in "$LAB"/node*/pid "$LAB/registry.pid"; do
     if [ -e "$pid" ] && alive "$(cat "$pid")"; then kill -9 "$(cut -d' ' -f1 "$pid")" 2>/dev/null || true; fi

@@ -11,6 +11,9 @@ const script = join(import.meta.dirname, 'lab.sh')
 const taken = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
+/** The test scripts set one of these variables if this machine can run labs. */
+export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
+
 export interface FreshLabOptions {
   /** Hosts of this machine's own system, from node1 on. */
   readonly hosts: number

@@ -97,7 +97,7 @@ up() {
   [[ $count =~ ^[1-9]$ ]] || fail "up takes a number of hosts from 1 to 9, not '$count'"
   with_lock claim
   trap 'exit 130' INT; trap 'exit 143' TERM HUP
-  trap '[ $? = 0 ] || { echo "lab: did not come up; sweeping" >&2; sweep; }' EXIT
+  trap '[ $? = 0 ] || { echo "lab: did not come up; sweeping" >&2; with_lock sweep; }' EXIT
   ssh-keygen -q -t ed25519 -N '' -C lab -f "$LAB/id_ed25519"
   ssh-keygen -q -t ed25519 -N 'open sesame' -C lab -f "$LAB/id_locked"
   make_switch
@@ -111,7 +111,10 @@ up() {
   status
 }
 
-down() { trap '' INT TERM HUP; with_lock sweep; }
+down() {
+  trap '' INT TERM HUP
+  if [ -n "${LAB_OWNER:-}" ]; then with_lock sweep_owned "$(identity "$LAB_OWNER")"; else with_lock sweep; fi
+}
 
 base() {
   local root mirror suite=${1:-} engine=docker.io,docker-cli,docker-compose; root=$(base_of "${1:-}")

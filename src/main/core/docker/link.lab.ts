@@ -22,7 +22,6 @@ const lab = process.env['SWARMDECK_LAB'] ?? ''
 const net = process.env['SWARMDECK_LAB_NET'] ?? ''
 const ready = lab !== '' && net !== ''
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-if (!ready) console.warn('link.lab: skipped, no lab (SWARMDECK_LAB and SWARMDECK_LAB_NET are not set)')
 
 const address = (node: number): string => `${net}.${10 + node}`
 const labScript = (...words: string[]): string =>

@@ -1,7 +1,7 @@
 // A computer that loses its network, with a real SSH connection to a real swarm.
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
@@ -9,7 +9,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('going offline, on the lab', () => {
+describe.skipIf(!canStartLab)('going offline, on the lab', () => {
   let lab: FreshLab
   let app: TestApp
   let isOnline = false

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const TOKEN = 'a-token-for-the-quit-test'
 
-describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)('quitting during a backup, on the lab', () => {
+describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-quit-'))
   const backups = join(home, 'backups')
   const children: ChildProcess[] = []

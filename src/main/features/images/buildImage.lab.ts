@@ -4,7 +4,6 @@ import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
 
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-if (!hasLab) console.warn('buildImage.lab: skipped, no lab (SWARMDECK_LAB and SWARMDECK_LAB_NET are not set)')
 
 describe.skipIf(!hasLab)('building an image, on the lab', () => {
   let lab: LabApp

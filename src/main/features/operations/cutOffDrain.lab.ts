@@ -1,13 +1,11 @@
 // A program that is killed in the middle of a drain with second tasks: the next one takes them back.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a drain whose program is killed, on the lab', () => {
+describe.skipIf(!canStartLab)('a drain whose program is killed, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null

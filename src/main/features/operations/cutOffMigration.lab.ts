@@ -1,16 +1,15 @@
 // A program that is killed while it copies a volume whose services it has stopped: the next one starts them again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { told } from '../../../testing/lab/labApp.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const image = 'registry.lab:5000/web:1.0'
 
-describe.skipIf(!ready)('a migration whose program is killed, on the lab', () => {
+describe.skipIf(!canStartLab)('a migration whose program is killed, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null

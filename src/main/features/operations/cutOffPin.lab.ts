@@ -1,6 +1,6 @@
 // Swarmdeck is killed while a service is stopped, and later the node with that service's data is lost.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -8,94 +8,91 @@ import { killAmid } from '../../../testing/lab/killAmid.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
-describe.skipIf(process.env['SWARMDECK_LAB'] === undefined)(
-  'a service with a local volume, after a failure',
-  () => {
-    const folder = freshFolder()
-    let lab: FreshLab
-    let program: LabProgram | null = null
-    const docker = async (...words: string[]): Promise<string> =>
-      (await lab.exec('node1', 'docker', ...words)).trim()
-    const constraintsOf = (name: string): Promise<string> =>
-      docker(
-        'service',
-        'inspect',
-        '--format',
-        '{{range .Spec.TaskTemplate.Placement.Constraints}}{{.}} {{end}}',
-        name,
-      )
-    const tasksOf = (name: string): Promise<string> =>
-      docker(
-        'service',
-        'ps',
-        '--filter',
-        'desired-state=running',
-        '--format',
-        '{{.Node}} {{.CurrentState}}',
-        name,
-      )
-    const create = (name: string, node: string, ...flags: string[]): Promise<string> =>
-      docker(
-        'service',
-        'create',
-        '--name',
-        name,
-        '--stop-grace-period',
-        '100ms',
-        '--constraint',
-        `node.hostname==${node}`,
-        ...flags,
-        image,
-      )
+describe.skipIf(!canStartLab)('a service with a local volume, after a failure', () => {
+  const folder = freshFolder()
+  let lab: FreshLab
+  let program: LabProgram | null = null
+  const docker = async (...words: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...words)).trim()
+  const constraintsOf = (name: string): Promise<string> =>
+    docker(
+      'service',
+      'inspect',
+      '--format',
+      '{{range .Spec.TaskTemplate.Placement.Constraints}}{{.}} {{end}}',
+      name,
+    )
+  const tasksOf = (name: string): Promise<string> =>
+    docker(
+      'service',
+      'ps',
+      '--filter',
+      'desired-state=running',
+      '--format',
+      '{{.Node}} {{.CurrentState}}',
+      name,
+    )
+  const create = (name: string, node: string, ...flags: string[]): Promise<string> =>
+    docker(
+      'service',
+      'create',
+      '--name',
+      name,
+      '--stop-grace-period',
+      '100ms',
+      '--constraint',
+      `node.hostname==${node}`,
+      ...flags,
+      image,
+    )
 
-    beforeAll(async () => {
-      lab = await freshLab({ hosts: 2, managers: 1 })
-    })
-    afterAll(async () => {
-      await program?.close()
-      await lab.down()
-      removeFolder(folder)
-    })
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2, managers: 1 })
+  })
+  afterAll(async () => {
+    await program?.close()
+    await lab.down()
+    removeFolder(folder)
+  })
 
-    it('is started on its node by the next start of Swarmdeck, which then removes the constraint', async () => {
-      await create('ballast', 'node1', '--replicas', '3')
-      await create('app', 'node1', '--mount', 'type=volume,source=data,target=/data')
-      await docker('service', 'update', '-d', '--constraint-rm', 'node.hostname==node1', 'app')
-      const migration = {
-        kind: 'volume.migrate',
-        volume: 'data',
-        name: 'data-2',
-        options: {},
-        image,
-      } as const
-      const steps = { stop: 0, copy: 1 }
-      await killAmid(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
-      expect(await constraintsOf('app')).toMatch(/^node\.id==/)
+  it('is started on its node by the next start of Swarmdeck, which then removes the constraint', async () => {
+    await create('ballast', 'node1', '--replicas', '3')
+    await create('app', 'node1', '--mount', 'type=volume,source=data,target=/data')
+    await docker('service', 'update', '-d', '--constraint-rm', 'node.hostname==node1', 'app')
+    const migration = {
+      kind: 'volume.migrate',
+      volume: 'data',
+      name: 'data-2',
+      options: {},
+      image,
+    } as const
+    const steps = { stop: 0, copy: 1 }
+    await killAmid(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
+    expect(await constraintsOf('app')).toMatch(/^node\.id==/)
 
-      program = await openLabProgram(lab, folder)
-      await program.preview(await program.connect('node1'), { kind: 'service.restart', service: 'ballast' })
-      await eventually(async () => expect(await constraintsOf('app')).toBe(''), 90_000)
-      expect(await tasksOf('app')).toMatch(/^node1 Running/)
-    })
+    program = await openLabProgram(lab, folder)
+    await program.preview(await program.connect('node1'), { kind: 'service.restart', service: 'ballast' })
+    await eventually(async () => expect(await constraintsOf('app')).toBe(''), 90_000)
+    expect(await tasksOf('app')).toMatch(/^node1 Running/)
+  })
 
-    it('keeps its constraint while its node is down or removed, unless the loss is accepted', async () => {
-      const next = (program ??= await openLabProgram(lab, folder))
-      const connection = await next.connect('node1')
-      await create('db', 'node2', '--mount', 'type=volume,source=db,target=/data')
-      await lab.exec('node2', 'docker', 'swarm', 'leave')
-      await eventually(async () => expect(await tasksOf('db')).toMatch(/^Pending/), 90_000)
-      const unpin: ActionInput = {
-        kind: 'service.edit',
-        service: 'db',
-        changes: [{ field: 'constraints', to: [] }],
-      }
-      await eventually(async () => {
-        expect((await next.preview(connection, unpin)).dataRisks).toHaveLength(1)
-      }, 90_000)
-      await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
-      await docker('node', 'rm', 'node2')
-      await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
-      expect((await next.ended(connection, { ...unpin, acceptDataLoss: true })).state).toBe('converged')
-    })
-  },
-)
+  it('keeps its constraint while its node is down or removed, unless the loss is accepted', async () => {
+    const next = (program ??= await openLabProgram(lab, folder))
+    const connection = await next.connect('node1')
+    await create('db', 'node2', '--mount', 'type=volume,source=db,target=/data')
+    await lab.exec('node2', 'docker', 'swarm', 'leave')
+    await eventually(async () => expect(await tasksOf('db')).toMatch(/^Pending/), 90_000)
+    const unpin: ActionInput = {
+      kind: 'service.edit',
+      service: 'db',
+      changes: [{ field: 'constraints', to: [] }],
+    }
+    await eventually(async () => {
+      expect((await next.preview(connection, unpin)).dataRisks).toHaveLength(1)
+    }, 90_000)
+    await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
+    await docker('node', 'rm', 'node2')
+    await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
+    expect((await next.ended(connection, { ...unpin, acceptDataLoss: true })).state).toBe('converged')
+  })
+})

@@ -1,14 +1,12 @@
 // What a swarm is left with when several of its nodes go at once, or one manager fewer than it seems, on real machines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../testing/lab/labApp.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a swarm with fewer nodes, on the lab', () => {
+describe.skipIf(!canStartLab)('a swarm with fewer nodes, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram | null = null

@@ -15,7 +15,6 @@ const lab = process.env['SWARMDECK_LAB'] ?? ''
 const net = process.env['SWARMDECK_LAB_NET'] ?? ''
 const ready = lab !== '' && net !== ''
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-if (!ready) console.warn('operations.lab: skipped, no lab (SWARMDECK_LAB and SWARMDECK_LAB_NET are not set)')
 
 /** Over plain ssh, so that nothing of this program stands between the test and docker. */
 const onNode = (node: number, ...words: string[]): string =>

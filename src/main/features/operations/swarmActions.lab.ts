@@ -1,6 +1,6 @@
 // Every action on the swarm as such, on real machines that begin without one, checked with the docker CLI there.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
 import { type ActionPreview, type Operation } from '../../../shared/model/operation.ts'
@@ -8,9 +8,7 @@ import { connectionDraft } from '../../../shared/model/connection.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-const ready = (process.env['SWARMDECK_LAB'] ?? '') !== ''
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
-if (!ready) console.warn('swarmActions.lab: skipped, no lab can run here (SWARMDECK_LAB is not set)')
 
 const context: HandlerContext = {
   signal: new AbortController().signal,
@@ -79,7 +77,7 @@ async function unlockKey(): Promise<string> {
   return key
 }
 
-describe.skipIf(!ready)('the swarm as such, on the lab', () => {
+describe.skipIf(!canStartLab)('the swarm as such, on the lab', () => {
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3 })
     app = await testApp()

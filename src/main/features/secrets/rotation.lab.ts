@@ -1,7 +1,7 @@
 // Rotating a secret on bad days: the cable is cut, the connected manager dies, the program is killed, a service does not take
 // the new version. Every time it goes on, or it is plain who uses what and the same rotation ends it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { killAmid } from '../../../testing/lab/killAmid.ts'
 import { told } from '../../../testing/lab/labApp.ts'
@@ -13,11 +13,10 @@ import {
   type LabProgram,
 } from '../../../testing/lab/raftApp.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const text = (value: string) => ({ from: 'text', text: value }) as const
 const version = (name: string) => ({ from: 'version', name }) as const
 
-describe.skipIf(!ready)('a rotation, on the lab', () => {
+describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

@@ -1,6 +1,6 @@
 // Bad days on real machines: power loss, a cut cable, a closed port, the program's end; and what undo leaves there.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { swarmOptions } from '../../../shared/model/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -15,11 +15,10 @@ import {
 } from '../../../testing/lab/setupApp.ts'
 import { caller, ended, ran, stepOf, undone, type Ended } from '../../../testing/setup/programFixture.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const autolock = { options: swarmOptions.parse({ autolock: true }) }
 
-describe.skipIf(!ready)('a run that is disturbed, on the lab', () => {
+describe.skipIf(!canStartLab)('a run that is disturbed, on the lab', () => {
   let lab: FreshLab
   let folder: string
   let program: LabProgram

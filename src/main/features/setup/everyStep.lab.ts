@@ -3,7 +3,7 @@
 import { execFile, execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {
@@ -17,7 +17,6 @@ import {
 } from '../../../testing/lab/setupApp.ts'
 import { ran, undone } from '../../../testing/setup/programFixture.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const thorough = process.env['SWARMDECK_LAB_THOROUGH'] !== undefined
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const managers = 3
@@ -54,14 +53,14 @@ const telling: readonly BadDay[] = [
 ]
 const days = thorough ? everyDay : telling
 
-if (ready && !thorough) {
+if (canStartLab && !thorough) {
   // oxlint-disable-next-line no-console -- a part that is left out says why
   console.warn(
     `everyStep.lab: ${telling.length} of ${everyDay.length} bad days, for time; all with SWARMDECK_LAB_THOROUGH=1`,
   )
 }
 
-describe.skipIf(!ready)('a machine that is lost in the middle of a run, on the lab', () => {
+describe.skipIf(!canStartLab)('a machine that is lost in the middle of a run, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

@@ -1,6 +1,6 @@
 // Machines added to a swarm that is there, through its saved connection and its node links; and taken out of it again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
   failed,
   freshFolder,
@@ -11,9 +11,7 @@ import {
 } from '../../../testing/lab/setupApp.ts'
 import { ran, stepOf, undone } from '../../../testing/setup/programFixture.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a swarm that grows, on the lab', () => {
+describe.skipIf(!canStartLab)('a swarm that grows, on the lab', () => {
   const folder = freshFolder()
   const { signal } = new AbortController()
   let lab: FreshLab

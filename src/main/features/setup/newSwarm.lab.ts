@@ -1,6 +1,6 @@
 // A new swarm on real machines, from a checked draft to a verified swarm, compared with what docker says there.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
   freshFolder,
   labDraft,
@@ -10,9 +10,7 @@ import {
 } from '../../../testing/lab/setupApp.ts'
 import { ran, stepOf } from '../../../testing/setup/programFixture.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a new swarm, on the lab', { tags: 'core' }, () => {
+describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

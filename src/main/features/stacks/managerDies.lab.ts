@@ -1,14 +1,13 @@
 // A manager that dies in the middle of a deploy, with two others left: the deploy goes on, or says what was applied.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const services = 16
 
-describe.skipIf(!ready)(
+describe.skipIf(!canStartLab)(
   'a manager that dies in the middle of a deploy, on the lab',
   { timeout: 420_000 },
   () => {

@@ -1,12 +1,11 @@
 // Compose projects on a machine that is in no swarm, by its own Compose v2; the docker CLI there is the oracle.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../testing/lab/labApp.ts'
 import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-const missing =
-  process.env['SWARMDECK_LAB'] === undefined ? 'no lab (SWARMDECK_LAB is not set)' : noBase('sid')
+const missing = !canStartLab ? 'no lab (SWARMDECK_LAB is not set)' : noBase('sid')
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
 if (missing !== null) console.warn(`projects.lab: skipped, ${missing}`)
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -16,10 +16,9 @@ import {
   type LabProgram,
 } from '../../../../testing/lab/raftApp.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 const running = { state: 'running' } as const
 
-describe.skipIf(!ready)('a backup, on the lab', () => {
+describe.skipIf(!canStartLab)('a backup, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram
@@ -264,7 +263,7 @@ describe.skipIf(!ready)('a backup, on the lab', () => {
   })
 })
 
-describe.skipIf(!ready)('a backup of the only manager, on the lab', () => {
+describe.skipIf(!canStartLab)('a backup of the only manager, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

@@ -1,6 +1,6 @@
 // Backups put back on a fresh machine after every manager died, with and without autolock; and what a failure leaves.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { told } from '../../../../testing/lab/labApp.ts'
@@ -12,9 +12,7 @@ import {
   type LabProgram,
 } from '../../../../testing/lab/raftApp.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a backup put back, on the lab', () => {
+describe.skipIf(!canStartLab)('a backup put back, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

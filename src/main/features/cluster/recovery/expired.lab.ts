@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../../testing/lab/labApp.ts'
 import {
   freshFolder,
@@ -13,8 +13,6 @@ import {
 } from '../../../../testing/lab/raftApp.ts'
 import { unlockedKey } from '../raftState/unlockedKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-
-const ready = process.env['SWARMDECK_LAB'] !== undefined
 
 const certificates = '/var/lib/docker/swarm/certificates'
 /** A CA of one's own can sign for a time that is over. */
@@ -56,7 +54,7 @@ openssl ca -batch -notext -config ca.cnf -cert ca.crt -keyfile ca.key -in node.c
   -startdate "$(date -u -d "$start" +%Y%m%d%H%M%SZ)" -enddate "$(date -u -d '-2 seconds' +%Y%m%d%H%M%SZ)"
 cat node.crt >${certificates}/swarm-node.crt`
 
-describe.skipIf(!ready)('a manager that takes no part, on the lab', { timeout: 420_000 }, () => {
+describe.skipIf(!canStartLab)('a manager that takes no part, on the lab', { timeout: 420_000 }, () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

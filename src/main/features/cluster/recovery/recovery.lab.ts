@@ -1,6 +1,6 @@
 // A quorum that is really lost: what is told of each manager, and a survivor that goes on alone, with and without autolock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { told } from '../../../../testing/lab/labApp.ts'
 import {
   freshFolder,
@@ -10,9 +10,7 @@ import {
 } from '../../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
-const ready = process.env['SWARMDECK_LAB'] !== undefined
-
-describe.skipIf(!ready)('a lost quorum, on the lab', { timeout: 420_000 }, () => {
+describe.skipIf(!canStartLab)('a lost quorum, on the lab', { timeout: 420_000 }, () => {
   const folder = freshFolder()
   let lab: FreshLab
   let program: LabProgram

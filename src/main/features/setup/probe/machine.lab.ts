@@ -1,11 +1,11 @@
 // Each finding about a machine, provoked for real on a lab of five, and its remedy run.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { acrossMachines } from './across.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
-const missing = process.env['SWARMDECK_LAB'] === undefined ? 'no lab' : noBase('bare', 'sid')
+const missing = !canStartLab ? 'no lab' : noBase('bare', 'sid')
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
 if (missing !== null) console.warn(`machine.lab: skipped, ${missing}`)
 

@@ -1,10 +1,10 @@
 // Who reaches whom among five real hosts: packet filters of each kind shut ways, the probes name the rule, its remedy opens it.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { canStartLab, freshLab, noBase, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
-const missing = process.env['SWARMDECK_LAB'] === undefined ? 'no lab' : noBase('bare')
+const missing = !canStartLab ? 'no lab' : noBase('bare')
 // oxlint-disable-next-line no-console -- a skipped suite says why, loudly
 if (missing !== null) console.warn(`reach.lab: skipped, ${missing}`)
 

@@ -1,0 +1,83 @@
+// The jobs of the test queue. Each file gets a new lab, which takes seconds, so no file can break the next one.
+import { needsVirtualDisplay } from '../e2e/electron/display.ts'
+import { root } from './nodeVersion.mjs'
+import { run as runProgram } from './processes.ts'
+import { judge, parseClosingLine } from './reports.ts'
+import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
+import type { TestJob } from './testQueue.ts'
+import type { LabEnvironment, TestRun } from './testRun.ts'
+import { type Outcome, playwright, vitest } from './testRunners.ts'
+
+/** The supported Docker Engines and the Debian releases that ship them. The first is the machine's own. */
+export const engines = [
+  { version: '20.10', suite: '' },
+  { version: '26.1', suite: 'trixie' },
+  { version: '28.5', suite: 'sid' },
+] as const
+type Engine = (typeof engines)[number]
+
+interface FileOptions {
+  readonly tag?: string
+  readonly grep?: string | undefined
+  readonly engine?: Engine
+}
+
+export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileOptions = {}): TestJob {
+  const source = readSource(file)
+  const { lab, bases } = requirementsOf(file, source)
+  const suite = engine?.suite ?? ''
+  const variant = [filter.tag, filter.grep, engine?.version].filter(Boolean).join(', ')
+  const name = variant === '' ? file : `${file} (${variant})`
+  const report = name.replaceAll(/[^\w.]+/g, '-').slice(0, 200)
+
+  const runFile = async (env: LabEnvironment): Promise<Outcome> => {
+    const options = { ...filter, env, files: [file] }
+    if (!isSpec(file)) return await vitest(report, ['lab', 'slow'], options)
+    return await withDisplay(async () => playwright(report, await run.specHosts(), options))
+  }
+  return {
+    name,
+    // A line of test takes about a second. Tests that start labs or databases take longer.
+    estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
+    run: async () => {
+      if (isSpec(file)) await run.build()
+      if (lab === 'none') return await runFile({})
+      await run.makeBases(suite === '' ? bases : [...bases, suite])
+      return await (lab === 'own' ? runFile(await run.allowOwnLabs()) : run.withLab(runFile, suite))
+    },
+  }
+}
+
+/** The tests tagged `core`. Files that start their own labs are left out, because they would not use this engine. */
+export const engineJobs = (run: TestRun, engine: Engine): TestJob[] =>
+  filesTagged('core')
+    .filter((file) => requirementsOf(file, readSource(file)).lab === 'provided')
+    .map((file) => fileJob(run, file, { tag: 'core', engine }))
+
+export const packageJob = (run: TestRun): TestJob => ({
+  name: 'package',
+  estimatedSeconds: 200,
+  run: async () => {
+    await Promise.all([run.build(), run.specHosts()])
+    return await withDisplay(() => runScript('testPackage'))
+  },
+})
+
+export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, run: () => runScript('testVm') }
+
+async function runScript(script: string): Promise<Outcome> {
+  const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {
+    cwd: root,
+  })
+  return { counts: judge(code, parseClosingLine(stdout)), output }
+}
+
+let displayFree: Promise<unknown> = Promise.resolve()
+
+/** Windows on the user's display would take the focus and the clipboard from each other, so they run in turn. */
+function withDisplay(work: () => Promise<Outcome>): Promise<Outcome> {
+  if (needsVirtualDisplay()) return work()
+  const outcome = displayFree.then(work, work)
+  displayFree = outcome
+  return outcome
+}

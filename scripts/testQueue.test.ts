@@ -1,0 +1,32 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { expect, onTestFinished, test } from 'vitest'
+import { none } from './reports.ts'
+import { runQueue } from './testQueue.ts'
+
+test('runs each job once, longest first, on a limited number of workers', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-queue-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const durations = join(folder, 'durations.json')
+  writeFileSync(durations, JSON.stringify({ measured: 100 }))
+  const started: string[] = []
+  let running = 0
+  const jobs = ['measured', 'short', 'failing', 'long'].map((name, estimatedSeconds) => ({
+    name,
+    estimatedSeconds,
+    run: async () => {
+      running += 1
+      started.push(`${name} ${running}`)
+      await setImmediate()
+      running -= 1
+      return { counts: { ...none, failed: Number(name === 'failing') }, output: '' }
+    },
+  }))
+
+  await runQueue({ part: async (_, work) => void (await work()) }, jobs, 2, durations)
+
+  expect(started).toEqual(['measured 1', 'long 2', 'failing 2', 'short 2'])
+  expect(Object.keys(JSON.parse(readFileSync(durations, 'utf8')))).toEqual(['measured', 'long', 'short'])
+})

@@ -1,0 +1,57 @@
+// Runs test jobs from one queue, several at a time, because lab tests mostly wait for the swarm.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { z } from 'zod'
+import { root } from './nodeVersion.mjs'
+import type { TestRun } from './testRun.ts'
+import type { Outcome } from './testRunners.ts'
+
+const DURATIONS_FILE = join(root, 'node_modules', '.cache', 'swarmdeck', 'test-durations.json')
+
+export interface TestJob {
+  readonly name: string
+  /** Orders the queue until the job has passed once in this checkout. */
+  readonly estimatedSeconds: number
+  readonly run: () => Promise<Outcome>
+}
+
+/** Starts the longest jobs first, so that the run does not end with one long job and idle workers. */
+export async function runQueue(
+  run: Pick<TestRun, 'part'>,
+  jobs: readonly TestJob[],
+  workers: number,
+  durationsFile = DURATIONS_FILE,
+): Promise<void> {
+  const durations = readDurations(durationsFile)
+  const seconds = (job: TestJob): number => durations[job.name] ?? job.estimatedSeconds
+  // The workers share this iterator, so each job is taken once.
+  const queue = jobs.toSorted((a, b) => seconds(b) - seconds(a)).values()
+  const work = async (): Promise<void> => {
+    for (const job of queue) {
+      await run.part(job.name, async () => {
+        const start = performance.now()
+        const outcome = await job.run()
+        if (outcome.counts.failed === 0) durations[job.name] = (performance.now() - start) / 1000
+        return outcome
+      })
+    }
+  }
+  await Promise.all(Array.from({ length: workers }, work))
+  mkdirSync(dirname(durationsFile), { recursive: true })
+  writeFileSync(durationsFile, JSON.stringify(durations))
+}
+
+/** Reads the value of `--labs`, and exits if it is invalid. */
+export function parseLabCount(value: string): number {
+  if (/^[1-8]$/.test(value)) return Number(value)
+  process.stderr.write('--labs takes a number from 1 to 8.\n')
+  return process.exit(2)
+}
+
+function readDurations(file: string): Record<string, number> {
+  try {
+    return z.record(z.string(), z.number()).parse(JSON.parse(readFileSync(file, 'utf8')))
+  } catch {
+    return {}
+  }
+}

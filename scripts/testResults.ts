@@ -1,0 +1,50 @@
+// Collects and prints the results of a test run, and decides whether it passed.
+import { add, closingLine, inOrder, none, slowest } from './reports.ts'
+import { failure, type Outcome } from './testRunners.ts'
+
+export class TestResults {
+  readonly #parts: Array<Outcome & { readonly name: string }> = []
+  readonly #warnings: string[] = []
+  readonly #strict: boolean
+  readonly #print: (text: string) => void
+
+  /** @param strict whether a missing lab, Chromium or Electron fails the run */
+  constructor(strict = Boolean(process.env.CI), print: (text: string) => void = console.log) {
+    this.#strict = strict
+    this.#print = print
+  }
+
+  record(name: string, outcome: Outcome, seconds = 0): void {
+    const { counts, output } = outcome
+    this.#parts.push({ ...outcome, name })
+    if (counts.failed > 0) this.#print(output.trimEnd())
+    const status = counts.failed > 0 ? 'FAIL' : counts.passed > 0 ? 'ok  ' : 'skip'
+    this.#print(`${status} ${name.padEnd(9)} ${closingLine(counts)} in ${seconds.toFixed(1)} s`)
+  }
+
+  recordMissing(tool: 'lab' | 'Chromium' | 'Electron', reason: string): void {
+    const warning = `No ${tool}, so the tests that need it did not run: ${reason}`
+    this.#warnings.push(warning)
+    if (this.#strict) this.record(tool, failure(warning))
+  }
+
+  /** Prints the summary and returns the exit code. */
+  finish(): number {
+    const tests = this.#parts.filter(({ isStaticCheck }) => !isStaticCheck)
+    const hasOnlyChecks = tests.length === 0 && this.#parts.length > 0
+    if (!hasOnlyChecks && tests.every(({ counts }) => counts.passed + counts.failed === 0))
+      this.record('selection', failure('No test ran: the selection is empty, or every test was skipped.'))
+
+    const total = this.#parts.map(({ counts }) => counts).reduce(add, none)
+    const rule = '!'.repeat(72)
+    const sections = [
+      this.#warnings.length === 0 ? '' : [rule, ...this.#warnings, rule].join('\n'),
+      slowest(this.#parts.flatMap(({ files = [] }) => files)),
+      inOrder(this.#parts.flatMap(({ failures = [] }) => failures)),
+      this.#parts.flatMap(({ name, counts }) => (counts.failed > 0 ? [`failed: ${name}`] : [])).join('\n'),
+      closingLine(total),
+    ]
+    this.#print(`\n${sections.filter((text) => text !== '').join('\n\n')}`)
+    return total.failed === 0 ? 0 : 1
+  }
+}
