@@ -13,6 +13,7 @@ import type { SshLink } from '../docker/sshLink.ts'
 import type { ShellCommand } from './shellCommand.ts'
 import type { Running } from './shellOver.ts'
 import { Slots } from '../jobs/slots.ts'
+import { startPeriodicJob } from '../jobs/periodicJob.ts'
 import { startOver } from './sshRunning.ts'
 import { terminalOver } from './sshTerminal.ts'
 import { StandingEngine } from './standingEngine.ts'
@@ -50,7 +51,7 @@ export class SshStanding {
   readonly #idleMs: number
   readonly #log: LinkDeps['log']
   readonly #onResume: LinkDeps['onResume']
-  readonly #idleness: NodeJS.Timeout
+  readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
   /** Aborts when the machine falls silent. */
   readonly #silence = new AbortController()
@@ -94,7 +95,9 @@ export class SshStanding {
         (attempt) => engineOver(ssh, endpoint, deps, attempt, places.dialStdio),
       ),
     )
-    this.#idleness = setInterval(() => this.#isIdle() && this.#end(false), Math.min(idleMs, 60_000)).unref()
+    this.#stopIdleCheck = this.#startCheck(Math.min(idleMs, 60_000), () => {
+      if (this.#isIdle()) this.#end(false)
+    })
     ssh.onLost(() => {
       this.#log('info', 'the link to a machine was lost', { to: hopName(endpoint) })
       this.#end(true)
@@ -207,15 +210,24 @@ export class SshStanding {
     this.#isLeft = true
     this.#onLeft()
     void this.#engine.leave()
-    const timer = setInterval(() => {
+    const stop = this.#startCheck(lookEveryMs, () => {
       if (!this.#isOver && this.#isInUse()) return
-      clearInterval(timer)
+      stop()
       this.#end(false)
-    }, lookEveryMs).unref()
+    })
   }
 
   close(): void {
     this.#end(false)
+  }
+
+  #startCheck(intervalMs: number, run: () => void): () => void {
+    return startPeriodicJob({
+      intervalMs,
+      log: this.#log,
+      failureMessage: 'An SSH connection check failed',
+      run,
+    })
   }
 
   #listen(): void {
@@ -237,18 +249,18 @@ export class SshStanding {
     setImmediate(() => this.#isInUse() || this.#end(true))
     const since = performance.now()
     const heard = this.#ssh.bytesRead
-    const timer = setInterval(() => {
+    const stop = this.#startCheck(lookEveryMs, () => {
       const speaks = this.#ssh.bytesRead !== heard
       if (!speaks && !this.#isOver) {
         if (performance.now() - since > transfersMs)
           this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} does not answer.`))
         return
       }
-      clearInterval(timer)
+      stop()
       if (this.#isOver) return
       this.#tellSilence(false)
       this.#listen()
-    }, lookEveryMs).unref()
+    })
   }
 
   #tellSilence(isSilent: boolean): void {
@@ -290,7 +302,7 @@ export class SshStanding {
     if (this.#isOver) return
     this.#isOver = true
     this.#stopHeartbeat()
-    clearInterval(this.#idleness)
+    this.#stopIdleCheck()
     this.leave()
     this.#tellEnd()
     this.#engine.close(new AppError('link.lost', 'The link to the machine was closed.'))

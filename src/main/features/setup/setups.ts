@@ -5,6 +5,7 @@ import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
 import { changesOf } from '../../core/jobs/changesOf.ts'
 import { thisProgram } from '../../core/store/program.ts'
 import { owners } from '../../core/store/secrets.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { ChoicesPatch } from './choices.ts'
 import { forgetLogins } from './doneLogins.ts'
 import { emptyDocument, type SetupDocument } from './setupDocument.ts'
@@ -81,12 +82,17 @@ export class Setups {
     const subscribe = (listener: () => void): (() => void) => {
       const unsubscribe = session.state.onChange(listener)
       // Another program may have changed it.
-      const look = setInterval(() => {
-        if (this.#changedAt(id) !== seen) listener()
-      }, foreignMs)
+      const stopPolling = startPeriodicJob({
+        intervalMs: foreignMs,
+        log: this.#parts.log,
+        failureMessage: 'A setup could not be read',
+        run: () => {
+          if (this.#changedAt(id) !== seen) listener()
+        },
+      })
       return () => {
         unsubscribe()
-        clearInterval(look)
+        stopPolling()
       }
     }
     for await (const _ of changesOf(subscribe, signal, quietMs)) {
