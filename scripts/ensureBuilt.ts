@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { run } from './processes.ts'
 
@@ -65,7 +66,7 @@ export async function builtOrExit(): Promise<void> {
   try {
     await ensureBuilt()
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+    process.stderr.write(`${errorMessage(error)}\n`)
     process.exit(1)
   }
 }

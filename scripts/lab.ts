@@ -1,6 +1,7 @@
 // `npm run lab`: a real three-node swarm on this machine to try Swarmdeck on, until Ctrl-C.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { installMissing } from './debianPackages.ts'
 import { type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { stopAll } from './processes.ts'
@@ -22,7 +23,7 @@ if (obstacle !== null) {
 try {
   lab = await startLab({ name: 'mylab', range: 100 })
 } catch (error) {
-  process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)
+  process.stderr.write(`${errorMessage(error)}\n`)
   leave(1)
 }
 if (lab !== undefined) process.stdout.write(invitation(lab))

@@ -16,6 +16,7 @@ import { version } from '../src/main/core/version.ts'
 import { type Client, contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
 import { WireListeners } from '../src/shared/rpc/wire.ts'
+import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
@@ -206,6 +207,6 @@ async function test<T>(name: string, step: () => T | Promise<T>): Promise<T | un
 
 function reportFailure(name: string, error: unknown): void {
   counts.failed += 1
-  const message = error instanceof Error ? error.message : String(error)
+  const message = errorMessage(error)
   process.stdout.write(`FAIL ${name}\n${message.replaceAll(/^/gm, '       ')}\n`)
 }

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { findChromium } from '../e2e/chromium.ts'
 import { obtainRuntime } from '../e2e/electron/runtime.ts'
+import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { type Ended, run } from './processes.ts'
 import { type Counts, type Failure, type FileTime, none, readReport } from './reports.ts'
@@ -100,7 +101,7 @@ export async function prepareSpecHosts(): Promise<SpecHosts> {
       noElectron: null,
     }
   } catch (error) {
-    const noElectron = error instanceof Error ? error.message : String(error)
+    const noElectron = errorMessage(error)
     return { projects: browser, env: { SWARMDECK_NO_ELECTRON: '1' }, noElectron }
   }
 }

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { obtainCondaPackage } from '../../scripts/condaForge.ts'
 import { installMissing, type Needs } from '../../scripts/debianPackages.ts'
 import { obtainElectron } from '../../src/cli/electronBinary.ts'
+import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { displayPackages, needsVirtualDisplay } from './display.ts'
 
 export interface ElectronRuntime {
@@ -62,7 +63,7 @@ async function obtainFallback(): Promise<string> {
     })
     return join(folder, 'electron')
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = errorMessage(cause)
     throw new Error(`Electron could not be downloaded, and the conda-forge fallback failed: ${reason}`, {
       cause,
     })

@@ -4,6 +4,7 @@ import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { ActionDialog } from '../../e2e/pages/actionDialog.ts'
 import { Screen } from '../../e2e/pages/cluster.ts'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
+import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { type Camera, settled, withWindow } from './camera.ts'
 import {
   deployUpdate,
@@ -134,7 +135,7 @@ async function takeAll(page: Page, camera: Camera, only: string | undefined): Pr
         await settled(page)
         await camera.take(page, name, { narrow })
       } catch (error) {
-        failed.push(`${name}: ${error instanceof Error ? error.message : String(error)}`)
+        failed.push(`${name}: ${errorMessage(error)}`)
       }
     }
   } finally {

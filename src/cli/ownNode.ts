@@ -4,6 +4,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import nodePackages from '../../scripts/node/package.json' with { type: 'json' }
 import { runInstead } from '../main/core/platform/endWithParent.mjs'
+import { errorMessage } from '../shared/util/errorMessage.ts'
 
 /** The npm packages that hold Node's binary, with their versions. They exist for Linux only. */
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies
@@ -35,7 +36,7 @@ export async function obtainNode(need: string, env: NodeJS.ProcessEnv = process.
     return executable
   } catch (error) {
     // No npm, or a cache that cannot be written.
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     return refuse(`It could not be fetched (${why}). Install a newer Node.js from https://nodejs.org.`)
   } finally {
     if (fresh !== '') rmSync(fresh, { recursive: true, force: true })

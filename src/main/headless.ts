@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
+import { errorMessage } from '../shared/util/errorMessage.ts'
 import { createApp } from './app.ts'
 import { usualDataDir } from './core/platform/dataDir.ts'
 import type { SecretStore } from './core/deps.ts'
@@ -130,7 +131,7 @@ function secretsOf({ keyFile }: HeadlessOptions): SecretStore {
   try {
     return keyFileSecrets(kept.text)
   } catch (error) {
-    throw new Error(`${kept.path} ${error instanceof Error ? error.message : String(error)}.`, {
+    throw new Error(`${kept.path} ${errorMessage(error)}.`, {
       cause: error,
     })
   }

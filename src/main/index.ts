@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { app, BrowserWindow, dialog } from 'electron'
+import { errorMessage } from '../shared/util/errorMessage.ts'
 import { usualDataDir } from './core/platform/dataDir.ts'
 import { startCompileCache } from './desktop/compileCache.ts'
 import { readDesktopOptions, terminalReply } from './desktop/options.ts'
@@ -53,7 +54,7 @@ async function exitWithError(error: unknown): Promise<void> {
   await app.whenReady()
   // The error box has no parent, so it could fall behind the empty window.
   for (const window of BrowserWindow.getAllWindows()) window.destroy()
-  const message = error instanceof Error ? error.message : String(error)
+  const message = errorMessage(error)
   const hint = error instanceof Error && 'hint' in error ? `\n\n${String(error.hint)}` : ''
   dialog.showErrorBox('Swarmdeck cannot start', `${message}${hint}\n\nLog: ${join(dataDir, 'swarmdeck.log')}`)
   app.exit(1)

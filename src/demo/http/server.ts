@@ -3,6 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { createServer } from 'node:http'
 import { pipeline, Readable } from 'node:stream'
 import { demoNodeHeader } from '../../shared/swarm/demoNode.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { Refusal } from '../refusal.ts'
 import { engineVersion } from '../seed/nodes.ts'
 import type { Simulation } from '../simulation.ts'
@@ -85,7 +86,7 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
         return
       }
       const status = error instanceof Refusal ? error.status : 500
-      const message = error instanceof Error ? error.message : String(error)
+      const message = errorMessage(error)
       send(response, { status, json: { message } })
     })
   })

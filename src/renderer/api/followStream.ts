@@ -3,6 +3,7 @@ import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
 import type { WireStatus } from './wireStatus.ts'
 import { pause } from '../../shared/util/pause.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
 
 export interface Follow<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
@@ -51,7 +52,7 @@ export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () 
 /** Any thrown thing as the data of an AppError. */
 export function errorData(error: unknown): AppErrorData {
   if (error instanceof AppError) return error.toData()
-  return new AppError('internal', error instanceof Error ? error.message : String(error)).toData()
+  return new AppError('internal', errorMessage(error)).toData()
 }
 
 /** Resolves when the page's line to the program stands, or the signal fires. */

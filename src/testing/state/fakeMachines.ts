@@ -7,6 +7,7 @@ import Dockerode from 'dockerode'
 import { AppError } from '../../shared/errors.ts'
 import { toSocketPath } from '../../shared/text/localPath.ts'
 import type { Host, ShellOptions } from '../../main/core/hosts/host.ts'
+import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { FakeSwarmApi, Refusal, type FakeMachine } from './fakeSwarmApi.ts'
 
 const senderHeader = 'x-sender'
@@ -156,7 +157,7 @@ export class FakeMachines {
     } catch (error) {
       const status = error instanceof Refusal ? error.status : 500
       response.writeHead(status, { 'Content-Type': 'application/json' })
-      response.end(JSON.stringify({ message: error instanceof Error ? error.message : String(error) }))
+      response.end(JSON.stringify({ message: errorMessage(error) }))
     }
   }
 }

@@ -10,6 +10,7 @@ import { followRole } from './followRole.ts'
 import { followService } from './followService.ts'
 import { StallTimer, type Follower, type Nodes, type Sighting } from './sighting.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 export interface Surroundings {
   /** An engine that answers; rejects with the link's error while there is none. */
@@ -48,7 +49,7 @@ export async function* followBy(
       sighting = await follower.look(engine, surroundings.nodes(), signal)
     } catch (error) {
       if (signal.aborted) return
-      const because = error instanceof Error ? error.message : String(error)
+      const because = errorMessage(error)
       if (!passes(error)) throw error
       follower.resume()
       stall.skipTo(Date.now())

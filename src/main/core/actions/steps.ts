@@ -9,6 +9,7 @@ import type { Follower, Sighting } from './sighting.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { StepSighting, StepTools } from './accepted.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /** What is seen while a step is under way. */
 export interface Glimpse {
@@ -133,7 +134,7 @@ async function takeStep(board: Board, index: number, tools: StepTools): Promise<
     if (state === 'superseded') board.end ??= { state, why: detail }
     await board.tell({ detail, log: [`${step.title}: ${detail === '' ? state : detail}`] })
   } catch (error) {
-    const because = error instanceof Error ? error.message : String(error)
+    const because = errorMessage(error)
     board.mark(index, 'failed', because)
     board.keepBack(index)
     if (board.end === null || !('error' in board.end)) board.end = { error }
@@ -412,7 +413,7 @@ export async function* insist<T>(
       if (isFailing) failingSince ??= Date.now()
       else if (!isLate) failingSince = null
       if (isFailing && Date.now() - (failingSince ?? 0) > failingMs) throw stillFailing(error)
-      const because = isLate ? 'it does not answer' : error instanceof Error ? error.message : String(error)
+      const because = isLate ? 'it does not answer' : errorMessage(error)
       if (Date.now() >= deadline) throw unreachableError(timeoutMs, because)
       const detail = `Waiting for the cluster: ${because}`
       yield away ? { detail, isAway: true } : { detail, isAway: true, log: [detail] }

@@ -1,4 +1,5 @@
 // One request to the Engine API where dockerode's own methods cannot carry the query, the login or the signal.
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { jsonOf } from '../platform/jsonOf.ts'
 import { onceMore } from './onceMore.ts'
 import { swarmError } from './swarmError.ts'
@@ -73,5 +74,5 @@ export function engineWords(error: unknown): string {
       return json.message
     }
   }
-  return error instanceof Error ? error.message : String(error)
+  return errorMessage(error)
 }

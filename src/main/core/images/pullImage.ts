@@ -1,5 +1,6 @@
 // Has an engine pull an image.
 import { AppError } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest, messagesIn } from '../docker/engineRequest.ts'
 import { streamFailure } from '../docker/streamFailure.ts'
@@ -29,7 +30,7 @@ export async function pullImage(
   } catch (error) {
     signal.throwIfAborted()
     if (error instanceof AppError && error.code === 'link.lost') throw error
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     const isRefused = login === null && /unauthorized|denied|no basic auth/i.test(why)
     throw new AppError('image.unresolved', `The image ${image} cannot be pulled there: ${why}`, {
       cause: error,

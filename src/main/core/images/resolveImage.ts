@@ -2,6 +2,7 @@
 // a service, so that every node runs the same image.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { familiarImage, parseImage } from '../docker/imageReference.ts'
@@ -45,17 +46,17 @@ export async function resolveImage(
     return await lookUp(engine, image, registryAuth, signal)
   } catch (error) {
     signal.throwIfAborted()
-    const isRefused = refusesLogin.test(wordsOf(error))
+    const isRefused = refusesLogin.test(errorMessage(error))
     if (isRefused && registryAuth !== undefined) {
       const open = await lookUp(engine, image, undefined, signal).catch(() => null)
       signal.throwIfAborted()
       const because = `${registry} refuses the login that is known here for it`
       return open === null
-        ? { ...unresolved(image, 'refused', `${because}: ${wordsOf(error)}`), isLoginRefused: true }
+        ? { ...unresolved(image, 'refused', `${because}: ${errorMessage(error)}`), isLoginRefused: true }
         : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up without one.` }
     }
     const isMissing =
-      (error instanceof AppError && error.code === 'engine.notFound') || noSuchImage.test(wordsOf(error))
+      (error instanceof AppError && error.code === 'engine.notFound') || noSuchImage.test(errorMessage(error))
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`
@@ -64,7 +65,7 @@ export async function resolveImage(
       const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
       return { image, platforms: null, missing, warning, failure }
     }
-    return unresolved(image, 'unreachable', wordsOf(error))
+    return unresolved(image, 'unreachable', errorMessage(error))
   }
 }
 
@@ -74,7 +75,6 @@ const refusesLogin =
 /** `manifest unknown`, `name unknown: repository name not known to registry`, `docker.io/library/web:9: not found` */
 const noSuchImage =
   /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
-const wordsOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 export const unresolved = (
   image: string,

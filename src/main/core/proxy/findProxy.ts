@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isTraefik, settingsIn } from '../../../shared/apps/proxyService.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/accepted.ts'
 import type { Engine } from '../docker/engine.ts'
 import { execIn } from '../docker/execIn.ts'
@@ -117,7 +118,7 @@ async function readFile(
     return end === -1 ? null : optionsOfFile(said.slice(0, end), said.slice(end + 1))
   } catch (error) {
     signal.throwIfAborted()
-    const why = error instanceof Error ? error.message.replace(/\.$/, '') : String(error)
+    const why = errorMessage(error).replace(/\.$/, '')
     throw new AppError('engine.failed', `The settings of ${name} cannot be read: ${why}.`, {
       hint: `Traefik has them in a file in its container${node === undefined ? '' : ` on ${node.hostname}`}. Connect that node, or leave the domain empty and write the labels for Traefik by hand.`,
     })

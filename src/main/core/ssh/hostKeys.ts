@@ -4,6 +4,7 @@ import { appendFile, chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
 import { knownName, nameBehind, parseKnownHosts, type KnownHost } from './knownHosts.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
@@ -216,7 +217,7 @@ async function append(folder: string, line: string): Promise<void> {
     if (before === null) await chmod(file, 0o600)
     if (created !== undefined) await chmod(folder, 0o700)
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause)
+    const reason = errorMessage(cause)
     throw new AppError('store.failed', `${file} could not be written: ${reason}.`, { cause })
   }
 }

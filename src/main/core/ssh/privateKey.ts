@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import ssh2, { type ParsedKey } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /**
  * Reads and decrypts a private key (OpenSSH, PEM or PuTTY format).
@@ -107,5 +108,5 @@ function reasonOf(cause: unknown): string {
   if (code === 'ENOENT') return 'there is no such file'
   if (code === 'EACCES' || code === 'EPERM') return 'this account may not read it'
   if (code === 'EISDIR') return 'it is a folder'
-  return cause instanceof Error ? cause.message : String(cause)
+  return errorMessage(cause)
 }

@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { Slots } from '../jobs/slots.ts'
 import { configuredWay, type WayHop } from './configuredWay.ts'
 import { hopName, hostAndPort } from '../endpoints/endpoint.ts'
@@ -275,8 +276,7 @@ async function forward(from: HopClient, to: WayHop, signal: AbortSignal): Promis
     return await from.forward(to.host, to.port, signal)
   } catch (cause) {
     if (signal.aborted) throw cause
-    const reason =
-      cause instanceof Error ? cause.message.replace(/^\(SSH\) Channel open failure: /, '') : String(cause)
+    const reason = errorMessage(cause).replace(/^\(SSH\) Channel open failure: /, '')
     throw new AppError(
       'ssh.jumpFailed',
       `The jump host before it could not open a way to ${hostAndPort(to.host, to.port, 22)}: ${reason}.`,

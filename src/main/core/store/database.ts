@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { ZodType } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { migrate, schemaVersion } from './migrations.ts'
 
 const fileName = 'swarmdeck.db'
@@ -135,5 +136,4 @@ function versionOf(database: DatabaseSync): number {
 const isSound = (database: DatabaseSync): boolean =>
   database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] === 'ok'
 
-const reasonOf = (error: unknown): string =>
-  error instanceof Error ? error.message.replace(/\.$/, '') : String(error)
+const reasonOf = (error: unknown): string => errorMessage(error).replace(/\.$/, '')

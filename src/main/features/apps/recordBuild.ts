@@ -1,6 +1,7 @@
 // Writes down a deploy when it has ended: what became of it, how long it took, and everything that it said.
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import type { AppBook } from '../../core/store/appBook.ts'
 
@@ -40,7 +41,7 @@ export async function* recordBuild(
       yield sighting
     }
   } catch (error) {
-    const detail = error instanceof Error ? error.message : String(error)
+    const detail = errorMessage(error)
     log.push({ at: seconds(), text: detail })
     end('failed', detail)
     throw error

@@ -5,6 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Log } from '../../core/deps.ts'
 import type { AppBook } from '../../core/store/appBook.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
@@ -186,7 +187,7 @@ export class CommitWatch {
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
       signal.throwIfAborted()
-      next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: inWords(error) }
+      next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: errorMessage(error) }
     }
     book.setCommits(connectionId, next)
     // Found because somebody asked: the next turn deploys it, without waiting for the minute to end.
@@ -228,7 +229,7 @@ export class CommitWatch {
       this.#ending.signal.throwIfAborted()
       // Somebody else was quicker: another Swarmdeck, or another connection to the same swarm.
       if (error instanceof AppError && error.details?.['claimed'] === true) return
-      const why = `${commit.slice(0, 12)} could not be deployed: ${inWords(error)}`
+      const why = `${commit.slice(0, 12)} could not be deployed: ${errorMessage(error)}`
       this.#refused.set(key, { commit, at: now, why })
       this.#parts.book.setCommits(connectionId, { ...commits, problem: why })
     }
@@ -254,4 +255,3 @@ export function commitToDeploy(
 }
 
 const keyOf = (connectionId: string, { name }: App): string => `${connectionId} ${name}`
-const inWords = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,5 +1,6 @@
 // Deploys new commits of stacks that follow their branch.
 import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/watchCommits.ts'
 import type { StackNews } from '../stacks/branchChanges.ts'
 import type { AutomationDeps } from './deps.ts'
@@ -34,7 +35,7 @@ async function checkCommits(
 ): Promise<void> {
   const news = await commits(connectionId, stack, signal).catch((error: unknown) => {
     signal.throwIfAborted()
-    return error instanceof Error ? error.message : String(error)
+    return errorMessage(error)
   })
   // The rule may have changed while the repository was read.
   const rule = book.find(id)?.rule

@@ -2,6 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { counted } from '../../core/actions/consequence.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Core } from '../../core/core.ts'
@@ -34,9 +35,7 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       const count = counts.reduce((sum, each) => sum + each, 0)
       return count === 0 ? [] : [`Removed ${counted(count, 'container')} of earlier runs`]
     } catch (error) {
-      return [
-        `Containers of earlier runs were not removed: ${error instanceof Error ? error.message : String(error)}`,
-      ]
+      return [`Containers of earlier runs were not removed: ${errorMessage(error)}`]
     }
   }
 

@@ -4,6 +4,7 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
 import { counted, listed } from '../../core/actions/consequence.ts'
 import type { Asked } from '../../core/actions/define.ts'
@@ -161,7 +162,7 @@ async function* backUp(
       })
     } catch (error) {
       if (signal.aborted || !begun || attempt === MAX_ATTEMPTS || !passes(error)) throw error
-      const because = error instanceof Error ? error.message : String(error)
+      const because = errorMessage(error)
       yield {
         detail: `Waiting to read ${item.data.name} again`,
         log: [`${item.data.name} broke off: ${because}`],

@@ -2,6 +2,7 @@
 // to which services can move, or replaces the current data, which is kept.
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Asked } from '../../core/actions/define.ts'
@@ -389,7 +390,7 @@ class Restore {
       this.#isPartial = false
       return { state: 'done', detail: '' }
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = errorMessage(error)
       const [left = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
         this.leftovers()
       return { state: 'failed', detail: `${reason} ${left}` }

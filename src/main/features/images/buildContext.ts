@@ -8,6 +8,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile, readTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../core/git/gitIndex.ts'
@@ -107,7 +108,7 @@ export async function contextOfFolder(
     await look('')
   } catch (error) {
     if (error instanceof AppError || signal.aborted) throw error
-    const because = error instanceof Error ? error.message : String(error)
+    const because = errorMessage(error)
     throw new AppError('input.invalid', `The folder ${folder} cannot be read: ${because}.`, {
       hint: 'Choose a folder of the machine that Swarmdeck runs on, which you may read.',
       field: 'origin.path',

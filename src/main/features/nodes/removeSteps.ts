@@ -16,6 +16,7 @@ import type { Standing } from './drainNode.ts'
 import { isAnother } from './reach.ts'
 import type { RemovePlan } from './removePlan.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /** Until none of the managers counts on it any more. The quorum is looked at again, just before. */
 export function demoting(node: SwarmNode, force: boolean, at: Standing): Step {
@@ -100,7 +101,7 @@ export function leaving(
         } catch (error) {
           if (signal.aborted) break
           if (error instanceof AppError && isAnother(error)) at.replaced = true
-          last = error instanceof Error ? error.message : String(error)
+          last = errorMessage(error)
           if (!mayPass(error)) {
             if (isCutOff || force) return untold(`It could not be told: ${last}`)
             throw error

@@ -6,6 +6,7 @@ import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ActionTools, StepSighting } from '../../core/actions/accepted.ts'
 import type { HeldPlan, WantedObject } from './heldPlans.ts'
 import { stable, textOf } from '../../../shared/util/json.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { LiveSwarm } from './liveStack.ts'
 import type { KeptRevision, NewRevision, Outcome } from './revisionTable.ts'
 import { withoutSecrets } from './secretFiles.ts'
@@ -150,7 +151,7 @@ async function* settling(
       yield sighting
     }
   } catch (error) {
-    await settle('failed', error instanceof Error ? error.message : String(error))
+    await settle('failed', errorMessage(error))
     throw error
   }
 }

@@ -5,6 +5,7 @@ import type { StackSource } from '../../../shared/model/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'
 import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/stackRequests.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { corpusPath } from './goldens.ts'
 import { corpusEnv, corpusFolder, inOrder, settled } from './recording.ts'
 import type { Recorded } from './recordingEngine.ts'
@@ -45,7 +46,7 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   try {
     return { refused: null, requests: requestsOf(stackRequests(file, 's', apiVersion)) }
   } catch (thrown) {
-    return { refused: thrown instanceof Error ? thrown.message : String(thrown), requests: [] }
+    return { refused: errorMessage(thrown), requests: [] }
   }
 }
 

@@ -2,6 +2,7 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { NetworkDetails } from '../../../../shared/model/network.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../docker/engine.ts'
 import type { Host } from '../../hosts/host.ts'
 import { askJson } from '../../docker/ask.ts'
@@ -68,11 +69,7 @@ export async function networkDetails(
           // A node that runs nothing in it does not know it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
-          const why = limit.aborted
-            ? `It did not answer within ${patience / 1000} s.`
-            : error instanceof Error
-              ? error.message
-              : String(error)
+          const why = limit.aborted ? `It did not answer within ${patience / 1000} s.` : errorMessage(error)
           return { containers: [], unread: { nodeId, hostname, why } }
         }
       }),

@@ -15,6 +15,7 @@ import { recordIn } from '../../../../shared/apps/appRecord.ts'
 import type { AppSource } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/appPreview.ts'
 import type { Service } from '../../../../shared/model/service.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { counted } from '../../../core/actions/consequence.ts'
 import type { Branches } from '../../../core/git/cloneGit.ts'
 import type { AppBook } from '../../../core/store/appBook.ts'
@@ -103,7 +104,7 @@ export class PreviewTending {
     const tried = <T>(work: Promise<T>): Promise<T | null> =>
       work.catch((error: unknown) => {
         signal.throwIfAborted()
-        problems.add(inWords(error))
+        problems.add(errorMessage(error))
         return null
       })
     const run = (wish: ActionInput) => cluster.run(action.parse(wish))
@@ -189,8 +190,8 @@ export class PreviewTending {
           this.#begun.set(key, name)
           isBuilding = true
         } catch (error) {
-          this.#refused.set(`${cluster.id} ${name}`, { commit, at: Date.now(), why: inWords(error) })
-          note('failed', inWords(error))
+          this.#refused.set(`${cluster.id} ${name}`, { commit, at: Date.now(), why: errorMessage(error) })
+          note('failed', errorMessage(error))
         }
       }
     }
@@ -234,5 +235,3 @@ function wantedOf(
     return [{ mark: { of, branch, pullRequest, isFork: false }, commit }]
   })
 }
-
-const inWords = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -4,6 +4,7 @@ import { readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { backup, type Backup } from '../../../../shared/model/swarm.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 
 /** The path is that of this folder, wherever it was moved to. */
 export const manifest = backup.omit({ path: true })
@@ -51,7 +52,7 @@ export async function sweep(folder: string): Promise<void> {
 export function asStored(error: unknown, what: string): unknown {
   const code = codeOf(error)
   if (error instanceof AppError || code === '') return error
-  const message = error instanceof Error ? error.message : String(error)
+  const message = errorMessage(error)
   return new AppError('store.failed', `${what}: ${message}.`, { cause: error })
 }
 

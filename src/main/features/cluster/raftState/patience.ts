@@ -2,6 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Glimpse } from '../../../core/actions/steps.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 
 const everyMs = 1000
 
@@ -35,7 +36,7 @@ export async function* patiently<T>(
     } catch (error) {
       signal.throwIfAborted()
       if (!passes(error) || Date.now() > deadline) throw error
-      const because = error instanceof Error ? error.message : String(error)
+      const because = errorMessage(error)
       const detail = `Waiting for the machine: ${because}`
       yield away === because ? { detail } : { detail, log: [detail] }
       away = because

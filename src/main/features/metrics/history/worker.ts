@@ -1,5 +1,6 @@
 // Keeps the history in a thread of its own: SQLite waits for the disk, and the app must not.
 import { parentPort, workerData } from 'node:worker_threads'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
 import { HistoryBook } from './historyBook.ts'
 import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
@@ -15,14 +16,13 @@ const { path, longestBytes }: HistoryFile = workerData
 if (port === null) throw new Error('The history runs in a worker.')
 
 const tell = (message: FromHistory): void => port.postMessage(message)
-const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 tell({ kind: 'ready' })
 let file: OpenBlockFile | null = null
 try {
   file = openBlockFile(path, longestBytes)
 } catch (error) {
-  tell({ kind: 'trouble', text: reasonOf(error) })
+  tell({ kind: 'trouble', text: errorMessage(error) })
 }
 const book = new HistoryBook(file)
 /** Whether this program is the one that writes. */
@@ -34,7 +34,7 @@ const settle = (): void => {
     book.settle(Date.now(), writes)
     if (writes) writtenAt = performance.now()
   } catch (error) {
-    tell({ kind: 'trouble', text: reasonOf(error) })
+    tell({ kind: 'trouble', text: errorMessage(error) })
   }
 }
 setInterval(() => {
@@ -50,7 +50,7 @@ port.on('message', (message: ToHistory) => {
       try {
         return tell({ kind: 'past', id, past: book.read(connectionId, subject, range, Date.now()) })
       } catch (error) {
-        return tell({ kind: 'failed', id, text: reasonOf(error) })
+        return tell({ kind: 'failed', id, text: errorMessage(error) })
       }
     }
     case 'writes':
@@ -61,7 +61,7 @@ port.on('message', (message: ToHistory) => {
       try {
         file?.forget(message.connectionId)
       } catch (error) {
-        tell({ kind: 'trouble', text: reasonOf(error) })
+        tell({ kind: 'trouble', text: errorMessage(error) })
       }
       return
     case 'close':

@@ -1,5 +1,6 @@
 // The last look before anything changes: every machine answers, its engine too, and none is in another swarm.
 import { AppError } from '../../../../shared/errors.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readStanding, type Standing } from '../../../core/docker/membership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
@@ -110,7 +111,7 @@ function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Sta
 function together(failures: readonly unknown[], machines: number): unknown {
   const [first] = failures
   if (failures.length === 1 || !(first instanceof AppError)) return first
-  const said = failures.map((each) => (each instanceof Error ? each.message : String(each)))
+  const said = failures.map(errorMessage)
   return new AppError(
     first.code,
     `${failures.length} of ${machines} machines are not ready. ${said.join(' ')}`,

@@ -6,6 +6,7 @@ import { setImmediate } from 'node:timers/promises'
 import { z, ZodError } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { catalogueSource, type Catalogue, type CatalogueSource } from '../../../../shared/model/template.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Log } from '../../../core/deps.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
 import { decodeTextFile } from '../../../core/platform/textFiles.ts'
@@ -111,7 +112,7 @@ export class Catalogues {
       if (isSame) await this.#keep({ ...kept, readAt: new Date().toISOString() })
       else await this.add(kept, signal)
     } catch (error) {
-      this.#failures.set(url, error instanceof Error ? error.message : String(error))
+      this.#failures.set(url, errorMessage(error))
       throw error
     }
   }
@@ -259,6 +260,6 @@ async function readCatalogue(
 function reasonOf(error: unknown): string {
   const [first] = error instanceof ZodError ? error.issues : []
   if (first !== undefined) return `${first.path.join('.') || 'The file'}: ${first.message}`
-  const said = error instanceof Error ? error.message : String(error)
+  const said = errorMessage(error)
   return said.split('\n')[0]?.slice(0, 300) ?? ''
 }

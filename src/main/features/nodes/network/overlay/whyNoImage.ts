@@ -1,4 +1,5 @@
 // Why a node cannot get an image. The swarm says only that there is none; the node's own engine says more when it is asked.
+import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { engineRequest, messagesIn } from '../../../../core/docker/engineRequest.ts'
 import { streamFailure } from '../../../../core/docker/streamFailure.ts'
@@ -8,7 +9,7 @@ export async function whyNoImage(engine: Engine, image: string, signal: AbortSig
   const query = { fromImage: /[@:][^/]*$/.test(image) ? image : `${image}:latest` }
   const request = { method: 'POST', path: '/images/create', query, about: `image ${image}` } as const
   const said = await engineRequest(engine, request, signal).catch((error: unknown) => ({
-    error: error instanceof Error ? error.message : String(error),
+    error: errorMessage(error),
   }))
   const words = messagesIn(said)
     .map(streamFailure)
