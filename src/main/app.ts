@@ -1,51 +1,58 @@
-// Builds the whole application without knowing who is asking: the desktop shell and the browser host both call this. Each room
-// opens itself, with what it uses, and gives back its handlers, what its actions use, its work in the background and its end.
-import { contract, type Caller, type Handlers } from '../shared/contract/index.ts'
+// Creates the features in dependency order and combines them. Used by both the desktop app and the browser host.
+import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/model/alert.ts'
 import type { Volume } from '../shared/model/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
-import type { ActionTools, RunAction } from './core/actions/accepted.ts'
-import { openActivity } from './features/activity/open.ts'
-import { openAlerts } from './features/alerts/open.ts'
-import { openAlwaysOn } from './features/alwaysOn/open.ts'
-import { appHandlers } from './features/settings/handlers.ts'
-import { connectionsHandlers } from './features/connections/handlers.ts'
-import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
-import { openApps } from './features/apps/open.ts'
-import { recordCutOff } from './features/apps/recordBuild.ts'
-import type { ReceiveWebhook } from './features/apps/webhooks/open.ts'
-import { openDemoRules } from './features/automation/demoRules.ts'
-import { openAutomation } from './features/automation/open.ts'
-import { ruleTransfer } from './features/automation/ruleTransfer.ts'
-import { openBackups } from './features/backups/open.ts'
-import { openSwarm } from './features/cluster/open.ts'
-import { goneAddress } from './features/cluster/recovery/goneAddress.ts'
+import { pause } from '../shared/util/pause.ts'
+import type { RunAction } from './core/actions/accepted.ts'
+import type { ActionTable } from './core/actions/define.ts'
+import type { GetTools } from './core/actions/tools.ts'
+import { openCore } from './core/core.ts'
 import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { socketOf } from './core/endpoints/endpoint.ts'
+import { combineFeatures } from './core/feature.ts'
+import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
 import { guardHandlers } from './core/jobs/guardHandlers.ts'
-import { openImages } from './features/images/open.ts'
-import { openCore } from './core/core.ts'
-import { logsHandlers } from './features/logs/handlers.ts'
-import { openMetrics } from './features/metrics/open.ts'
-import { networksHandlers } from './features/networks/handlers.ts'
-import { openNodes } from './features/nodes/open.ts'
-import { openOperations } from './features/operations/open.ts'
-import { openRegistries } from './features/registries/open.ts'
-import { configsHandlers, secretsHandlers } from './features/secrets/handlers.ts'
-import { servicesHandlers } from './features/services/handlers.ts'
-import { openSetups } from './features/setup/open.ts'
-import { openStacks } from './features/stacks/open.ts'
-import { openPeople } from './features/people/open.ts'
-import type { People } from './features/people/people.ts'
-import { openProjects } from './features/standalone/open.ts'
-import { openStorage } from './features/storage/open.ts'
+import { startPeriodicJob } from './core/jobs/periodicJob.ts'
+import { lateBinding } from './core/lateBinding.ts'
 import { lease, type Lease } from './core/store/lease.ts'
-import { openTasks } from './features/tasks/open.ts'
-import { pause } from '../shared/util/pause.ts'
+import { createActivityFeature } from './features/activity/index.ts'
+import { createAlertsFeature } from './features/alerts/index.ts'
+import { createAlwaysOnFeature } from './features/alwaysOn/index.ts'
+import { createAppsFeature } from './features/apps/index.ts'
+import { recordCutOff } from './features/apps/recordBuild.ts'
+import type { ReceiveWebhook } from './features/apps/webhooks/index.ts'
+import { openDemoRules } from './features/automation/demoRules.ts'
+import { createAutomationFeature } from './features/automation/index.ts'
+import { ruleTransfer } from './features/automation/ruleTransfer.ts'
+import { createBackupsFeature } from './features/backups/index.ts'
+import { createClusterFeature } from './features/cluster/index.ts'
+import { goneAddress } from './features/cluster/recovery/goneAddress.ts'
+import { createConnectionsFeature } from './features/connections/index.ts'
+import { createDatabasesFeature } from './features/databases/index.ts'
+import { createForwardsFeature } from './features/forwards/index.ts'
+import { createImagesFeature } from './features/images/index.ts'
+import { createLogsFeature } from './features/logs/index.ts'
+import { createMetricsFeature } from './features/metrics/index.ts'
+import { createNetworksFeature } from './features/networks/index.ts'
+import { createNodesFeature } from './features/nodes/index.ts'
+import { createOperationsFeature } from './features/operations/index.ts'
+import { createPeopleFeature } from './features/people/index.ts'
+import type { People } from './features/people/people.ts'
+import { createRegistriesFeature } from './features/registries/index.ts'
+import { createSecretsFeature } from './features/secrets/index.ts'
+import { createServicesFeature } from './features/services/index.ts'
+import { createSettingsFeature } from './features/settings/index.ts'
+import { createSetupFeature } from './features/setup/index.ts'
+import { createStacksFeature } from './features/stacks/index.ts'
+import { createStandaloneFeature } from './features/standalone/index.ts'
+import { createStorageFeature } from './features/storage/index.ts'
+import { createTasksFeature } from './features/tasks/index.ts'
+import { createTerminalsFeature } from './features/terminals/index.ts'
 
 export interface App {
   readonly handlers: Handlers
-  /** Lets in whoever has a token of their own. */
+  /** Authenticates personal access tokens. */
   readonly people: Pick<People, 'enter'>
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
@@ -65,42 +72,84 @@ export interface CloseResult {
   readonly unfinished: readonly string[]
 }
 
-const closingMs = 1800
+const CLOSE_TIMEOUT_MS = 1800
+/** Picks up connections that another process has added. */
+const CONNECT_INTERVAL_MS = 10_000
 
-/** Opens the store of `deps.dataDir` and answers every method's handler. Errors: `store.failed`. */
+/** The contributions of all features. A missing handler, action kind or tool does not compile. */
+interface AllFeatures {
+  readonly handlers: Handlers
+  readonly actions: ActionTable
+  readonly tools: GetTools
+}
+
+/** Opens the store in `deps.dataDir`. Errors: `store.failed`. */
 export async function createApp(deps: AppDeps): Promise<App> {
-  const core = await openCore(deps, { recorder: (id) => activity.activity.recorder(id), goneAddress })
-  const { store, clusters, nodeLinks } = core
-  const run: RunAction = (...wish) => operations.operations.run(...wish)
-
-  const activity = openActivity(core, (...kill) => metrics.metrics.noteKill(...kill))
-  const metrics = openMetrics(core, activity.activity)
-  const registries = openRegistries(core)
-  const swarm = openSwarm(core)
-  const setups = openSetups(core, run)
-  const storage = openStorage(core, tools)
-  const backups = openBackups(core, { tools: previewTools, rules: (id) => automation.active(id) })
-  const stacks = openStacks(core, {
-    ...registries.tools,
-    profiles: storage.profiles,
-    scaledByLoad: (id) => automation.scaledByLoad(id),
+  // Every call from an earlier feature to a later feature goes through these bindings.
+  const late = {
+    activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
+    metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
+    operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
+    automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
+    alwaysOn: lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn'),
+    all: lateBinding<AllFeatures>('all features'),
+  }
+  const core = await openCore(deps, {
+    recorder: (id) => late.activity.get().activity.recorder(id),
+    goneAddress,
   })
-  const images = openImages(core, { ...registries.tools, git: stacks.git }, previewTools)
-  const projects = openProjects(core)
-  const apps = openApps(core, {
+  const { store, clusters, nodeLinks } = core
+  const run: RunAction = (...args) => late.operations.get().operations.run(...args)
+  const tools: GetTools = (...args) => late.all.get().tools(...args)
+  // Previews repeat every few seconds, so they do not retry rejected credentials.
+  const previewTools: GetTools = (connection, caller) => ({
+    ...tools(connection, caller),
+    nodeHost: (nodeId, signal) => nodeLinks.hostUnlessRefused(connection.id, nodeId, signal),
+  })
+
+  const activity = createActivityFeature(core, {
+    noteKill: (...args) => late.metrics.get().metrics.noteKill(...args),
+  })
+  late.activity.set(activity)
+  const metrics = createMetricsFeature(core, { activity: activity.activity })
+  late.metrics.set(metrics)
+  const registries = createRegistriesFeature(core)
+  const cluster = createClusterFeature(core)
+  const setup = createSetupFeature(core, { run })
+  const storage = createStorageFeature(core, { tools })
+  const backups = createBackupsFeature(core, {
+    tools: previewTools,
+    rules: (id) => late.automation.get().active(id),
+  })
+  const stacks = createStacksFeature(core, {
+    logins: registries.logins,
+    profiles: storage.profiles,
+    scaledByLoad: (id) => late.automation.get().scaledByLoad(id),
+  })
+  const images = createImagesFeature(core, {
+    logins: registries.logins,
     git: stacks.git,
-    logins: registries.tools.logins,
+    tools: previewTools,
+  })
+  const apps = createAppsFeature(core, {
+    git: stacks.git,
+    logins: registries.logins,
+    stacks: stacks.stacks,
     contexts: images.contexts,
     run,
     followed: () =>
-      automation.followed().map(({ connectionId, stack, ...branch }) => ({
-        ...branch,
-        repository: stacks.repositoryOf(connectionId, stack),
-      })),
-    isChanging: (id, name) => operations.operations.isChanging(id, name),
+      late.automation
+        .get()
+        .followed()
+        .map(({ connectionId, stack, ...branch }) => ({
+          ...branch,
+          repository: stacks.repositoryOf(connectionId, stack),
+        })),
+    isChanging: (id, name) => late.operations.get().operations.isChanging(id, name),
     previewTools,
   })
-  const operations = openOperations(core, {
+  const operations = createOperationsFeature(core, {
+    actionTable: () => late.all.get().actions,
     tools,
     previewTools,
     cutOff: (left) => {
@@ -108,96 +157,120 @@ export async function createApp(deps: AppDeps): Promise<App> {
       backups.cutOff(left)
     },
   })
-  const alerts = openAlerts(core, {
+  late.operations.set(operations)
+  const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
     commits: (id) => apps.book.commits(id),
-    failedRules: (id) => [...automation.failures(id), ...backups.failures(id), ...alwaysOn.failures(id)],
-    selfChecks: () => alwaysOn.selfChecks(),
+    failedRules: (id) => [
+      ...late.automation.get().failures(id),
+      ...backups.failures(id),
+      ...late.alwaysOn.get().failures(id),
+    ],
+    selfChecks: () => late.alwaysOn.get().selfChecks(),
   })
-  const automation = openAutomation(core, {
+  const automation = createAutomationFeature(core, {
     operations: operations.operations,
     alerts: alerts.book,
     metrics: metrics.metrics,
     commits: stacks.news,
   })
-  const tasks = openTasks(core)
+  late.automation.set(automation)
+  const terminals = createTerminalsFeature(core)
+  const forwards = createForwardsFeature(core)
   const background = deps.worksInBackground ? lease(store.database, 'background', deps.host, deps.log) : null
-  const nodes = openNodes(core, () =>
-    // With many clusters, as many nodes as are measured. Nobody is at the made-up addresses of a demo.
-    background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
-  )
-  const people = openPeople(
-    core,
-    {
+  const nodes = createNodesFeature(core, {
+    // Limited to the clusters whose metrics are recorded. The demo's addresses are fake.
+    watched: () =>
+      background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
+  })
+  const people = createPeopleFeature(core, {
+    things: {
       operation: operations.find,
       rule: automation.find,
       alert: alerts.find,
       revision: stacks.findRevision,
-      ...tasks.find,
+      terminal: terminals.find,
+      forward: forwards.find,
     },
-    async (connectionId, signal) => {
-      let volumes: readonly Volume[] = []
-      for await (const reading of handlers.volumes.read(
+    volumes: async (connectionId, signal) => {
+      const readings = storage.handlers.volumes.read(
         { connectionId, sizes: false },
         { signal, caller: core.self },
-      ))
-        volumes = reading.volumes
+      )
+      let volumes: readonly Volume[] = []
+      for await (const reading of readings) volumes = reading.volumes
       return volumes
     },
-    automation.tokenRules,
-  )
-  const alwaysOn = openAlwaysOn(core, {
-    own: () => localClient(contract, handlers, core.self),
-    stacks: stacks.tools.stacks,
-    keptLogin: registries.tools.keptLogin,
+    rules: automation.tokenRules,
+  })
+  const alwaysOn = createAlwaysOnFeature(core, {
+    own: () => localClient(contract, late.all.get().handlers, core.self),
+    stacks: stacks.stacks,
+    keptLogin: registries.keptLogin,
     adoptLogin: registries.adoptLogin,
     journal: operations.journal,
     rules: ruleTransfer(store.database),
     run,
   })
-  const stopBackground = background === null ? () => {} : workInBackground(background)
-  const { status, onStatusChange, freezeCounts } = watchStatus(core.work, readCounts, deps.log, (work) =>
-    demoRules.isDemoWork(work),
-  )
-  let closed: Promise<CloseResult> | null = null
-  const handlers: Handlers = {
-    app: appHandlers(deps, store, background, alwaysOn.machine),
-    connections: connectionsHandlers({
-      ...core,
+  late.alwaysOn.set(alwaysOn)
+
+  const features = combineFeatures([
+    activity,
+    metrics,
+    registries,
+    cluster,
+    setup,
+    storage,
+    backups,
+    stacks,
+    images,
+    apps,
+    operations,
+    alerts,
+    automation,
+    terminals,
+    forwards,
+    nodes,
+    people,
+    alwaysOn,
+    createServicesFeature(core),
+    createTasksFeature(core),
+    createSecretsFeature(core),
+    createNetworksFeature(core),
+    createLogsFeature(core),
+    createStandaloneFeature(core),
+    createDatabasesFeature(),
+    createSettingsFeature(core, { lease: background, alwaysOnHost: alwaysOn.machine }),
+    createConnectionsFeature(core, {
       operations: operations.operations,
-      terminals: tasks.terminals,
-      audit: store.audit,
+      terminals: terminals.terminals,
       metrics: metrics.metrics,
       troubleSince: alerts.troubleSince,
     }),
-    services: servicesHandlers(clusters),
-    secrets: secretsHandlers(clusters),
-    configs: configsHandlers(clusters),
-    networks: networksHandlers(
-      clusters,
-      (connectionId) => (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
-    ),
-    logs: logsHandlers(clusters, nodeLinks),
-    ...activity.handlers,
-    ...metrics.handlers,
-    ...registries.handlers,
-    ...swarm.handlers,
-    ...setups.handlers,
-    ...storage.handlers,
-    ...backups.handlers,
-    ...stacks.handlers,
-    ...images.handlers,
-    ...projects.handlers,
-    ...apps.handlers,
-    ...operations.handlers,
-    ...alerts.handlers,
-    ...automation.handlers,
-    ...tasks.handlers,
-    ...nodes.handlers,
-    ...people.handlers,
-    ...alwaysOn.handlers,
-  }
-  const demoRules = openDemoRules(core, handlers)
+  ])
+  late.all.set({
+    handlers: features.handlers,
+    actions: features.actions,
+    tools: (connection, caller = core.self) => ({
+      connection,
+      caller,
+      picture: (signal) => clusters.get(connection.id).feed.synced(signal),
+      nodeHost: (nodeId, signal) => nodeLinks.host(connection.id, nodeId, signal),
+      connectedHost: (signal) => nodeLinks.connectedHost(connection.id, signal),
+      socket: socketOf(clusters.connection(connection.id).endpoint),
+      ...features.tools(connection, caller),
+    }),
+  })
+
+  const demoRules = openDemoRules(core, features.handlers)
+  const stopBackground = background === null ? () => {} : startBackground(background)
+  const { status, onStatusChange, freezeCounts } = watchStatus(
+    core.work,
+    readCounts,
+    deps.log,
+    demoRules.isDemoWork,
+  )
+  let closed: Promise<CloseResult> | null = null
   const finished = new AbortController()
   return {
     handlers: guardHandlers(contract, demoRules.handlers, {
@@ -209,7 +282,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     status,
     onStatusChange,
     resume: () => core.wake.resume(),
-    close: () => (closed ??= end()),
+    close: () => (closed ??= shutDown()),
   }
 
   function readCounts(): Omit<AppStatus, 'runningWork'> {
@@ -229,81 +302,43 @@ export async function createApp(deps: AppDeps): Promise<App> {
     }
   }
 
-  function tools(connection: ActionTools['connection'], caller: Caller = core.self): ActionTools {
-    const { id } = connection
-    return {
-      connection,
-      caller,
-      picture: (signal) => clusters.get(id).feed.synced(signal),
-      nodeHost: (nodeId, signal) => nodeLinks.host(id, nodeId, signal),
-      connectedHost: (signal) => nodeLinks.connectedHost(id, signal),
-      socket: socketOf(clusters.connection(id).endpoint),
-      ...metrics.tools(connection),
-      ...registries.tools,
-      ...swarm.tools(connection),
-      ...setups.tools,
-      ...storage.tools,
-      ...backups.tools(connection, caller),
-      ...stacks.tools,
-      ...images.tools,
-      ...projects.tools,
-      ...apps.tools(connection),
-      ...operations.tools(connection),
-      ...nodes.tools(connection),
-      ...automation.tools(connection, caller),
-      ...alwaysOn.tools(connection),
+  function startBackground(backgroundLease: Lease): () => void {
+    const connectAll = (): void => {
+      if (backgroundLease.held) void clusters.connectAll()
     }
-  }
-
-  /** Previews are made again every few seconds: a login that was refused is not offered each time. */
-  function previewTools(connection: ActionTools['connection'], caller?: Caller): ActionTools {
-    const nodeHost: ActionTools['nodeHost'] = (nodeId, signal) =>
-      nodeLinks.hostUnlessRefused(connection.id, nodeId, signal)
-    return { ...tools(connection, caller), nodeHost }
-  }
-
-  /** What one program at a time does, whether somebody looks or not. */
-  function workInBackground(held: Lease): () => void {
-    const openClusters = (): void => {
-      if (held.held) void clusters.connectAll()
-    }
-    openClusters()
-    // Those that were added by a script
-    const opening = setInterval(openClusters, 10_000).unref()
+    connectAll()
     const stops = [
-      held.onChange(openClusters),
-      ...[metrics, alerts, apps, automation, backups, alwaysOn].map(({ background: begin }) => begin(held)),
+      startPeriodicJob({
+        intervalMs: CONNECT_INTERVAL_MS,
+        log: deps.log,
+        failureMessage: 'Saved clusters could not be connected',
+        run: connectAll,
+      }),
+      backgroundLease.onChange(connectAll),
+      features.background(backgroundLease),
     ]
     return () => {
-      clearInterval(opening)
       stops.forEach((stop) => stop())
-      held.close()
+      backgroundLease.close()
     }
   }
 
-  async function end(): Promise<CloseResult> {
+  async function shutDown(): Promise<CloseResult> {
     freezeCounts()
     stopBackground()
-    automation.close()
+    automation.stop()
     await core.work.cancelAll(SHUTDOWN_TIMEOUT_MS)
     const abandoned = core.work.list().map(({ title }) => title)
     if (abandoned.length > 0) deps.log('warn', 'Running work did not stop in time', { abandoned })
     await demoRules.close()
-    const unfinished = operations.close()
+    const unfinished = operations.stop()
     for (const problem of unfinished)
       deps.log('error', 'A change was not reverted before quitting', { problem })
     finished.abort()
-    people.people.close()
-    void alwaysOn.close()
-    nodes.close()
-    images.close()
-    void backups.close()
-    const late = new AbortController()
-    const closing = Promise.all([setups.close(), tasks.close()]).then(() =>
-      Promise.all([metrics.close(), core.close()]),
-    )
-    await Promise.race([closing, pause(closingMs, late.signal)])
-    late.abort()
+    const timeout = new AbortController()
+    const closing = features.close().then(() => Promise.all([metrics.stop(), core.close()]))
+    await Promise.race([closing, pause(CLOSE_TIMEOUT_MS, timeout.signal)])
+    timeout.abort()
     store.close()
     return { unfinished }
   }

@@ -1,4 +1,4 @@
-// What every room stands on: the store, the saved connections with their links, and the live pictures.
+// The services that every feature builds on: the store, the connections and the cluster state.
 import type { Caller } from '../../shared/contract/index.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
@@ -11,10 +11,11 @@ import { WorkTracker } from './jobs/runningWork.ts'
 import { openStore, type Store } from './store/store.ts'
 import { WakeWatch } from './jobs/wakeWatch.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
+import { lateBinding } from './lateBinding.ts'
 
 export interface Core {
   readonly deps: AppDeps
-  /** Who asks where the program acts by itself. */
+  /** The caller for work that Swarmdeck starts automatically. */
   readonly self: Caller
   readonly store: Store
   readonly linkDeps: LinkDeps
@@ -47,7 +48,7 @@ export async function openCore(
         host,
         port,
       ),
-    // Loaded only for those who look at the demo.
+    // Loaded on demand.
     startDemo:
       deps.startDemo ??
       (async (size) => {
@@ -55,13 +56,14 @@ export async function openCore(
         return startDemoEngine(size)
       }),
   }
-  const clusters = new Clusters(store, linkDeps, () => nodeLinks, observers)
+  const lateNodeLinks = lateBinding<AllNodeLinks>('nodeLinks')
+  const clusters = new Clusters(store, linkDeps, lateNodeLinks.get, observers)
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
     .then(() => clusters.retrySecretless())
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
   const open = openHost(linkDeps)
-  const nodeLinks = new AllNodeLinks({ clusters, store, openHost: open, linkDeps })
+  const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, linkDeps }))
   const stopConnecting = connectNodes(clusters, nodeLinks)
   return {
     deps,

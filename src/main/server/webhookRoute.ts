@@ -2,7 +2,7 @@
 // under a public name: the signature says who calls, and a delivery changes nothing.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AppError } from '../../shared/errors.ts'
-import type { ReceiveWebhook } from '../features/apps/webhooks/open.ts'
+import type { ReceiveWebhook } from '../features/apps/webhooks/index.ts'
 import { sendData, sendError } from './rest/answer.ts'
 import { readBytes } from './rest/route.ts'
 

@@ -1,41 +1,57 @@
 // What actions may use, for tests: nothing can be reached and nothing is kept but what is given.
 import { HeldPlans } from '../../main/features/stacks/heldPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
-import { stackFile } from '../../main/features/stacks/stackFile.ts'
-import type { ActionTools } from '../../main/core/actions/accepted.ts'
+import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
+import type { AlwaysOnTools } from '../../main/features/alwaysOn/tools.ts'
+import type { AppTools } from '../../main/features/apps/tools.ts'
+import type { BackupTools } from '../../main/features/backups/tools.ts'
+import type { ClusterTools } from '../../main/features/cluster/tools.ts'
+import type { NodeTools } from '../../main/features/nodes/tools.ts'
+import type { SetupTools } from '../../main/features/setup/tools.ts'
+import type { ProjectTools } from '../../main/features/standalone/tools.ts'
+
+export type AllTools = AlwaysOnTools &
+  AppTools &
+  BackupTools &
+  ClusterTools &
+  NodeTools &
+  SetupTools &
+  ProjectTools
 
 const unexpected = (what: string) => (): never => {
   throw new Error(`the test did not expect ${what}`)
 }
 
 /** Tools that refuse whatever `given` does not bring. */
-export function toolsWith(given: Partial<ActionTools>): ActionTools {
+export function toolsWith(given: Partial<AllTools>): AllTools {
+  const stacks: AllTools['stacks'] = given.stacks ?? {
+    plans: new HeldPlans(),
+    revisions: {
+      list: unexpected('revisions'),
+      newest: unexpected('revisions'),
+      get: unexpected('a revision'),
+      add: unexpected('a new revision'),
+      adopt: unexpected('a new revision'),
+      settle: unexpected('a revision'),
+    },
+    variables: {
+      keep: unexpected('variables to keep'),
+      forget: unexpected('variables to forget'),
+      kept: unexpected('kept variables'),
+    },
+    marks: { keep: async () => {}, kept: () => ({}) },
+    images: { of: () => [] },
+    nodes: unexpected('the nodes'),
+    scaledByLoad: () => new Set<string>(),
+    lastLocation: () => null,
+    git: { env: {} },
+  }
   return {
     connection: { id: 'connection', name: 'lab' },
     caller: { via: 'rest', user: 'tester' },
-    stacks: {
-      plans: new HeldPlans(),
-      revisions: {
-        list: unexpected('revisions'),
-        newest: unexpected('revisions'),
-        get: unexpected('a revision'),
-        add: unexpected('a new revision'),
-        adopt: unexpected('a new revision'),
-        settle: unexpected('a revision'),
-      },
-      variables: {
-        keep: unexpected('variables to keep'),
-        forget: unexpected('variables to forget'),
-        kept: unexpected('kept variables'),
-      },
-      marks: { keep: async () => {}, kept: () => ({}) },
-      images: { of: () => [] },
-      nodes: unexpected('the nodes'),
-      scaledByLoad: () => new Set<string>(),
-      lastLocation: () => null,
-      git: { env: {} },
-    },
-    stackFile,
+    stacks,
+    stackFile: stackFileTools(stacks),
+    findVolumes: unexpected('a volume lookup'),
     setup: unexpected('a set-up'),
     logins: unexpected('a registry login'),
     keptLogin: () => null,

@@ -3,9 +3,9 @@ import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { type ActionPreview } from '../../shared/model/operation.ts'
 import { sampleState } from '../state/samples.ts'
-import type { Accepted, ActionTools, StepSighting } from '../../main/core/actions/accepted.ts'
-import { toolsWith } from '../actions/toolsFixture.ts'
-import { previewAction, runAction } from '../../main/features/operations/registry.ts'
+import type { Accepted, StepSighting } from '../../main/core/actions/accepted.ts'
+import { toolsWith, type AllTools } from '../actions/toolsFixture.ts'
+import { previewAction, runAction } from '../actions/runAction.ts'
 import { swarmStandIn, type SwarmScene, type SwarmStandIn } from './swarmStandIn.ts'
 
 const { signal } = new AbortController()
@@ -18,13 +18,13 @@ export async function made(scene: Partial<SwarmScene> = {}): Promise<SwarmStandI
 }
 
 /** Where nothing else is given, no key is kept; the connection led to swarm1 before. */
-export const keysWith = (given: Partial<ActionTools['unlockKeys']>): ActionTools['unlockKeys'] => ({
+export const keysWith = (given: Partial<AllTools['unlockKeys']>): AllTools['unlockKeys'] => ({
   ...toolsWith({}).unlockKeys,
   forget: () => Promise.reject(new Error('the user did not ask for that')),
   lastSwarm: () => 'swarm1',
   ...given,
 })
-const toolsOf = (given: Partial<ActionTools>): ActionTools =>
+const toolsOf = (given: Partial<AllTools>): AllTools =>
   toolsWith({
     connection: { id: 'c1', name: 'prod' },
     unlockKeys: keysWith({}),
@@ -32,15 +32,12 @@ const toolsOf = (given: Partial<ActionTools>): ActionTools =>
     ...given,
   })
 
-export const run = (
-  on: SwarmStandIn,
-  input: ActionInput,
-  given: Partial<ActionTools> = {},
-): Promise<Accepted> => runAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
+export const run = (on: SwarmStandIn, input: ActionInput, given: Partial<AllTools> = {}): Promise<Accepted> =>
+  runAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
 export const preview = (
   on: SwarmStandIn,
   input: ActionInput,
-  given: Partial<ActionTools> = {},
+  given: Partial<AllTools> = {},
 ): Promise<ActionPreview> =>
   previewAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { SetupChoices } from '../../shared/model/setup.ts'
-import { runAction } from '../../main/features/operations/registry.ts'
+import { actionRegistry } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
@@ -67,7 +67,8 @@ export async function openProgram(
       toolsWith({ connection, caller, setup: (id) => setups.session(id).runner }),
     unfinished: { note: onStep, forget: () => {} },
     work: new WorkTracker(),
-    guard: { run: runAction },
+    actions: actionRegistry,
+    guard: actionRegistry,
   })
   let isEnded = false
   return {

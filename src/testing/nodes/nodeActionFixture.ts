@@ -2,8 +2,9 @@
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
-import type { Accepted, ActionTools, StepSighting } from '../../main/core/actions/accepted.ts'
-import { runAction } from '../../main/features/operations/registry.ts'
+import type { Accepted, StepSighting } from '../../main/core/actions/accepted.ts'
+import type { ActionTools } from '../../main/core/actions/tools.ts'
+import { runAction } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { rawNode, swarmStandIn, type SwarmStandIn } from './swarmStandIn.ts'
 

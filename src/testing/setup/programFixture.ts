@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import type { Operation, OperationStep } from '../../shared/model/operation.ts'
 import type { Setup, SetupChoices } from '../../shared/model/setup.ts'
-import { runAction } from '../../main/features/operations/registry.ts'
+import { actionRegistry } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { fakeNodeLinks } from '../docker/fakeNodeLinks.ts'
@@ -197,7 +197,8 @@ async function openFakeProgram(
       toolsWith({ connection, caller: by, setup: (id) => setups.session(id).runner }),
     unfinished: unfinishedBook(store.database),
     work: new WorkTracker(),
-    guard: { run: runAction },
+    actions: actionRegistry,
+    guard: actionRegistry,
   })
   return {
     setups,

@@ -4,7 +4,6 @@ import type { Operation, OperationState, OperationStep } from '../../../shared/m
 import type { TargetKind } from '../../../shared/actions/describe.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Host } from '../hosts/host.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
 
@@ -14,21 +13,6 @@ export interface StepTools {
   engine(signal: AbortSignal): Promise<Engine>
   /** The live picture as it is now. */
   state(): ClusterState
-}
-
-/** What any action may use besides the engine. Rooms add what their own actions need, each where it opens (`open.ts`). */
-export interface ActionTools {
-  readonly connection: { readonly id: string; readonly name: string }
-  /** Who asks. */
-  readonly caller: Caller
-  /** The live picture once it is synced. Errors: what keeps it from that. */
-  picture(signal: AbortSignal): Promise<ClusterState>
-  /** A node's own engine and shell, over its link. Not to be closed by the caller. Errors: `nodeLink.*`, `ssh.*`. */
-  nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
-  /** The machine that the connection itself leads to, whether it is in a swarm or not. Not to be closed by the caller. */
-  connectedHost(signal: AbortSignal): Promise<Host>
-  /** The connected engine's socket on its own machine; null where it is reached by no socket. */
-  readonly socket: string | null
 }
 
 /** Runs an action on a saved connection, as `Operations.run` does. */

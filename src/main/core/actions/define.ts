@@ -1,27 +1,49 @@
-// How a kind of action is looked at and done. What is known of it without a cluster stands in `shared/actions`.
+// How an action is previewed and run. Its schema and description are in `shared/actions`.
 import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Accepted, ActionTools } from './accepted.ts'
+import type { Accepted } from './accepted.ts'
+import type { ActionTools } from './tools.ts'
 
-export interface Asked {
+export interface Asked<Tools = ActionTools> {
   readonly engine: Engine
-  readonly tools: ActionTools
+  readonly tools: Tools
   readonly signal: AbortSignal
 }
 
-/** `commands`: where the action alone does not hold all that they name. */
+/** Set `commands` if they cannot be derived from the action alone. */
 export type PreviewBody = Omit<ActionPreview, 'commands' | 'asOf'> & Partial<Pick<ActionPreview, 'commands'>>
 
-export interface ActionDefinition<Wish extends Action> {
-  /** False for what opens its own links: the connected engine may not run yet, and `asked.engine` is not to be used. */
+export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
+  /** False if the action opens its own connections. It must not use `asked.engine`, which may not be running yet. */
   readonly needsEngine?: false
-  /** What it would do. Changes nothing. Errors: those it would be refused with, as far as they can be told before. */
-  preview(wish: Wish, asked: Asked): Promise<PreviewBody>
-  /** Resolves once the engine has accepted it; `follow` tells how to see what comes of it. */
-  run(wish: Wish, asked: Asked): Promise<Accepted>
+  /** Changes nothing. Throws the errors of `run` that can be predicted. */
+  readonly preview: (action: Input, asked: Asked<Tools>) => Promise<PreviewBody>
+  /** Resolves once the engine has accepted the action. */
+  readonly run: (action: Input, asked: Asked<Tools>) => Promise<Accepted>
 }
 
-export const defineAction = <Kind extends ActionKind>(
-  definition: ActionDefinition<ActionOf<Kind>>,
-): ActionDefinition<ActionOf<Kind>> => definition
+export type ActionTable<Tools = ActionTools> = {
+  readonly [Kind in ActionKind]: ActionDefinition<ActionOf<Kind>, Tools>
+}
+
+export const defineAction = <Kind extends ActionKind, Tools = ActionTools>(
+  definition: ActionDefinition<ActionOf<Kind>, Tools>,
+): ActionDefinition<ActionOf<Kind>, Tools> => definition
+
+/** Supplies a feature's own tools to its actions, so that callers only need the common tools. */
+export function bindTools<Table extends Partial<ActionTable<Tools>>, Tools = never>(
+  actions: Table,
+  extend: (tools: ActionTools) => Tools,
+): Pick<ActionTable, keyof Table & ActionKind>
+export function bindTools<Tools>(
+  actions: Record<string, ActionDefinition<never, Tools>>,
+  extend: (tools: ActionTools) => Tools,
+): object {
+  const bind = (definition: ActionDefinition<never, Tools>): ActionDefinition<never> => ({
+    ...definition,
+    preview: (action, asked) => definition.preview(action, { ...asked, tools: extend(asked.tools) }),
+    run: (action, asked) => definition.run(action, { ...asked, tools: extend(asked.tools) }),
+  })
+  return Object.fromEntries(Object.entries(actions).map(([kind, definition]) => [kind, bind(definition)]))
+}

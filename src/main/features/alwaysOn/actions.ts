@@ -1,25 +1,18 @@
 // The move to the always-on host as an action, and the resumption of a move that was interrupted.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { counted } from '../../core/actions/consequence.ts'
-import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
+import { defineAction } from '../../core/actions/define.ts'
 import { takeSteps } from '../../core/actions/steps.ts'
 import type { HostLink } from './hostLink.ts'
 import { moveStep, prepareMove, type Move, type MoveParts } from './move.ts'
+import type { AlwaysOnTools } from './tools.ts'
 
 type MoveAction = ActionOf<'alwaysOn.move'>
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    readonly alwaysOn: {
-      preview(action: MoveAction): PreviewBody
-      start(action: MoveAction, signal: AbortSignal): Promise<Accepted>
-    }
-  }
-}
-
-export const move = defineAction<'alwaysOn.move'>({
+const move = defineAction<'alwaysOn.move', AlwaysOnTools>({
   needsEngine: false,
   preview: async (action, { tools }) => tools.alwaysOn.preview(action),
   run: (action, { tools, signal }) => tools.alwaysOn.start(action, signal),
@@ -39,7 +32,7 @@ export class Moves {
     return this.#isRunning
   }
 
-  tools({ id, name }: ActionTools['connection']): ActionTools['alwaysOn'] {
+  tools({ id, name }: ActionTools['connection']): AlwaysOnTools['alwaysOn'] {
     return {
       preview: ({ resume, heartbeat }) => {
         const host = this.#link.require().name
@@ -118,4 +111,8 @@ export class Moves {
       },
     }
   }
+}
+
+export const alwaysOnActions = {
+  'alwaysOn.move': move,
 }

@@ -1,4 +1,3 @@
-// What changes apps.
 import { defineAction } from '../../core/actions/define.ts'
 import * as beside from './beside.ts'
 import { changeApp, previewChange } from './changeApp.ts'
@@ -9,55 +8,69 @@ import { makePreview, previewMaking } from './previews/makePreview.ts'
 import { previewRemoval, removeApp } from './removeApp.ts'
 import { previewSwitch, switchApp } from './switchApp.ts'
 import { previewProxy, setUpProxy } from './setUpProxy.ts'
+import type { AppTools } from './tools.ts'
+import { setUpRegistry } from './registry/setUpRegistry.ts'
 
-export { setUpRegistry } from './registry/setUpRegistry.ts'
-
-export const deploy = defineAction<'app.deploy'>({
+const deploy = defineAction<'app.deploy', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewDeploy(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => deployApp(engine, wish, tools, signal),
 })
 
-export const switchVersion = defineAction<'app.switch'>({
+const switchVersion = defineAction<'app.switch', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewSwitch(wish, engine, tools, signal),
   run: (wish, { engine, tools, signal }) => switchApp(engine, wish, tools, signal),
 })
 
-export const startBeside = defineAction<'app.beside'>({
+const startBeside = defineAction<'app.beside', AppTools>({
   preview: (wish, { engine, tools, signal }) => beside.previewBeside(wish, engine, tools, signal),
   run: (wish, { engine, tools, signal }) => beside.startBeside(engine, wish, tools, signal),
 })
 
-export const shareRequests = defineAction<'app.share'>({
+const shareRequests = defineAction<'app.share', AppTools>({
   preview: (wish) => beside.previewShare(wish),
   run: (wish, { engine, tools, signal }) => beside.shareRequests(engine, wish, tools, signal),
 })
 
-export const settle = defineAction<'app.settle'>({
+const settle = defineAction<'app.settle', AppTools>({
   preview: (wish) => beside.previewSettle(wish),
   run: (wish, { engine, tools, signal }) => beside.settleApp(engine, wish, tools, signal),
 })
 
-export const remove = defineAction<'app.remove'>({
+const remove = defineAction<'app.remove', AppTools>({
   preview: (wish, { tools, signal }) => previewRemoval(wish, tools, signal),
   run: (wish, { tools, signal }) => removeApp(wish, tools, signal),
 })
 
-export const settings = defineAction<'app.settings'>({
+const settings = defineAction<'app.settings', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewChange(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => changeApp(engine, wish, tools, signal),
 })
 
-export const proxy = defineAction<'app.proxy'>({
+const proxy = defineAction<'app.proxy', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewProxy(wish, engine, tools, signal),
   run: (wish, { engine, tools, signal }) => setUpProxy(engine, wish, tools, signal),
 })
 
-export const preview = defineAction<'app.preview'>({
+const preview = defineAction<'app.preview', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewMaking(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => makePreview(engine, wish, tools, signal),
 })
 
-export const previews = defineAction<'app.previews'>({
+const previews = defineAction<'app.previews', AppTools>({
   preview: (wish, { engine, tools, signal }) => previewChanging(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => changePreviews(engine, wish, tools, signal),
 })
+
+export const appActions = {
+  'app.deploy': deploy,
+  'app.switch': switchVersion,
+  'app.beside': startBeside,
+  'app.share': shareRequests,
+  'app.settle': settle,
+  'app.remove': remove,
+  'app.settings': settings,
+  'app.proxy': proxy,
+  'app.registry': setUpRegistry,
+  'app.preview': preview,
+  'app.previews': previews,
+}

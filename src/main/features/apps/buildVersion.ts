@@ -1,7 +1,6 @@
 // Makes the image of a commit: builds it on one node, and brings it to where the others can have it.
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { buildFrom } from '../images/buildImage.ts'
 import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
@@ -11,6 +10,7 @@ import { imageMeans, type ImageMeans } from './imageMeans.ts'
 import { sentFor } from './lookAtSource.ts'
 import type { DeployPlan } from './planDeploy.ts'
 import { checkRegistry, pushToRegistry, shippedInWords, shipOverLinks, type Shipped } from './shipImage.ts'
+import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
   /** By its digest. */
@@ -44,7 +44,7 @@ export async function buildVersion(
     keptSecrets,
   }: DeployPlan,
   login: string | null,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<BuildOfVersion> {
   const { app, dockerfile } = action

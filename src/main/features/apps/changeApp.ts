@@ -5,7 +5,8 @@ import { markIn } from '../../../shared/apps/appPreviews.ts'
 import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { isForPages } from '../../../shared/apps/dockerfileParts.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -27,6 +28,7 @@ import { withoutWeight } from './besideSpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
 import { loginOf, lookAround } from './lookAround.ts'
 import { askingAgain } from './tendCertificates.ts'
+import type { AppTools } from './tools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 
@@ -160,7 +162,7 @@ export async function previewChange(
 export async function changeApp(
   engine: Engine,
   wish: ChangeApp,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { apply } = await changeOf(engine, wish, tools, (password) => hash(password, 10), signal)

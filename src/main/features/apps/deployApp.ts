@@ -2,7 +2,7 @@
 import { hash } from 'bcryptjs'
 import { claimIn, claimLabel, recordIn, type DeployClaim } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { takeSteps, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -24,12 +24,13 @@ import { runBefore } from './runBefore.ts'
 import { newestBeside, withSkipped } from './skipNewest.ts'
 import { recordWith, specWith } from './versionSpec.ts'
 import type { PortFinding } from './watchPort.ts'
+import type { AppTools } from './tools.ts'
 
 /** Errors: `input.invalid` where the held files are gone, those of `planDeploy`, and `git.*` where a Dockerfile cannot be saved. */
 export async function deployApp(
   engine: Engine,
   asked: DeployApp,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const wish = asked.saveDockerfile ? await withSavedDockerfile(engine, asked, tools, signal) : asked
@@ -207,7 +208,7 @@ const stoppable = (step: Step): Step => ({
 async function withSavedDockerfile(
   engine: Engine,
   action: DeployApp,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<DeployApp> {
   if (tools.context(action.context).place !== undefined)

@@ -1,7 +1,8 @@
 // Follows the service of a new version until it runs, and says why it does not: by its port, else by its last output.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { followService } from '../../core/actions/followService.ts'
 import type { Follower } from '../../core/actions/sighting.ts'
 import { watch, type Glimpse } from '../../core/actions/steps.ts'

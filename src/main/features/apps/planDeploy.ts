@@ -8,7 +8,6 @@ import { usualDomain, usualReplicas, volumesFor } from '../../../shared/apps/new
 import type { AppData } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
@@ -21,6 +20,7 @@ import { inheritedLabels } from './previews/inherit.ts'
 import { dataIn } from './types/appData.ts'
 import { usualRegistry } from './registry/useRegistry.ts'
 import { imageName } from './shipImage.ts'
+import type { AppTools } from './tools.ts'
 
 export interface DeployPlan {
   /** With what a new app gets where the wish left it out. */
@@ -89,7 +89,7 @@ function refuseTakenPort(
 export async function planDeploy(
   engine: Engine,
   wish: DeployApp,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<DeployPlan> {
   const { app } = wish

@@ -3,7 +3,6 @@ import { recordIn } from '../../../shared/apps/appRecord.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import { storeIn, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -17,12 +16,13 @@ import { secretsFor } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
 import { whyNotPushed } from './registry/useRegistry.ts'
 import { autoDeployWaits, newestBeside } from './skipNewest.ts'
+import type { AppTools } from './tools.ts'
 
 /** Errors: as `deployApp`, as far as they can be told before. */
 export async function previewDeploy(
   engine: Engine,
   wish: DeployApp,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const { app, port } = wish

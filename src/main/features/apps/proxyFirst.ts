@@ -1,7 +1,7 @@
 // Traefik as the first step of an app that needs it: what the app may count on before it runs, and setting it up.
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { proxyOf, type Proxy } from '../../core/proxy/proxy.ts'

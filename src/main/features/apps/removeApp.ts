@@ -6,7 +6,8 @@ import { nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
 import { databasesOf } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { followRemoval } from '../../core/actions/followRemoval.ts'
@@ -16,6 +17,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { removingVolumes } from '../stacks/removeSteps.ts'
 import { clearVersions, namesOf } from './clearVersions.ts'
 import { dismissing, ownVolumes } from './previews/removal.ts'
+import type { AppTools } from './tools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>
 
@@ -101,7 +103,7 @@ export async function previewRemoval(
 }
 
 /** Removes the services of one app, then its images. Errors: `engine.notFound`. */
-function removalSteps(app: string, state: ClusterState, tools: ActionTools): Step[] {
+function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[] {
   const services = servicesOf(app, state)
   const versions = recordIn(services[0].labels)?.versions ?? []
   const removal = ({ id, name }: Service): Step => ({
@@ -132,7 +134,7 @@ function removalSteps(app: string, state: ClusterState, tools: ActionTools): Ste
 }
 
 /** Errors: `engine.notFound`. */
-export async function removeApp(wish: RemoveApp, tools: ActionTools, signal: AbortSignal): Promise<Accepted> {
+export async function removeApp(wish: RemoveApp, tools: AppTools, signal: AbortSignal): Promise<Accepted> {
   const { app, because } = wish
   const state = await tools.picture(signal)
   const [own] = servicesOf(app, state)

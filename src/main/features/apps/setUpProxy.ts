@@ -20,7 +20,8 @@ import {
   settingsIn,
 } from '../../../shared/apps/proxyService.ts'
 import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { followService } from '../../core/actions/followService.ts'

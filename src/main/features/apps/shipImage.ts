@@ -3,7 +3,7 @@
 // name the image by the same digest, so that no engine asks for it again once the way is closed.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { counted, listed } from '../../core/actions/consequence.ts'
 import { formatTimeout } from '../../core/actions/deadlines.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'

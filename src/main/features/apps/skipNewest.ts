@@ -1,14 +1,14 @@
 // Whoever runs another commit than the newest means it: auto-deploy leaves the newest one alone and waits for the next.
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, withRecord } from './appSpec.ts'
+import type { AppTools } from './tools.ts'
 
 /** The newest commit of the app's branch as it was last read; undefined where that is `commit` itself, or not known. */
 export function newestBeside(
-  { appBook, connection }: Pick<ActionTools, 'appBook' | 'connection'>,
+  { appBook, connection }: Pick<AppTools, 'appBook' | 'connection'>,
   app: string,
   commit: string,
 ): string | undefined {

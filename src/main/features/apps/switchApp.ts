@@ -2,7 +2,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -12,6 +13,7 @@ import { replacing, switched, versionLabels } from './appSpec.ts'
 import { besideIn, builtVersion, twoRun } from './beside.ts'
 import { shippedName } from './shipImage.ts'
 import { autoDeployWaits, newestBeside, withSkipped } from './skipNewest.ts'
+import type { AppTools } from './tools.ts'
 
 /** Going back must take seconds: a node that does not answer by then is believed to have what its label says; milliseconds. */
 const patienceMs = 4000
@@ -20,7 +22,7 @@ const patienceMs = 4000
 export async function switchApp(
   engine: Engine,
   action: ActionOf<'app.switch'>,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { app, image } = action
@@ -60,7 +62,7 @@ export async function switchApp(
 export async function previewSwitch(
   { app, image }: ActionOf<'app.switch'>,
   engine: Engine,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const { record, version, spec } = await builtVersion(engine, app, image, signal)

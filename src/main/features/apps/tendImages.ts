@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -2,7 +2,8 @@
 // whether its health check fails meanwhile.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'

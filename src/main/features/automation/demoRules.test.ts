@@ -6,7 +6,7 @@ import { contract } from '../../../shared/contract/index.ts'
 import type { BackupsReading } from '../../../shared/model/backupReading.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import { DEMO_DESTINATION } from '../backups/open.ts'
+import { DEMO_DESTINATION } from '../backups/index.ts'
 import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {

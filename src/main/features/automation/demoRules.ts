@@ -3,7 +3,7 @@
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Handlers } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { DEMO_DESTINATION } from '../backups/open.ts'
+import { DEMO_DESTINATION } from '../backups/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { RunningWork } from '../../core/jobs/runningWork.ts'
 

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
-import { actionsAfterMove, type DataMove } from './followMove.ts'
+import { actionsAfterMove } from './followMove.ts'
+import type { DataMove } from '../../core/actions/tools.ts'
 
 /** @param sources as in `data@node1` */
 const backup = (...sources: string[]) =>

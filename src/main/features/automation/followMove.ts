@@ -2,21 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { stable } from '../../../shared/util/json.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
-
-export interface DataMove {
-  /** Volume names. They are equal if only the node changed. */
-  readonly from: string
-  readonly to: string
-  /** The nodes that have the new volume. Empty if the data stayed on its nodes. */
-  readonly nodes: ReadonlyArray<{
-    readonly id: string
-    readonly hostname: string
-    /** How a rule should name the node. */
-    readonly reference: string
-  }>
-  /** A service may still write to the old volume, so rules must cover both. */
-  readonly isOldInUse: boolean
-}
+import type { DataMove } from '../../core/actions/tools.ts'
 
 /** @returns the same array if the move does not affect these actions */
 export function actionsAfterMove(actions: readonly Action[], move: DataMove): readonly Action[] {

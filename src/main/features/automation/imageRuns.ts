@@ -4,7 +4,7 @@ import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { mostRuns, type AutomationBook } from './automationBook.ts'
 
 type ImageAction = ActionOf<'service.image'>

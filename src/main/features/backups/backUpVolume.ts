@@ -3,7 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -17,10 +18,11 @@ import { isScratch, tidyScratch } from './scratch.ts'
 import { readArchive, whileHeld } from './volumeFiles.ts'
 import type { Reading } from './whileReading.ts'
 import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
+import type { BackupTools } from './tools.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
-  readonly tools: ActionTools
+  readonly tools: BackupTools
   readonly steps: StepTools
   /** Receives the containers on a node that may be paused, each time that list changes. */
   readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void

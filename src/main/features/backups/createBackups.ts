@@ -23,6 +23,7 @@ import { dataIdOf } from './identity.ts'
 import { compressedExec, findCompressor, type NodeCompressor } from './nodeCompression.ts'
 import { readPlan } from './readData.ts'
 import { whileReading, type Reading } from './whileReading.ts'
+import type { BackupTools } from './tools.ts'
 
 type Present = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
@@ -32,7 +33,7 @@ const RETRY_DELAY_MS = 5000
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
-export async function createBackups(action: BackupAction, asked: Asked): Promise<Accepted> {
+export async function createBackups(action: BackupAction, asked: Asked<BackupTools>): Promise<Accepted> {
   const { tools } = asked
   const plan = await readPlan(action, asked)
   checkNotEmpty(plan)

@@ -1,12 +1,13 @@
 // What follows each new backup: a restore test if one is due, then retention. In this order, a backup that fails its test replaces nothing.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
 import { counted } from '../../core/actions/consequence.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'
 import type { KeptCopy } from './copies.ts'
 import { DAY_MS, latestTest, sizeDrops } from './retention.ts'
 import { runTest, testPlan } from './testCopy.ts'
+import type { BackupTools } from './tools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /** A test ends some time after its run started. Without this margin, a weekly test would slip to the eighth day. */
@@ -28,7 +29,7 @@ export function isTestDue(
 export async function* finishBackup(
   copy: KeptCopy,
   { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,
-  { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
+  { tools, steps }: { readonly tools: BackupTools; readonly steps: StepTools },
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, string[]> {
   const { destination, path, name } = copy

@@ -2,7 +2,7 @@
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupsReading, DestinationState } from '../../../shared/model/backupReading.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
@@ -18,11 +18,12 @@ import { previewRetention } from './previewBackup.ts'
 import { readData } from './readData.ts'
 import { sizeDrops } from './retention.ts'
 import { swarmCopies } from './swarmCopies.ts'
+import type { BackupTools } from './tools.ts'
 
 interface Parts {
   readonly clusters: Clusters
   readonly audit: Pick<AuditLog, 'add'>
-  readonly tools: (connection: ActionTools['connection']) => ActionTools
+  readonly tools: (connection: ActionTools['connection']) => BackupTools
   readonly book: DestinationBook
   readonly destinations: Destinations
   readonly copies: BackupStore

@@ -5,7 +5,7 @@ import { backupLabel, databaseStorage } from '../../../shared/databases/database
 import { AppError } from '../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { counted } from '../../core/actions/consequence.ts'
 import type { Glimpse } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -19,6 +19,7 @@ import { tidyScratch } from './scratch.ts'
 import { isReservedName } from './swapShare.ts'
 import { makeHolder, putFiles, writeFiles } from './volumeFiles.ts'
 import { whileReading } from './whileReading.ts'
+import type { BackupTools } from './tools.ts'
 
 export interface Loading {
   readonly copy: KeptCopy
@@ -47,7 +48,7 @@ export interface Loaded {
   readonly expected: readonly ExpectedFile[]
 }
 
-type LoadTools = Pick<ActionTools, 'copies' | 'logins'>
+type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 
 const REMOVE_TIMEOUT_MS = 20_000
 

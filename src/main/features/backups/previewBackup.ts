@@ -11,11 +11,12 @@ import type { KeptCopy } from './copies.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
 import { dataIdOf, dataIdOfCopy } from './identity.ts'
 import { readPlan } from './readData.ts'
+import type { BackupTools } from './tools.ts'
 
 const MAX_LISTED = 8
 
 /** Errors: `input.invalid` if there is nothing to back up. */
-export async function previewBackup(action: BackupAction, asked: Asked): Promise<PreviewBody> {
+export async function previewBackup(action: BackupAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
   const plan = await readPlan(action, asked)
   checkNotEmpty(plan)
   const { items } = plan
@@ -128,7 +129,10 @@ const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))
 
 /** `asked.tools.copies` must be the rule's view. Errors: those of the destination. */
-export async function previewRetention(action: BackupAction, asked: Asked): Promise<Consequence> {
+export async function previewRetention(
+  action: BackupAction,
+  asked: Asked<BackupTools>,
+): Promise<Consequence> {
   const { items } = await readPlan(action, asked)
   const { destination, keep } = action
   const deleted = await asked.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, asked.signal)
@@ -145,7 +149,7 @@ export async function previewRetention(action: BackupAction, asked: Asked): Prom
 async function atDestination(
   items: readonly BackupItem[],
   { destination, keep }: BackupAction,
-  { tools, signal }: Asked,
+  { tools, signal }: Asked<BackupTools>,
 ): Promise<Consequence[]> {
   const dataIds = dataIdsOf(items)
   try {

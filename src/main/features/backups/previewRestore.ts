@@ -20,9 +20,10 @@ import {
 } from './restorePlan.ts'
 import { roomOn } from './roomOn.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
+import type { BackupTools } from './tools.ts'
 
 /** Errors: those of `restorePlan`. */
-export async function previewRestore(action: RestoreAction, asked: Asked): Promise<PreviewBody> {
+export async function previewRestore(action: RestoreAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
   const { tools, signal } = asked
   const state = await tools.picture(signal)
   const plan = await restorePlan(action, asked)
@@ -137,7 +138,7 @@ export async function previewRestore(action: RestoreAction, asked: Asked): Promi
 }
 
 /** Reasons why the backup may not be the one that the user means. */
-function sourceWarnings({ copy, from }: RestorePlan, { copies }: Asked['tools']): Consequence[] {
+function sourceWarnings({ copy, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
   const warnings: Consequence[] = []
   if (!copies.isOwn(copy))
     warnings.push(

@@ -7,6 +7,7 @@ import { readVolumes, type ReadVolumesParts } from '../storage/readVolumes.ts'
 import { byVolume, volumeMounts } from '../storage/serviceMounts.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from './backupPlan.ts'
 import { findData, findUnsupported, type DataReading, type OtherMount } from './findData.ts'
+import type { BackupTools } from './tools.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
 const serviceRecord = z.object({
@@ -61,7 +62,10 @@ export async function* readData(
 const MAX_FILTER_IDS = 50
 
 /** Reads no node if the action names only running databases. */
-export async function readPlan(action: BackupAction, { engine, tools, signal }: Asked): Promise<BackupPlan> {
+export async function readPlan(
+  action: BackupAction,
+  { engine, tools, signal }: Asked<BackupTools>,
+): Promise<BackupPlan> {
   const state = await tools.picture(signal)
   const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))

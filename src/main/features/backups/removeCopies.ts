@@ -8,6 +8,7 @@ import type { Asked, PreviewBody } from '../../core/actions/define.ts'
 import { takeEach } from '../../core/actions/takeEach.ts'
 import { seriesIdOf } from './identity.ts'
 import { protectedBackups } from './retention.ts'
+import type { BackupTools } from './tools.ts'
 
 type RemoveAction = ActionOf<'backup.remove'>
 
@@ -17,7 +18,7 @@ const describeSelection = ({ copies }: RemoveAction): string =>
 async function warningsAt(
   destination: string,
   { copies }: RemoveAction,
-  { tools, signal }: Asked,
+  { tools, signal }: Asked<BackupTools>,
 ): Promise<Consequence[]> {
   const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
   try {
@@ -50,7 +51,7 @@ async function warningsAt(
   }
 }
 
-export async function previewRemoval(action: RemoveAction, asked: Asked): Promise<PreviewBody> {
+export async function previewRemoval(action: RemoveAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
   const what = describeSelection(action)
   const places = [...new Set(action.copies.map(({ destination }) => destination))]
   const names = [...new Set(action.copies.map(({ name }) => name))]
@@ -73,7 +74,7 @@ export async function previewRemoval(action: RemoveAction, asked: Asked): Promis
   }
 }
 
-export async function removeCopies(action: RemoveAction, { tools }: Asked): Promise<Accepted> {
+export async function removeCopies(action: RemoveAction, { tools }: Asked<BackupTools>): Promise<Accepted> {
   const what = describeSelection(action)
   const places = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
     ([destination, copies]) => ({

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Asked } from '../../core/actions/define.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
@@ -45,6 +45,7 @@ import {
   type ScriptResult,
 } from './swapVolumes.ts'
 import { verifyingServices, verifyVolume } from './verifyRestore.ts'
+import type { BackupTools } from './tools.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -54,7 +55,7 @@ const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Nothing is changed before the first step. Errors: `data.atRisk`, those of `restorePlan`. */
-export async function restoreCopy(action: RestoreAction, asked: Asked): Promise<Accepted> {
+export async function restoreCopy(action: RestoreAction, asked: Asked<BackupTools>): Promise<Accepted> {
   const { tools } = asked
   const plan = await restorePlan(action, asked)
   const { volume, isInPlace, users } = plan
@@ -112,7 +113,7 @@ async function moves(plan: RestorePlan, { stackFile }: RestoreAction, asked: Ask
 class Restore {
   readonly #plan: RestorePlan
   readonly #stops: readonly StoppedService[]
-  readonly #tools: ActionTools
+  readonly #tools: BackupTools
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
   /** The volume or folder that receives the earlier data. */
@@ -124,7 +125,7 @@ class Restore {
   #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
 
-  constructor(plan: RestorePlan, stops: readonly StoppedService[], tools: ActionTools) {
+  constructor(plan: RestorePlan, stops: readonly StoppedService[], tools: BackupTools) {
     this.#plan = plan
     this.#stops = stops
     this.#tools = tools

@@ -15,7 +15,7 @@ import { askJson } from '../../core/docker/ask.ts'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { SpecChange } from '../services/dataRisk.ts'
+import type { SpecChange } from '../../core/actions/tools.ts'
 import { movedSpec, type VolumeMove } from '../storage/moveService.ts'
 import { readVolumes } from '../storage/readVolumes.ts'
 import { serviceMounts, type ServiceMounts } from '../storage/serviceMounts.ts'
@@ -28,6 +28,7 @@ import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restor
 import { isScratch } from './scratch.ts'
 import { notSwappable } from './swapVolumes.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
+import type { BackupTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
@@ -61,7 +62,7 @@ export interface RestorePlan {
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
 }
 
-interface Context extends Asked {
+interface Context extends Asked<BackupTools> {
   readonly state: ClusterState
   readonly mounts: ServiceMounts
 }
@@ -72,7 +73,7 @@ type Target = Omit<RestorePlan, keyof Source>
 /** Errors: those of the destination, `engine.notFound`, `volume.inUse`, `input.invalid` if the volume cannot take the data. */
 export async function restorePlan(
   { destination, copy: path, into }: RestoreAction,
-  asked: Asked,
+  asked: Asked<BackupTools>,
 ): Promise<RestorePlan> {
   const { engine, tools, signal } = asked
   const state = await tools.picture(signal)

@@ -14,6 +14,7 @@ import { loadCopy, type Loading } from './loadCopy.ts'
 import { holdsNothing } from './manifests.ts'
 import { roomOn } from './roomOn.ts'
 import { serverOf } from './restorePlan.ts'
+import type { BackupTools } from './tools.ts'
 
 type Wish = ActionOf<'backup.test'>
 
@@ -24,7 +25,7 @@ interface Plan extends Loading {
 /** Prefers the node that the backup came from, because that node has the image. */
 export async function testPlan(
   { destination, copy: path, name }: Omit<Wish, 'kind'>,
-  { engine, tools, signal }: Pick<Asked, 'engine' | 'tools' | 'signal'>,
+  { engine, tools, signal }: Pick<Asked<BackupTools>, 'engine' | 'tools' | 'signal'>,
 ): Promise<Plan> {
   const state = await tools.picture(signal)
   const copy =
@@ -44,14 +45,14 @@ export async function testPlan(
 async function newest(
   destination: string,
   name: string,
-  { tools, signal }: Pick<Asked, 'tools' | 'signal'>,
+  { tools, signal }: Pick<Asked<BackupTools>, 'tools' | 'signal'>,
 ): Promise<KeptCopy> {
   const found = (await tools.copies.listOwn(destination, signal)).find((copy) => copy.name === name)
   if (found !== undefined) return found
   throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
 }
 
-export async function previewTest(wish: Wish, asked: Asked): Promise<PreviewBody> {
+export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promise<PreviewBody> {
   const { copy, server, node } = await testPlan(wish, asked)
   const what = `the backup of ${copy.name}`
   return {
@@ -79,7 +80,7 @@ export async function previewTest(wish: Wish, asked: Asked): Promise<PreviewBody
 /** Loads the backup and records the result in its manifest. @returns what the backup holds */
 export async function* runTest(
   plan: Plan,
-  tools: Asked['tools'],
+  tools: BackupTools,
   signal: AbortSignal,
 ): AsyncGenerator<Glimpse, string> {
   const host = await tools.nodeHost(plan.node.id, signal)
@@ -94,7 +95,7 @@ export async function* runTest(
 }
 
 /** Errors: those of the destination; `backup.notFound`. */
-export async function testCopy(wish: Wish, asked: Asked): Promise<Accepted> {
+export async function testCopy(wish: Wish, asked: Asked<BackupTools>): Promise<Accepted> {
   const { tools } = asked
   const plan = await testPlan(wish, asked)
   const { copy, node } = plan

@@ -1,6 +1,6 @@
 // Cleans up after a process that was killed during a backup or restore: removes its containers and staging volumes, and unpauses what
 // it had paused. Runs as soon as the cluster is connected.
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { removeAbandonedStaging } from './restoreStaging.ts'

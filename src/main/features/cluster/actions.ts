@@ -23,75 +23,92 @@ import { startEngine, startEnginePreview } from './startEngine.ts'
 import { unlockWith } from './unlockAction.ts'
 import { unlockPreview } from './unlockPreview.ts'
 
-export const init = defineSwarmAction<'swarm.init'>({
+const init = defineSwarmAction<'swarm.init'>({
   preview: (wish, { engine, signal }) => initPreview(engine, wish, signal),
   run: (wish, { engine, tools, signal }) => makeSwarm(engine, wish, tools, signal),
 })
 
-export const join = defineSwarmAction<'swarm.join'>({
+const join = defineSwarmAction<'swarm.join'>({
   preview: (wish, { engine, signal }) => joinPreview(engine, wish, signal),
   run: (wish, { engine, tools, signal }) => joinWith(engine, wish, tools, signal),
 })
 
-export const leave = defineSwarmAction<'swarm.leave'>({
+const leave = defineSwarmAction<'swarm.leave'>({
   preview: (wish, { engine, tools, signal }) =>
     leavePreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => leaveWith(engine, wish, tools, signal),
 })
 
-export const unlock = defineSwarmAction<'swarm.unlock'>({
+const unlock = defineSwarmAction<'swarm.unlock'>({
   preview: (wish, { engine, tools, signal }) => unlockPreview(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => unlockWith(engine, wish, tools, signal),
 })
 
-export const settings = defineSwarmAction<'swarm.settings'>({
+const settings = defineSwarmAction<'swarm.settings'>({
   preview: (wish, { engine, signal }) => settingsPreview(engine, wish, signal),
   run: (wish, { engine, tools, signal }) => changeSettings(engine, wish, tools, signal),
 })
 
-export const autolock = defineSwarmAction<'swarm.autolock'>({
+const autolock = defineSwarmAction<'swarm.autolock'>({
   preview: (wish, { engine, tools, signal }) => autolockPreview(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => setAutolock(engine, wish, tools, signal),
 })
 
-export const token = defineSwarmAction<'swarm.rotateToken'>({
+const token = defineSwarmAction<'swarm.rotateToken'>({
   preview: (wish, { engine, signal }) => tokenPreview(engine, wish, signal),
   run: (wish, { engine, tools, signal }) => rotateToken(engine, wish, tools, signal),
 })
 
-export const unlockKey = defineSwarmAction<'swarm.rotateUnlockKey'>({
+const unlockKey = defineSwarmAction<'swarm.rotateUnlockKey'>({
   preview: (_, { engine, tools, signal }) => unlockKeyPreview(engine, tools, signal),
   run: (wish, { engine, tools, signal }) => rotateUnlockKey(engine, wish, tools, signal),
 })
 
-export const ca = defineSwarmAction<'swarm.rotateCa'>({
+const ca = defineSwarmAction<'swarm.rotateCa'>({
   preview: (_, { engine, signal }) => caPreview(engine, signal),
   run: (wish, { engine, tools, signal }) => rotateCa(engine, wish, tools, signal),
 })
 
-export const forceNewCluster = defineSwarmAction<'swarm.forceNew'>({
+const forceNewCluster = defineSwarmAction<'swarm.forceNew'>({
   preview: (wish, { engine, tools, signal }) => forceNewPreview(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => forceNew(engine, wish, tools, signal),
 })
 
-export const backup = defineSwarmAction<'swarm.backup'>({
+const backup = defineSwarmAction<'swarm.backup'>({
   preview: (wish, { engine, tools, signal }) =>
     backupPreview(engine, () => tools.picture(signal), wish, signal, tools),
   run: (wish, { engine, tools, signal }) => backUp(engine, wish, tools, signal),
 })
 
-export const engineStart = defineSwarmAction<'swarm.startEngine'>({
+const engineStart = defineSwarmAction<'swarm.startEngine'>({
   preview: (wish, { tools, signal }) => startEnginePreview(wish, tools, signal),
   run: (wish, { tools, signal }) => startEngine(wish, tools, signal),
 })
 
-export const address = defineSwarmAction<'swarm.renewAddress'>({
+const address = defineSwarmAction<'swarm.renewAddress'>({
   preview: (wish, { engine, tools, signal }) =>
     renewPreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => renewAddress(engine, wish, tools, signal),
 })
 
-export const restoreBackup = defineSwarmAction<'swarm.restore'>({
+const restoreBackup = defineSwarmAction<'swarm.restore'>({
   preview: (wish, { engine, tools, signal }) => restorePreview(engine, wish, tools, signal),
   run: (wish, { engine, tools, signal }) => restore(engine, wish, tools, signal),
 })
+
+export const clusterActions = {
+  'swarm.init': init,
+  'swarm.forceNew': forceNewCluster,
+  'swarm.join': join,
+  'swarm.leave': leave,
+  'swarm.unlock': unlock,
+  'swarm.settings': settings,
+  'swarm.autolock': autolock,
+  'swarm.rotateToken': token,
+  'swarm.rotateUnlockKey': unlockKey,
+  'swarm.rotateCa': ca,
+  'swarm.backup': backup,
+  'swarm.startEngine': engineStart,
+  'swarm.renewAddress': address,
+  'swarm.restore': restoreBackup,
+}

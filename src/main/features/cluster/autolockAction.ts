@@ -5,14 +5,15 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { answers } from '../nodes/quorum.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
+import type { ClusterTools } from './tools.ts'
 
 export type AutolockAction = ActionOf<'swarm.autolock'>
 export type RotateUnlockKeyAction = ActionOf<'swarm.rotateUnlockKey'>
-type Tools = Pick<ActionTools, 'connection' | 'unlockKeys'>
+type Tools = Pick<ClusterTools, 'connection' | 'unlockKeys'>
 
 /** POST /swarm/update, Spec.EncryptionConfig.AutoLockManagers; GET /swarm/unlockkey to keep the key, GET /nodes to forget it. */
 export async function setAutolock(
@@ -99,7 +100,7 @@ async function whyNeeded(engine: Engine, signal: AbortSignal): Promise<string | 
 
 async function letGo(
   engine: Engine,
-  unlockKeys: ActionTools['unlockKeys'],
+  unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string | null> {
@@ -113,7 +114,7 @@ async function letGo(
 /** The change is made by now: a key that cannot be kept is a remark, not a failure. */
 async function keepKey(
   engine: Engine,
-  unlockKeys: ActionTools['unlockKeys'],
+  unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string> {

@@ -5,7 +5,7 @@ import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { backup } from './actions.ts'
+import { clusterActions } from './actions.ts'
 import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
 
 const signal = new AbortController().signal
@@ -20,7 +20,7 @@ beforeEach(async () => {
 afterEach(() => standIn.close())
 
 const backUp = (connection: string): Promise<Accepted> =>
-  backup.run(
+  clusterActions['swarm.backup'].run(
     { kind: 'swarm.backup', node: 'node1', consent: false },
     {
       engine: standIn.engine,

@@ -3,7 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Closing, Glimpse, Outcome, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { readStanding } from '../../core/docker/membership.ts'
@@ -18,6 +19,7 @@ import type { EngineService } from './raftState/engineService.ts'
 import { roomFor, stoppable, type RaftMachine } from './raftState/look.ts'
 import { changes } from './raftState/stateChanges.ts'
 import { fetched, whileMoving } from './raftState/transfer.ts'
+import type { ClusterTools } from './tools.ts'
 
 export interface BackupScene {
   readonly node: SwarmNode
@@ -39,7 +41,7 @@ export function backupSteps(
     nodeHost,
     backups,
     backupKeys,
-  }: Pick<ActionTools, 'connection' | 'nodeHost' | 'backups' | 'backupKeys'>,
+  }: Pick<ClusterTools, 'connection' | 'nodeHost' | 'backups' | 'backupKeys'>,
 ): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
   const { node } = scene
   const { hostname: name } = node

@@ -3,12 +3,13 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { takeSteps } from '../../core/actions/steps.ts'
 import { guardBackup, meanwhile } from './backupGuard.ts'
 import { backupSteps } from './backupSteps.ts'
 import { inTurn, refuseSecond } from './oneBackup.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
+import type { ClusterTools } from './tools.ts'
 
 export type BackupAction = ActionOf<'swarm.backup'>
 
@@ -16,7 +17,7 @@ export type BackupAction = ActionOf<'swarm.backup'>
 export async function backUp(
   engine: Engine,
   action: BackupAction,
-  tools: ActionTools,
+  tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   // The way to a node is known once it was seen.

@@ -3,10 +3,11 @@ import type { ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { Follow, StepSighting } from '../../core/actions/accepted.ts'
 import type { ActionDefinition } from '../../core/actions/define.ts'
 import { scrubbed, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import type { ClusterTools } from './tools.ts'
 
 export const defineSwarmAction = <Kind extends ActionKind>(
-  definition: ActionDefinition<ActionOf<Kind>>,
-): ActionDefinition<ActionOf<Kind>> => ({
+  definition: ActionDefinition<ActionOf<Kind>, ClusterTools>,
+): ActionDefinition<ActionOf<Kind>, ClusterTools> => ({
   preview: (wish, asked) => definition.preview(wish, asked).catch(rethrow),
   run: async (wish, asked) => {
     const accepted = await definition.run(wish, asked).catch(rethrow)

@@ -1,16 +1,17 @@
 // A manager without quorum goes on alone.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { takeSteps } from '../../core/actions/steps.ts'
 import { forceNewSteps } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivor.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** Errors: as readSurvivor. */
 export async function forceNew(
   engine: Engine,
   action: ForceNewAction,
-  tools: ActionTools,
+  tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const survivor = await readSurvivor(engine, action, tools, signal)

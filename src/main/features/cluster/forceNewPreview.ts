@@ -1,18 +1,18 @@
 // What going on alone means: for the other managers, for what runs, for the key under autolock.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import { plainStopping } from './backupContainers.ts'
 import { addressesOf } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivor.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** GET /info, /nodes, and a look at the machine. Errors: as the action itself. */
 export async function forceNewPreview(
   engine: Engine,
   action: ForceNewAction,
-  tools: ActionTools,
+  tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const survivor = await readSurvivor(engine, action, tools, signal)

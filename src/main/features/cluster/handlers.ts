@@ -8,13 +8,13 @@ import { watchCertificates } from '../../core/nodeLinks/watchCertificates.ts'
 import { refuseGoneAddress } from './recovery/goneAddress.ts'
 import { readRecovery } from './recovery/readRecovery.ts'
 import { machineAddresses } from '../../core/hosts/machineAddresses.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { backupHandlers, type BackupParts } from './backupHandlers.ts'
 import { forgetKey, keepPresentKey, readUnlockKey } from './unlockKey.ts'
 import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
+import type { ClusterTools } from './tools.ts'
 
 export interface SwarmParts
-  extends Pick<ActionTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupParts, 'audit'> {
+  extends Pick<ClusterTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupParts, 'audit'> {
   readonly clusters: Clusters
   readonly nodeLinks: NodeLinks
 }

@@ -2,7 +2,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { initSwarm, readStanding } from '../../core/docker/membership.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { inOne } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>

@@ -11,7 +11,8 @@ import {
   type Standing,
 } from '../../core/docker/membership.ts'
 import { joinError } from '../../core/docker/membershipError.ts'
-import type { Accepted, ActionTools, StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { Accepted, StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { wholeSecret, withoutSecrets } from '../../core/docker/secretTexts.ts'
 import { pause } from '../../../shared/util/pause.ts'
 

@@ -3,14 +3,14 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import { autolockOff, awayManagers, stillNeedKey, type AutolockAction } from './autolockAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 import type { RotateTokenAction } from './rotateTokenAction.ts'
+import type { ClusterTools } from './tools.ts'
 
-type Keys = Pick<ActionTools, 'unlockKeys'>
+type Keys = Pick<ClusterTools, 'unlockKeys'>
 
 /** GET /swarm; GET /nodes where it is turned off. */
 export async function autolockPreview(

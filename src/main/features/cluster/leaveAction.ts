@@ -6,8 +6,9 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { leaveSwarm, readStanding, type Standing } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { answers, forcible } from '../nodes/quorum.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** Leaving takes an engine a second or two; milliseconds. */
 const leaveMs = 25_000
@@ -73,7 +74,7 @@ export async function leaveWith(
     caller,
     unlockKeys,
     elsewhere,
-  }: Pick<ActionTools, 'connection' | 'caller' | 'unlockKeys' | 'elsewhere'>,
+  }: Pick<ClusterTools, 'connection' | 'caller' | 'unlockKeys' | 'elsewhere'>,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const standing = await readStanding(engine, signal)

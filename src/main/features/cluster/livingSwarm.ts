@@ -5,8 +5,8 @@ import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { readStanding, type Standing } from '../../core/docker/membership.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { leadsOrFollows } from './engineBack.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** An engine that has a leader answers at once; milliseconds. */
 const answerMs = 5000
@@ -31,7 +31,7 @@ export async function livingSwarm(
     elsewhere,
     seesLeader,
     unlockKeys,
-  }: Pick<ActionTools, 'connection' | 'elsewhere' | 'seesLeader' | 'unlockKeys'>,
+  }: Pick<ClusterTools, 'connection' | 'elsewhere' | 'seesLeader' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<string | null> {
   const asked = await Promise.all(

@@ -4,7 +4,7 @@ import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import { rawNode, swarmStandIn, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 

@@ -1,6 +1,7 @@
 // Gets a manager's present address into the Raft state, after a restore on another machine has left the old one there.
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools, StepTools, Accepted } from '../../core/actions/accepted.ts'
+import type { StepTools, Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { STALL_TIMEOUT_MS, stallError } from '../../core/actions/deadlines.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'

@@ -9,7 +9,7 @@ import { hostOf } from '../../core/state/savedAddresses.ts'
 import { readStanding } from '../../core/docker/membership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { oldAddresses } from '../nodes/oldAddress.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { reachOf } from '../nodes/reach.ts'
 import { detourTool } from './detour.ts'
 

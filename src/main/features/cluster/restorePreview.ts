@@ -8,19 +8,19 @@ import { trialSeconds } from './raftState/jobScript.ts'
 import { isExpired, lookAt, stoppable, type RaftMachine } from './raftState/look.ts'
 import { advertised, hostOf } from '../../core/state/savedAddresses.ts'
 import { readStanding, type Standing } from '../../core/docker/membership.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { plainStopping } from './backupContainers.ts'
 import { dockerRootDir } from './engineBack.ts'
 import { livingSwarm } from './livingSwarm.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { keyOf, type RestoreAction } from './restoreSwarm.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** GET /info and a look at the machine. Errors: as the action itself, and those of its first step. */
 export async function restorePreview(
   engine: Engine,
   action: RestoreAction,
-  tools: ActionTools,
+  tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const backup = await tools.backups.get(action.backup)
@@ -133,7 +133,7 @@ function others(advertise: string, backup: Backup): Consequence[] {
 /** By the clock here; the machine's own decides once it is there. Errors: `backup.damaged`. */
 async function expired(
   { id }: Backup,
-  { backups }: Pick<ActionTools, 'backups'>,
+  { backups }: Pick<ClusterTools, 'backups'>,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   const pem = await archiveCertificate(backups.read(id, signal)).catch((error: unknown) => {

@@ -3,7 +3,6 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import type { Glimpse, Closing, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import type { Standing } from '../../core/docker/membership.ts'
@@ -26,6 +25,7 @@ import { roomFor, stoppable, type RaftMachine } from './raftState/look.ts'
 import { changes } from './raftState/stateChanges.ts'
 import { sent } from './raftState/transfer.ts'
 import { fit, unpack, unpackedBytes, type Fitted } from './raftState/unpack.ts'
+import type { ClusterTools } from './tools.ts'
 
 export interface RestoreScene {
   readonly backup: Backup
@@ -51,7 +51,7 @@ const startMs = 3 * 60_000
 export function restoreSteps(
   { backup, standing, key, advertise: asked }: RestoreScene,
   tools: Pick<
-    ActionTools,
+    ClusterTools,
     'connection' | 'connectedHost' | 'backups' | 'backupKeys' | 'unlockKeys' | 'elsewhere' | 'seesLeader'
   >,
 ): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
@@ -225,7 +225,7 @@ export function restoreSteps(
 export async function* keptAgain(
   backup: Pick<Backup, 'id' | 'swarmId'>,
   key: string,
-  { backupKeys, unlockKeys, elsewhere }: Pick<ActionTools, 'backupKeys' | 'unlockKeys' | 'elsewhere'>,
+  { backupKeys, unlockKeys, elsewhere }: Pick<ClusterTools, 'backupKeys' | 'unlockKeys' | 'elsewhere'>,
 ): AsyncGenerator<Glimpse> {
   if (backupKeys.of(backup) === null) return
   try {

@@ -4,10 +4,11 @@ import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { keyNeeded } from './raftState/unpack.ts'
 import { readStanding } from '../../core/docker/membership.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { takeSteps } from '../../core/actions/steps.ts'
 import { restoreSteps } from './restoreSteps.ts'
 import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import type { ClusterTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>
 
@@ -15,7 +16,7 @@ export type RestoreAction = ActionOf<'swarm.restore'>
 export function keyOf(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,
   given: string | undefined,
-  { backupKeys }: Pick<ActionTools, 'backupKeys'>,
+  { backupKeys }: Pick<ClusterTools, 'backupKeys'>,
 ): string | null {
   if (given !== undefined) wholeSecret(given, 'key')
   if (!backup.autolock) return given ?? null
@@ -28,7 +29,7 @@ export function keyOf(
 export async function restore(
   engine: Engine,
   action: RestoreAction,
-  tools: ActionTools,
+  tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const backup = await tools.backups.get(action.backup)

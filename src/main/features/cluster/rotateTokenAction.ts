@@ -1,7 +1,8 @@
 // A new join token for a role; whoever may see it asks for it.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm, unchanged } from './rawSwarm.ts'
 
 export type RotateTokenAction = ActionOf<'swarm.rotateToken'>

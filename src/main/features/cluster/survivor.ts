@@ -5,9 +5,10 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { lookAt, type RaftMachine } from './raftState/look.ts'
 import { readStanding, type Standing } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { dockerRootDir } from './engineBack.ts'
 import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import type { ClusterTools } from './tools.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
@@ -37,7 +38,7 @@ export async function readSurvivor(
     connectedHost,
     seesLeader,
     unlockKeys,
-  }: Pick<ActionTools, 'connection' | 'connectedHost' | 'seesLeader' | 'unlockKeys'>,
+  }: Pick<ClusterTools, 'connection' | 'connectedHost' | 'seesLeader' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<Survivor> {
   if (action.key !== undefined) wholeSecret(action.key, 'key')

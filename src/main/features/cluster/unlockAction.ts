@@ -8,10 +8,11 @@ import { lacksOverlays, overlaysHint } from '../../core/state/overlayPart.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
 import { askJson } from '../../core/docker/ask.ts'
-import type { Accepted, ActionTools, StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { Accepted, StepSighting, StepTools } from '../../core/actions/accepted.ts'
 import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
 import { wholeSecret } from '../../core/docker/secretTexts.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import type { ClusterTools } from './tools.ts'
 
 export type UnlockAction = ActionOf<'swarm.unlock'>
 
@@ -29,7 +30,7 @@ const answeredWithinMs = 60_000
 export async function unlockWith(
   engine: Engine,
   action: UnlockAction,
-  { connection, unlockKeys }: Pick<ActionTools, 'connection' | 'unlockKeys'>,
+  { connection, unlockKeys }: Pick<ClusterTools, 'connection' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const standing = await standingOf(engine, signal)

@@ -2,17 +2,17 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readStanding } from '../../core/docker/membership.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { wholeSecret } from '../../core/docker/secretTexts.ts'
 import { notLocked, type UnlockAction } from './unlockAction.ts'
+import type { ClusterTools } from './tools.ts'
 
 /** GET /info. Errors: `engine.conflict` where it is not locked, `swarm.none`, `input.invalid` without any key. */
 export async function unlockPreview(
   engine: Engine,
   action: UnlockAction,
-  { connection, unlockKeys }: Pick<ActionTools, 'connection' | 'unlockKeys'>,
+  { connection, unlockKeys }: Pick<ClusterTools, 'connection' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const standing = await readStanding(engine, signal)

@@ -19,7 +19,7 @@ import type { Operations } from '../operations/operations.ts'
 import type { Terminals } from '../terminals/terminals.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 
-interface Parts {
+export interface HandlerDeps {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly terminals: Pick<Terminals, 'hangUpAll'>
@@ -39,7 +39,7 @@ export function connectionsHandlers({
   nodeLinks,
   metrics,
   troubleSince,
-}: Parts): Handlers['connections'] {
+}: HandlerDeps): Handlers['connections'] {
   const record = (
     caller: Caller,
     what: string,

@@ -1,7 +1,16 @@
-// What changes the databases of apps.
-export { add } from './addDatabase.ts'
-export { attach, detach } from './attachDatabase.ts'
-export { prune } from './pruneVolume.ts'
-export { raise } from './raiseVersion.ts'
-export { remove } from './removeDatabase.ts'
-export { switchVersion } from './switchVolume.ts'
+import { add } from './addDatabase.ts'
+import { attach, detach } from './attachDatabase.ts'
+import { prune } from './pruneVolume.ts'
+import { raise } from './raiseVersion.ts'
+import { remove } from './removeDatabase.ts'
+import { switchVersion } from './switchVolume.ts'
+
+export const databaseActions = {
+  'database.add': add,
+  'database.attach': attach,
+  'database.detach': detach,
+  'database.remove': remove,
+  'database.raise': raise,
+  'database.switch': switchVersion,
+  'database.prune': prune,
+}

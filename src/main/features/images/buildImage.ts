@@ -6,7 +6,8 @@ import { jsonOf } from '../../core/platform/jsonOf.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { contextFor } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { takeSteps, type Step } from '../../core/actions/steps.ts'
@@ -14,6 +15,7 @@ import { buildOn, pushFrom, type Build } from './buildStream.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { dockerfileIn, imagesUsed } from './dockerfile.ts'
 import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import type { ImageTools } from './tools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
 
@@ -21,7 +23,7 @@ export type BuildAction = ActionOf<'image.build'>
 export async function buildImage(
   engine: Engine,
   action: BuildAction,
-  tools: ActionTools,
+  tools: ImageTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const held = tools.context(action.context)

@@ -4,17 +4,17 @@ import { preciseBytes } from '../../../shared/text/units.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { contextFor } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { nodeNamed } from './buildImage.ts'
 import { dockerfileIn } from './dockerfile.ts'
+import type { ImageTools } from './tools.ts'
 
 export async function buildPreview(
   _engine: Engine,
   _picture: () => Promise<ClusterState>,
   action: ActionOf<'image.build'>,
-  tools: ActionTools,
+  tools: ImageTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const held = tools.context(action.context)

@@ -1,7 +1,7 @@
 // Images, read over the node links, and their newer versions, looked up in their registries.
 import { demoRegistry } from '../../../demo/registryTags.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { newerTags, type NewerTagParts } from './newerTags.ts'
 import { readImages } from './readImages.ts'
 import type { Clusters } from '../../core/state/clusters.ts'

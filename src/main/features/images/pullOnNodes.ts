@@ -1,6 +1,7 @@
 // Nodes pull an image before a task needs it, so that the task starts at once there.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, counted } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { naming, takeEach } from '../../core/actions/takeEach.ts'

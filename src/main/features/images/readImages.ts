@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import type { ImagesReading } from '../../../shared/model/image.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

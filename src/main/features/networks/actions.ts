@@ -5,7 +5,7 @@ import { listNetworks } from '../../core/state/read/networks.ts'
 import { createNetwork, networkScene, removeNetwork } from './networkActions.ts'
 import { createNetworkPreview, removeNetworkPreview } from './networkPreviews.ts'
 
-export const create = defineAction<'network.create'>({
+const create = defineAction<'network.create'>({
   preview: async (wish, { engine, tools, signal }) => {
     const { nodes } = await tools.picture(signal)
     return createNetworkPreview(wish, await listNetworks(engine, signal), [...nodes.values()])
@@ -13,10 +13,15 @@ export const create = defineAction<'network.create'>({
   run: (wish, { engine, signal }) => createNetwork(engine, wish, signal),
 })
 
-export const remove = defineAction<'network.remove'>({
+const remove = defineAction<'network.remove'>({
   preview: async (wish, { engine, signal }) => {
     const scene = await networkScene(engine, wish.network, signal)
     return { ...removeNetworkPreview(scene), commands: commandLine({ ...wish, network: scene.network.name }) }
   },
   run: (wish, { engine, signal }) => removeNetwork(engine, wish, signal),
 })
+
+export const networkActions = {
+  'network.create': create,
+  'network.remove': remove,
+}

@@ -1,4 +1,3 @@
-// What changes nodes: availability, labels, promote, demote, drain, rebalance, remove.
 import { defineAction, type Asked } from '../../core/actions/define.ts'
 import { patiently } from '../../core/state/leaderless.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -46,7 +45,7 @@ async function checkUnattendedDrain(reference: string, { engine, tools, signal }
   await refuseFloatingDatabases(engine, ids, `Until then, a rule cannot drain ${node.hostname}.`, signal)
 }
 
-export const availability = defineAction<'node.availability'>({
+const availability = defineAction<'node.availability'>({
   preview: async (wish, asked) => {
     // The same happens, whichever way it is asked for.
     if (wish.availability === 'drain') {
@@ -66,7 +65,7 @@ export const availability = defineAction<'node.availability'>({
   },
 })
 
-export const labels = defineAction<'node.labels'>({
+const labels = defineAction<'node.labels'>({
   preview: async (wish, asked) => {
     const [raw, scene] = await Promise.all([
       readNode(asked.engine, wish.node, asked.signal),
@@ -82,7 +81,7 @@ export const labels = defineAction<'node.labels'>({
   run: (wish, { engine, signal }) => setLabels(engine, wish, signal),
 })
 
-export const role = defineAction<'node.role'>({
+const role = defineAction<'node.role'>({
   preview: async (wish, { engine, tools, signal }) => {
     const state = await tools.picture(signal)
     const [{ id }, all] = await Promise.all([
@@ -104,7 +103,7 @@ export const role = defineAction<'node.role'>({
   },
 })
 
-export const drain = defineAction<'node.drain'>({
+const drain = defineAction<'node.drain'>({
   preview: async (wish, { engine, tools, signal }) =>
     inPortions(drainPreview(wish, await readDrainScene(engine, await tools.picture(signal), wish, signal))),
   run: async (wish, asked) => {
@@ -114,7 +113,7 @@ export const drain = defineAction<'node.drain'>({
   },
 })
 
-export const remove = defineAction<'node.remove'>({
+const remove = defineAction<'node.remove'>({
   preview: async (wish, { engine, tools, signal }) => {
     const state = await tools.picture(signal)
     const connected = state.info?.nodeId ?? null
@@ -128,7 +127,7 @@ export const remove = defineAction<'node.remove'>({
   },
 })
 
-export const spread = defineAction<'cluster.rebalance'>({
+const spread = defineAction<'cluster.rebalance'>({
   preview: async (wish, { engine, tools, signal }) =>
     rebalancePreview(
       wish,
@@ -140,5 +139,13 @@ export const spread = defineAction<'cluster.rebalance'>({
   },
 })
 
-export const openPort = openPortAction
-export const testOverlay = testOverlayAction
+export const nodeActions = {
+  'node.availability': availability,
+  'node.labels': labels,
+  'node.role': role,
+  'node.drain': drain,
+  'node.remove': remove,
+  'cluster.rebalance': spread,
+  'node.openPort': openPortAction,
+  'cluster.testOverlay': testOverlayAction,
+}

@@ -1,7 +1,7 @@
 // What promoting and demoting send to an engine, and when they are refused or have to wait.
 import { expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { made, managers, run, three } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawNode } from '../../../testing/nodes/swarmStandIn.ts'
 

@@ -14,8 +14,9 @@ import { connected } from '../../../testing/state/samples.ts'
 import { fromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
-import { runAction } from '../operations/registry.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 
 const never = new AbortController().signal

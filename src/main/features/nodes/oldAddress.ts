@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf, portOf, withHost } from '../../core/state/savedAddresses.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { readStanding } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 

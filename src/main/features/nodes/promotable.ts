@@ -1,7 +1,7 @@
 // Before one more manager is made: whether it could reach those that are there.
 import type { Engine } from '../../core/docker/engine.ts'
 import { oldAddresses, refuseOldAddress } from './oldAddress.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { RoleAction } from './rolePreview.ts'
 
 /** Errors: `swarm.oldAddress` for a promotion that is not forced. */

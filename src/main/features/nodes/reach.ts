@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { readStanding } from '../../core/docker/membership.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** `address` as in `root@10.0.0.13`, for people. */

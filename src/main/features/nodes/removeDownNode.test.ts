@@ -1,7 +1,7 @@
 // Removing what is down: the machine is told where it can be, and the entry goes even where another machine took its place.
 import { afterEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import {
   machine,
   made,

@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
-import { previewAction, runAction } from '../operations/registry.ts'
+import { previewAction, runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import {
   rawNode,

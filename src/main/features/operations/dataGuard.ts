@@ -7,7 +7,7 @@ import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { Asked } from '../../core/actions/define.ts'
-import { previewAction, runAction } from './registry.ts'
+import type { ActionRegistry } from './registry.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { assessChanges, type AssessedAction } from '../services/assessChanges.ts'
@@ -21,6 +21,7 @@ import { assessAction } from './assessAction.ts'
 import type { PinStore } from '../storage/pinStore.ts'
 
 interface DataGuardDeps {
+  readonly actions: ActionRegistry
   readonly store: PinStore
   readonly journal: (connectionId: string) => PinJournal
   /** The cluster state as far as it is loaded. */
@@ -33,14 +34,14 @@ export interface DataGuard {
   run(action: Action, asked: Asked): Promise<Accepted>
 }
 
-export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
+export function dataGuard({ actions, store, journal, state }: DataGuardDeps): DataGuard {
   const contextOf = (asked: Asked) => {
     const { id } = asked.tools.connection
     return { ...asked, state: state(id), lastLocation: (serviceId: string) => store.location(id, serviceId) }
   }
 
   async function preview(action: Action, asked: Asked): Promise<ActionPreview> {
-    const body = await previewAction(action, asked)
+    const body = await actions.preview(action, asked)
     const { assessments, nodes } = await assessAction(action, contextOf(asked))
     const dataRisks = [...(body.dataRisks ?? []), ...assessments.flatMap(({ risks }) => risks)]
     const stays = assessments
@@ -77,7 +78,7 @@ export function dataGuard({ store, journal, state }: DataGuardDeps): DataGuard {
       for (const { change, location } of pinned)
         await pinService(engine, change.id, location.nodes, { nodes: own.nodes, journal: pins }, signal)
       // A deploy knows its changes only after it has made its plan.
-      accepted = await runAction(action, {
+      accepted = await actions.run(action, {
         ...asked,
         tools: {
           ...tools,

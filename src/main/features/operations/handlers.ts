@@ -3,22 +3,30 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
-import { engineFor } from './registry.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
+import type { ActionRegistry } from './registry.ts'
 import type { DataGuard } from './dataGuard.ts'
 
 interface Parts {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly audit: AuditLog
+  readonly actions: Pick<ActionRegistry, 'engineFor'>
   readonly guard: Pick<DataGuard, 'preview'>
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
 }
 
-export function actionsHandlers({ clusters, operations, audit, guard, tools }: Parts): Handlers['actions'] {
+export function actionsHandlers({
+  clusters,
+  operations,
+  audit,
+  actions,
+  guard,
+  tools,
+}: Parts): Handlers['actions'] {
   return {
     preview: async ({ connectionId, action }, { signal, caller }) => {
-      const engine = await engineFor(action, () => clusters.engine(connectionId, signal))
+      const engine = await actions.engineFor(action, () => clusters.engine(connectionId, signal))
       const { name } = clusters.connection(connectionId)
       return guard.preview(action, { engine, tools: tools({ id: connectionId, name }, caller), signal })
     },

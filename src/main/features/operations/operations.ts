@@ -14,9 +14,10 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { Accepted, ActionTools, Follow, StepSighting } from '../../core/actions/accepted.ts'
+import type { Accepted, Follow, StepSighting } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Sighting } from '../../core/actions/sighting.ts'
-import { engineFor } from './registry.ts'
+import type { ActionRegistry } from './registry.ts'
 import { begun } from './begun.ts'
 import { emptiesNode } from './cutOff.ts'
 import type { DataGuard } from './dataGuard.ts'
@@ -42,6 +43,7 @@ interface Parts {
   /** Where operations of several steps stand while they are taken, for the next program should this one be killed. */
   readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
   readonly work: WorkTracker
+  readonly actions: Pick<ActionRegistry, 'engineFor'>
   readonly guard: Pick<DataGuard, 'run'>
 }
 
@@ -126,7 +128,9 @@ export class Operations {
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only: nothing is changed there.`)
       const connecting = AbortSignal.any([signal, work.signal])
-      const engine = await engineFor(action, () => clusters.engine(connectionId, connecting))
+      const engine = await this.#parts.actions.engineFor(action, () =>
+        clusters.engine(connectionId, connecting),
+      )
       work.signal.throwIfAborted()
       const available = tools({ id: connectionId, name }, caller)
       accepted = await this.#parts.guard.run(action, {

@@ -1,4 +1,3 @@
-// What changes secrets and configs, which differ in little.
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import { specFacts, specIn } from '../services/specFacts.ts'
@@ -14,7 +13,7 @@ import { rotationCommands } from './rotationCommands.ts'
 import { planRotation } from './rotationPlan.ts'
 import { rotationPreview } from './rotationPreview.ts'
 
-export const create = defineAction<'secret.create' | 'config.create'>({
+const create = defineAction<'secret.create' | 'config.create'>({
   preview: async (wish, { engine, signal }) =>
     createObjectPreview(
       wish,
@@ -23,7 +22,7 @@ export const create = defineAction<'secret.create' | 'config.create'>({
   run: (wish, { engine, signal }) => createObject(engine, wish, signal),
 })
 
-export const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
+const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
   preview: async (wish, { engine, tools, signal }) => {
     const { services } = await tools.picture(signal)
     const kind = wish.kind === 'secret.rotate' ? 'secret' : 'config'
@@ -36,7 +35,7 @@ export const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
   run: (wish, { engine, signal }) => rotateObject(engine, wish, signal),
 })
 
-export const label = defineAction<'secret.labels' | 'config.labels'>({
+const label = defineAction<'secret.labels' | 'config.labels'>({
   preview: async (wish, { engine, signal }) => {
     const [kind, reference] =
       wish.kind === 'secret.labels' ? (['secret', wish.secret] as const) : (['config', wish.config] as const)
@@ -45,7 +44,7 @@ export const label = defineAction<'secret.labels' | 'config.labels'>({
   run: (wish, { engine, signal }) => labelObject(engine, wish, signal),
 })
 
-export const remove = defineAction<'secret.remove' | 'config.remove'>({
+const remove = defineAction<'secret.remove' | 'config.remove'>({
   preview: async (wish, { engine, signal }) => {
     const kind = wish.kind === 'secret.remove' ? 'secret' : 'config'
     const references = wish.kind === 'secret.remove' ? wish.secrets : wish.configs
@@ -56,3 +55,14 @@ export const remove = defineAction<'secret.remove' | 'config.remove'>({
   },
   run: (wish, { engine, signal }) => removeObjects(engine, wish, signal),
 })
+
+export const secretActions = {
+  'secret.create': create,
+  'secret.rotate': rotate,
+  'secret.labels': label,
+  'secret.remove': remove,
+  'config.create': create,
+  'config.rotate': rotate,
+  'config.labels': label,
+  'config.remove': remove,
+}

@@ -3,7 +3,7 @@ import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { standInEngine, type EngineStandIn, type Recorded } from '../../../testing/docker/engineStandIn.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 
 const digest = `sha256:${'b'.repeat(64)}`

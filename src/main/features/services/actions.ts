@@ -1,9 +1,19 @@
-// What can be done with services.
-export { create } from './create.ts'
-export { edit } from './edit.ts'
-export { exec } from './exec.ts'
-export { image } from './image.ts'
-export { remove } from './remove.ts'
-export { restart } from './restart.ts'
-export { rollBack } from './rollBack.ts'
-export { scale } from './scale.ts'
+import { create } from './create.ts'
+import { edit } from './edit.ts'
+import { exec } from './exec.ts'
+import { image } from './image.ts'
+import { remove } from './remove.ts'
+import { restart } from './restart.ts'
+import { rollBack } from './rollBack.ts'
+import { scale } from './scale.ts'
+
+export const serviceActions = {
+  'service.scale': scale,
+  'service.image': image,
+  'service.edit': edit,
+  'service.restart': restart,
+  'service.rollback': rollBack,
+  'service.remove': remove,
+  'service.create': create,
+  'service.exec': exec,
+}

@@ -5,7 +5,8 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { patiently } from '../../core/state/leaderless.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from './assessData.ts'
-import { maxTasksPerNode, replicaCount, type SpecChange } from './dataRisk.ts'
+import { maxTasksPerNode, replicaCount } from './dataRisk.ts'
+import type { SpecChange } from '../../core/actions/tools.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -51,8 +52,5 @@ export const depsFor = (
   engine,
   nodes,
   lastLocation,
-  readVolumes: async (names, nodeIds) => {
-    const request = { volumes: new Set(names), ports: new Set<string>(), nodeIds }
-    return (await tools.stacks.nodes(tools.connection.id, '', request, signal)).volumes
-  },
+  readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),
 })

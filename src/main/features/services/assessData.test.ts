@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
 import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessData.ts'
-import type { SpecChange } from './dataRisk.ts'
+import type { SpecChange } from '../../core/actions/tools.ts'
 import { byId, nodeOf } from '../../../testing/services/sceneFixture.ts'
 
 const local = (name: string, more: object = {}) => ({

@@ -5,7 +5,7 @@ import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { SeenVolumes } from '../../core/actions/tools.ts'
+import type { SeenVolumes, SpecChange } from '../../core/actions/tools.ts'
 import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
 import {
   changesConstraints,
@@ -17,7 +17,6 @@ import {
   replicaCount,
   startsTasks,
   writableVolumes,
-  type SpecChange,
 } from './dataRisk.ts'
 import { specFacts } from './specFacts.ts'
 

@@ -1,7 +1,7 @@
 // A new service against an HTTP server: settings that its draft has no field of its own for.
 import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
 

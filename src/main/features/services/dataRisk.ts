@@ -8,24 +8,12 @@ import { portsIn } from '../../../shared/services/serviceSettings.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { dataIn, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import type { SpecChange } from '../../core/actions/tools.ts'
 import type { DataLocation } from './dataLocation.ts'
 import { nodesFor } from './findPlaces.ts'
 import { specFacts } from './specFacts.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
-
-export interface SpecChange {
-  readonly id: string
-  readonly name: string
-  readonly before: Json
-  readonly after: Json
-  /** Whether running tasks are replaced. */
-  readonly restarts: boolean
-  /** Whether new constraints may let a waiting task start. */
-  readonly placesWaitingTask?: boolean
-  /** The caller pins the service while its tasks start, so it moves only if its node cannot take them. */
-  readonly isPinned?: boolean
-}
 
 const rawMounts = (spec: Json): unknown => at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')
 export const mountsOf = (spec: Json): Mounts => mountsRecord.parse(rawMounts(spec))

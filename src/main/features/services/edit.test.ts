@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { action, commandLine, withoutValues } from '../../../shared/actions/index.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { corpusFiles, golden } from '../../../testing/compose/corpus/goldens.ts'
 import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'

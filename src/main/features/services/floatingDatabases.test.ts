@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { sampleService } from '../../../testing/shared/samples.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { backUpVolume } from '../backups/backUpVolume.ts'
 import { rawNode, swarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { shortenTimeout } from '../../../testing/actions/deadlinesFixture.ts'
-import { runAction } from '../operations/registry.ts'
+import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
 

@@ -10,26 +10,11 @@ import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
+import type { ImageRule } from '../../core/actions/tools.ts'
 import { checkMajorVersion } from './databaseVersion.ts'
 import { isLive } from './scene.ts'
 
 type ImageAction = ActionOf<'service.image'>
-
-/** What the calling rule knows about its earlier runs. */
-export interface ImageRule {
-  /** A one-time rule that has not succeeded yet. */
-  readonly isOneTime: boolean
-  readonly hasSucceeded: boolean
-  /** Saves `lastImage`, and adds `rejected` to `except`, in the rule's action for this service. */
-  remember(service: string, memory: { readonly lastImage?: string; readonly rejected?: string }): void
-}
-
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** Set if the caller is a rule. */
-    readonly imageRule?: ImageRule
-  }
-}
 
 const digestOf = (image: string): string | null => parseImage(image).digest
 const tagOf = (image: string): string => familiarImage(withoutDigest(image))

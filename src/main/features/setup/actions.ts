@@ -1,8 +1,9 @@
 // Adding machines to a swarm, and taking them out again, as actions: previewed, audited and followed like any other.
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
+import type { SetupTools } from './tools.ts'
 
-export const addMachines = defineAction<'swarm.addMachines'>({
+const addMachines = defineAction<'swarm.addMachines', SetupTools>({
   // Docker may be missing on the machine that the connection leads to: the run installs it.
   needsEngine: false,
   preview: async ({ setup, without }, { tools }) => {
@@ -21,7 +22,7 @@ export const addMachines = defineAction<'swarm.addMachines'>({
   run: async ({ setup, without }, { tools }) => tools.setup(setup).add(without, tools.connection.id),
 })
 
-export const removeMachines = defineAction<'swarm.removeMachines'>({
+const removeMachines = defineAction<'swarm.removeMachines', SetupTools>({
   needsEngine: false,
   preview: async ({ setup }, { tools }) => {
     const names = tools.setup(setup).removing()
@@ -39,3 +40,8 @@ export const removeMachines = defineAction<'swarm.removeMachines'>({
   },
   run: async ({ setup }, { tools }) => tools.setup(setup).remove(),
 })
+
+export const setupActions = {
+  'swarm.addMachines': addMachines,
+  'swarm.removeMachines': removeMachines,
+}

@@ -7,26 +7,34 @@ import { removeStack } from './removeStack.ts'
 import { removeStackPreview } from './removeStackPreview.ts'
 import { restorePreview } from './restorePreview.ts'
 import { restoreStack } from './restoreStack.ts'
+import type { StackActionTools } from './tools.ts'
 
-export const deploy = defineAction<'stack.deploy'>({
+const deploy = defineAction<'stack.deploy', StackActionTools>({
   preview: (wish, { engine, tools, signal }) =>
     deployPreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => deployStack(engine, wish, tools, signal),
 })
 
-export const newest = defineAction<'stack.deployNewest'>({
+const newest = defineAction<'stack.deployNewest', StackActionTools>({
   preview: (wish, { tools, signal }) => deployNewestPreview(wish, tools, signal),
   run: (wish, { engine, tools, signal }) => deployNewest(engine, wish, tools, signal),
 })
 
-export const restore = defineAction<'stack.restore'>({
+const restore = defineAction<'stack.restore', StackActionTools>({
   preview: (wish, { engine, tools, signal }) =>
     restorePreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => restoreStack(engine, wish, tools, signal),
 })
 
-export const remove = defineAction<'stack.remove'>({
+const remove = defineAction<'stack.remove'>({
   preview: (wish, { engine, tools, signal }) =>
     removeStackPreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => removeStack(engine, wish, tools, signal),
 })
+
+export const stackActions = {
+  'stack.deploy': deploy,
+  'stack.deployNewest': newest,
+  'stack.restore': restore,
+  'stack.remove': remove,
+}

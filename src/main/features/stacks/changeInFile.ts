@@ -37,6 +37,7 @@ import { sourceThen } from './planRevision.ts'
 import { addRevision, outcomeOf } from './recorded.ts'
 import type { KeptRevision } from './revisionTable.ts'
 import { serviceFields, type Fields } from '../services/serviceFields.ts'
+import type { StackActionTools } from './tools.ts'
 
 export interface FileChange {
   /** The file that changes. */
@@ -61,7 +62,7 @@ const imageLabel = 'deploy.labels.com.docker.stack.image'
 
 /** The files of the last deploy from here with the change, or what keeps it from being written into them. */
 export async function changeInStackFile(
-  asked: Asked,
+  asked: Asked<StackActionTools>,
   specs: readonly [RawSpec, RawSpec],
 ): Promise<Known | AppError> {
   try {
@@ -74,7 +75,7 @@ export async function changeInStackFile(
 }
 
 async function knownChange(
-  { engine, tools, signal }: Asked,
+  { engine, tools, signal }: Asked<StackActionTools>,
   [before, after]: readonly [RawSpec, RawSpec],
 ): Promise<Known> {
   const stack = stackOf(labelMap.parse(before['Labels']))
@@ -114,7 +115,7 @@ function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange
 /** Writes the changed files down as a revision, which ends as the update does. */
 export async function keepChangedFile(
   { from, swarmId, networks, env, path, after: text }: Known,
-  { stacks, caller }: Pick<Asked['tools'], 'stacks' | 'caller'>,
+  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   [before, after]: readonly [RawSpec, RawSpec],
 ): Promise<Required<Pick<Accepted, 'ended'>>> {
   const { document, revision } = from

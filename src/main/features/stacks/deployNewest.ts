@@ -3,12 +3,13 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { deployHeld } from './deployStack.ts'
 import { followedLocation, fromGit, planNewest, readNewestFiles } from './planNewest.ts'
 import { checkUnattendedPlan, heldBack } from './unattendedChecks.ts'
+import type { StackActionTools } from './tools.ts'
 
 type Wish = ActionOf<'stack.deployNewest'>
 
@@ -16,7 +17,7 @@ type Wish = ActionOf<'stack.deployNewest'>
 export async function deployNewest(
   engine: Engine,
   action: Wish,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { stack } = action
@@ -93,7 +94,7 @@ const driftInWords = ({ items }: StackPlan): string[] =>
 /** Reads no repository: previews are made again every few seconds. */
 export async function deployNewestPreview(
   { stack, from }: Wish,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { info } = await tools.picture(signal)

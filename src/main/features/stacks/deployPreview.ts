@@ -4,15 +4,15 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { StackActionTools } from './tools.ts'
 
 /** Errors: `stack.planGone`. */
 export async function deployPreview(
   _engine: Engine,
   _picture: () => Promise<ClusterState>,
   action: ActionOf<'stack.deploy'>,
-  tools: ActionTools,
+  tools: StackActionTools,
   _signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { plan } = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)

@@ -9,7 +9,8 @@ import { networkNames, readLiveSwarm, type LiveSwarm } from './liveStack.ts'
 import { specChanges } from './planServices.ts'
 import { recorded } from './recorded.ts'
 import { listed } from '../../core/actions/consequence.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
+import type { StackActionTools } from './tools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -17,7 +18,7 @@ export type DeployAction = ActionOf<'stack.deploy'>
 export async function deployStack(
   engine: Engine,
   action: DeployAction,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const held = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
@@ -29,7 +30,7 @@ export async function deployHeld(
   engine: Engine,
   held: HeldPlan,
   action: Action,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { plan } = held

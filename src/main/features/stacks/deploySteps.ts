@@ -1,7 +1,8 @@
 // The steps of a deploy, in the docker CLI's order: networks, secrets and configs, services, and what is pruned. What is safe
 // side by side goes side by side; each service is followed to convergence while the next ones are sent.
 import { AppError } from '../../../shared/errors.ts'
-import type { StepSighting, ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
 import { followService, readTogether } from '../../core/actions/followService.ts'

@@ -1,11 +1,10 @@
 // Asks the nodes, over their own links, for what only they know: which volumes of a stack they have, and which containers hold
 // ports that it publishes. Nodes that do not answer soon are left out.
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools, SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fields.ts'
 import { engineContainers, engineVolumes, type EngineContainer } from '../storage/nodeVolumes.ts'
 import { each } from '../../core/jobs/several.ts'
-import type { SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import { optionsWithDriver } from './wantedVolumes.ts'
 
 /** A plan waits no longer than this for all nodes together; milliseconds. */

@@ -6,7 +6,7 @@ import { imageOf, looksUpImage, serviceRequest } from '../../core/compose/conver
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { canonical, restartsTasks, type NetworkNames } from '../services/canonical.ts'
-import type { SpecChange } from '../services/dataRisk.ts'
+import type { SpecChange } from '../../core/actions/tools.ts'
 import { digestsOf, fieldDiff, type FieldDigests } from '../services/fieldDiff.ts'
 import { nodesFor } from '../services/findPlaces.ts'
 import type { WantedService } from './heldPlans.ts'

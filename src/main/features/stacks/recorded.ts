@@ -3,7 +3,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { OperationState } from '../../../shared/model/operation.ts'
 import { lastReadFromGit, type StackRevision, type StackSource } from '../../../shared/model/stack.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import type { ActionTools, StepSighting } from '../../core/actions/accepted.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
 import type { HeldPlan, WantedObject } from './heldPlans.ts'
 import { stable, textOf } from '../../../shared/util/json.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -13,6 +13,7 @@ import { withoutSecrets } from './secretFiles.ts'
 import { markOf } from './secretMarks.ts'
 import { marksOf, type StackTools } from './stackTools.ts'
 import { standingDeploys } from './standingDeploys.ts'
+import type { StackActionTools } from './tools.ts'
 
 export interface Recorded {
   /** Back to the revision before, or away with what was not there before. */
@@ -26,7 +27,7 @@ export interface Recorded {
 
 export async function recorded(
   held: HeldPlan,
-  { stacks, caller }: Pick<ActionTools, 'stacks' | 'caller'>,
+  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   live: LiveSwarm,
 ): Promise<Recorded> {
   const { plan, swarmId, source } = held

@@ -5,7 +5,7 @@ import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegi
 import type { Engine } from '../../core/docker/engine.ts'
 import { publishedPorts } from '../services/findPorts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import { readRemoval } from './removeStack.ts'
 

@@ -3,16 +3,16 @@ import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
 import { planConsequences } from './deployPreview.ts'
 import { planRestore } from './restoreStack.ts'
+import type { StackActionTools } from './tools.ts'
 
 /** Errors: `stack.revisionNotFound`, those of planning. */
 export async function restorePreview(
   engine: Engine,
   picture: () => Promise<ClusterState>,
   action: ActionOf<'stack.restore'>,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { kept, held } = await planRestore(engine, action, tools, await picture(), signal)

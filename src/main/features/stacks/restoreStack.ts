@@ -5,8 +5,9 @@ import type { HeldPlan } from './heldPlans.ts'
 import { planRevision } from './planRevision.ts'
 import type { KeptRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Accepted, ActionTools } from '../../core/actions/accepted.ts'
+import type { Accepted } from '../../core/actions/accepted.ts'
 import { deployHeld } from './deployStack.ts'
+import type { StackActionTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
 
@@ -14,7 +15,7 @@ export type RestoreAction = ActionOf<'stack.restore'>
 export async function restoreStack(
   engine: Engine,
   action: RestoreAction,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { plan, ...rest } = action
@@ -29,7 +30,7 @@ export async function restoreStack(
 export const planRestore = (
   engine: Engine,
   { stack, revision }: RestoreAction,
-  tools: ActionTools,
+  tools: StackActionTools,
   state: ClusterState,
   signal: AbortSignal,
 ): Promise<{ readonly kept: KeptRevision; readonly held: HeldPlan }> =>

@@ -7,31 +7,29 @@ import type { Asked, PreviewBody } from '../../core/actions/define.ts'
 import { labelMap, stackOf } from '../../core/docker/fields.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { Kept } from '../../core/actions/tools.ts'
+import type {
+  Kept,
+  SpecPair,
+  StackFileRequest,
+  StackFileTools,
+  StaleFileWarning,
+} from '../../core/actions/tools.ts'
 import { changeInStackFile, keepChangedFile, type FileChange } from './changeInFile.ts'
+import type { StackActionTools } from './tools.ts'
+import type { StackTools } from './stackTools.ts'
 
-/** A service's spec as it is, and as it is to be. */
-type Specs = readonly [RawSpec, RawSpec]
-
-interface Wish {
-  readonly service: string
-  readonly stackFile?: boolean | undefined
-}
-
-/** What to warn with where the file stays as it is: a text and its detail. */
-type Stale = (stack: string) => readonly [string, string]
-const hasOldValues: Stale = (stack) => [
+const hasOldValues: StaleFileWarning = (stack) => [
   `The file of stack ${stack} still has the old values.`,
   'The next deploy of the stack writes them back.',
 ]
 
 /** The preview of a change with what becomes of the stack's file. */
 async function preview(
-  asked: Asked,
-  wish: Wish,
-  specs: Specs,
+  asked: Asked<StackActionTools>,
+  wish: StackFileRequest,
+  specs: SpecPair,
   body: PreviewBody,
-  stale?: Stale,
+  stale?: StaleFileWarning,
 ): Promise<PreviewBody> {
   const stack = stackToTell(specs)
   if (stack === null) return body
@@ -41,7 +39,7 @@ async function preview(
 }
 
 /** The stack whose next deploy would take the change back; null where there is none, or nothing changes. */
-function stackToTell(specs: Specs): string | null {
+function stackToTell(specs: SpecPair): string | null {
   // Files name no digest.
   const [before, after] = specs.map((spec) => stable(spec).replace(/@sha256:[0-9a-f]+/g, ''))
   return before === after ? null : stackOf(labelMap.parse(specs[0]['Labels']))
@@ -50,7 +48,7 @@ function stackToTell(specs: Specs): string | null {
 /** Pure. @param file the change, or why there can be none */
 export function withFileChange(
   preview: PreviewBody,
-  { stackFile }: Pick<Wish, 'stackFile'>,
+  { stackFile }: Pick<StackFileRequest, 'stackFile'>,
   stack: string,
   file: FileChange | AppError,
   stale = hasOldValues,
@@ -77,10 +75,10 @@ export function withFileChange(
  * @returns writes it once the service is changed: what fails then is a warning
  */
 async function keeper(
-  asked: Asked,
-  wish: Wish,
+  asked: Asked<StackActionTools>,
+  wish: StackFileRequest,
   change: (spec: RawSpec) => RawSpec,
-): Promise<(specs: Specs) => Promise<Kept>> {
+): Promise<(specs: SpecPair) => Promise<Kept>> {
   const none = async (): Promise<Kept> => ({ warnings: [] })
   if (wish.stackFile !== true) return none
   const { Spec: before } = await readService(asked.engine, wish.service, asked.signal)
@@ -99,5 +97,10 @@ async function keeper(
   }
 }
 
-/** What actions on services use of it. */
-export const stackFile = { preview, keeper }
+export function stackFileTools(stacks: StackTools): StackFileTools {
+  const withStacks = (asked: Asked) => ({ ...asked, tools: { ...asked.tools, stacks } })
+  return {
+    preview: (asked, ...rest) => preview(withStacks(asked), ...rest),
+    keeper: (asked, ...rest) => keeper(withStacks(asked), ...rest),
+  }
+}

@@ -2,15 +2,21 @@
 import { defineAction } from '../../core/actions/define.ts'
 import { projectDown, projectUp } from './projectActions.ts'
 import { projectPreview } from './projectPreview.ts'
+import type { ProjectTools } from './tools.ts'
 
-export const up = defineAction<'compose.up'>({
+const up = defineAction<'compose.up', ProjectTools>({
   preview: (wish, { engine, tools, signal }) =>
     projectPreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => projectUp(engine, wish, tools, signal),
 })
 
-export const down = defineAction<'compose.down'>({
+const down = defineAction<'compose.down', ProjectTools>({
   preview: (wish, { engine, tools, signal }) =>
     projectPreview(engine, () => tools.picture(signal), wish, tools, signal),
   run: (wish, { engine, tools, signal }) => projectDown(engine, wish, tools, signal),
 })
+
+export const standaloneActions = {
+  'compose.up': up,
+  'compose.down': down,
+}

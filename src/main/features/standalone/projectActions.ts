@@ -17,15 +17,17 @@ import { findCompose, type FoundCompose } from './findCompose.ts'
 import { keptFor, lend } from './lentLogins.ts'
 import { listProjects } from './projects.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted, ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import type { ProjectTools } from './tools.ts'
 
 /** Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` where the files are gone. What is done are the steps. */
 export async function projectUp(
   engine: Engine,
   action: ActionOf<'compose.up'>,
-  tools: ActionTools,
+  tools: ProjectTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const project = tools.project(action.held)

@@ -11,13 +11,13 @@ import { lookThere, type Met } from './lookThere.ts'
 import { listProjects } from './projects.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ProjectTools } from './tools.ts'
 
 export async function projectPreview(
   engine: Engine,
   _picture: () => Promise<ClusterState>,
   action: ActionOf<'compose.up' | 'compose.down'>,
-  tools: ActionTools,
+  tools: ProjectTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const host = await tools.connectedHost(signal)

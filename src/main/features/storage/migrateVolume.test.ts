@@ -5,7 +5,8 @@ import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools, StepSighting } from '../../core/actions/accepted.ts'
+import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import {
   standInEngine,
   type Answer,

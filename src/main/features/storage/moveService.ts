@@ -2,7 +2,8 @@
 import { z } from 'zod'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools, Kept } from '../../core/actions/tools.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
@@ -11,7 +12,6 @@ import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/changeService.ts'
-import type { Kept } from '../../core/actions/tools.ts'
 import { serviceMounts } from './serviceMounts.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 

@@ -1,6 +1,6 @@
 // The volumes of every node, by name, told again after each node that answers.
 import type { VolumesReading } from '../../../shared/model/volume.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { askNodes } from '../nodes/askNodes.ts'

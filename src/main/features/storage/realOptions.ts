@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { passwordPlace } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 
 /** Errors: `input.invalid` at `options` where a masked password has no kept one to go in its place. */
 export function realOptions(

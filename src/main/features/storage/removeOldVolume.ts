@@ -1,7 +1,8 @@
 // The last step of a migration on each node: the old volume goes once the last container that had it has ended.
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { ActionTools, StepTools } from '../../core/actions/accepted.ts'
+import type { StepTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { insist, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { refuseMounted } from './removeVolumes.ts'
 import { removeVolume } from './volumeVerbs.ts'

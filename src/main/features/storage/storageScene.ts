@@ -6,7 +6,7 @@ import type { VolumeService } from '../../../shared/model/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { serviceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { reachOf } from '../nodes/reach.ts'
 import { holdersOf, volumeOn, type Holder } from './volumeVerbs.ts'
 

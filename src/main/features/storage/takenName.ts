@@ -1,7 +1,7 @@
 // Whether the name of a migration’s new volume is free. An engine that has a volume of that name gives it to the tasks as it is,
 // whatever options they ask for.
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { isSameVolume, volumeOn, type VolumeWish } from './volumeVerbs.ts'
 

@@ -1,2 +1,5 @@
-// What can be done with tasks.
-export { replaceOne as replace } from './replaceTask.ts'
+import { replaceOne } from './replaceTask.ts'
+
+export const taskActions = {
+  'task.replace': replaceOne,
+}

@@ -15,7 +15,7 @@ import { recordIn } from '../../../../shared/apps/appRecord.ts'
 import { fromDatabases } from '../../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
-import type { Accepted, ActionTools } from '../../../core/actions/accepted.ts'
+import type { Accepted } from '../../../core/actions/accepted.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../../core/actions/define.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -24,6 +24,7 @@ import { labelsOf } from '../appSpec.ts'
 import { noAddress } from '../../../core/proxy/proxy.ts'
 import { deployApp } from '../deployApp.ts'
 import { lookAround } from '../lookAround.ts'
+import type { AppTools } from '../tools.ts'
 import { environmentOf, inherited, sharesInWords, sharesOf, type Environment } from './inherit.ts'
 
 type MakePreview = ActionOf<'app.preview'>
@@ -47,7 +48,7 @@ export async function previewedApp(engine: Engine, app: string, signal: AbortSig
 async function originAsked(
   { app: of, branch, pullRequest: number, automatic }: MakePreview,
   url: string,
-  { repositories }: ActionTools,
+  { repositories }: AppTools,
   maxAgeMs: number,
   signal: AbortSignal,
 ): Promise<{ readonly mark: PreviewMark; readonly ref: string }> {
@@ -90,7 +91,7 @@ const withDatabases = (
 async function planPreview(
   engine: Engine,
   wish: MakePreview,
-  tools: ActionTools,
+  tools: AppTools,
   maxAgeMs: number,
   signal: AbortSignal,
 ) {
@@ -147,7 +148,7 @@ const dialogAgeMs = 60_000
 export async function previewMaking(
   engine: Engine,
   wish: MakePreview,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const plan = await planPreview(engine, wish, tools, dialogAgeMs, signal)
@@ -197,7 +198,7 @@ export async function previewMaking(
 export async function makePreview(
   engine: Engine,
   wish: MakePreview,
-  tools: ActionTools,
+  tools: AppTools,
   signal: AbortSignal,
 ): Promise<Accepted> {
   const { name, domain, mark, source, record, address, environment } = await planPreview(

@@ -8,6 +8,7 @@ import { defineAction } from '../../../core/actions/define.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { deployHeld } from '../../stacks/deployStack.ts'
 import { planSource } from '../../stacks/planSource.ts'
+import type { AppTools } from '../tools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 
 /** Errors: `input.invalid` at `node`, `engine.conflict` naming what is in the way. */
@@ -32,7 +33,7 @@ function refuseObstacles({ node: hostname }: ActionOf<'app.registry'>, state: Cl
     })
 }
 
-export const setUpRegistry = defineAction<'app.registry'>({
+export const setUpRegistry = defineAction<'app.registry', AppTools>({
   async preview(wish, { tools, signal }) {
     const state = await tools.picture(signal)
     refuseObstacles(wish, state)

@@ -4,7 +4,6 @@ import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Backup, ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
-import type { ActionTools } from '../../../core/actions/accepted.ts'
 import { isUndecided } from '../../../core/docker/backoff.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
@@ -12,6 +11,7 @@ import { toAppError } from '../../../core/docker/toAppError.ts'
 import { expiredInWords } from '../../../core/state/expiredCertificate.ts'
 import { readStanding, type Standing } from '../../../core/docker/membership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
+import type { ClusterTools } from '../tools.ts'
 import { type SeenManager, isUp, type Connected } from './recoveryScene.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
@@ -19,8 +19,8 @@ export interface RecoveryParts {
   readonly connection: { readonly id: string; readonly name: string }
   readonly engine: Engine
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused' | 'known'>
-  readonly unlockKeys: Pick<ActionTools['unlockKeys'], 'lastSwarm'>
-  readonly backups: Pick<ActionTools['backups'], 'list'>
+  readonly unlockKeys: Pick<ClusterTools['unlockKeys'], 'lastSwarm'>
+  readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
 
 /** A swarm that has a leader answers at once. Milliseconds. */

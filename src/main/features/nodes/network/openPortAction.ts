@@ -5,6 +5,7 @@ import { consequence } from '../../../core/actions/consequence.ts'
 import { defineAction, type Asked } from '../../../core/actions/define.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
+import type { NodeTools } from '../tools.ts'
 
 interface Offered {
   readonly id: string
@@ -16,7 +17,7 @@ interface Offered {
 
 async function offered(
   { node, port, lasting }: { readonly node: string; readonly port: string; readonly lasting: boolean },
-  { engine, tools, signal }: Asked,
+  { engine, tools, signal }: Asked<NodeTools>,
 ): Promise<Offered> {
   const { id, hostname: name } = await getNode(engine, node, signal)
   const remedy = tools.network.remedy(id, port)
@@ -39,7 +40,7 @@ async function offered(
   return { id, name, remedy, commands: [...remedy.commands, ...(lasting ? (remedy.keep ?? []) : [])] }
 }
 
-export const openPort = defineAction<'node.openPort'>({
+export const openPort = defineAction<'node.openPort', NodeTools>({
   preview: async (wish, asked) => {
     const { name, remedy, commands } = await offered(wish, asked)
     return {

@@ -6,6 +6,7 @@ import { consequence } from '../../../../core/actions/consequence.ts'
 import { defineAction } from '../../../../core/actions/define.ts'
 import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../../core/actions/steps.ts'
 import { whileSpeaking } from '../../../../core/actions/whileSpeaking.ts'
+import type { NodeTools } from '../../tools.ts'
 import { isTooLong, tryOverlay, verdictOf, works, type TriedOverlay } from './tryOverlay.ts'
 
 /** By this it is found again where it was cut off. */
@@ -19,7 +20,7 @@ const placesOf = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string
       .map(({ id, hostname }) => [id, hostname]),
   )
 
-export const testOverlay = defineAction<'cluster.testOverlay'>({
+export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
   preview: async (_, { tools, signal }) => {
     const count = placesOf(await tools.picture(signal)).size
     return {

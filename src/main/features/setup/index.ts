@@ -1,20 +1,22 @@
-// Fresh machines on their way to a swarm.
+// Sets up machines and joins them to a swarm.
 import type { RunAction } from '../../core/actions/accepted.ts'
 import type { Core } from '../../core/core.ts'
+import { bindTools } from '../../core/actions/define.ts'
 import { setupHandlers } from './handlers.ts'
 import { probes } from './probe/makeProbes.ts'
-import type { MachineSetup } from './setupRunner.ts'
 import { Setups } from './setups.ts'
 import { setupTable } from './setupTable.ts'
+import type { SetupTools } from './tools.ts'
+import { setupActions } from './actions.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** Errors: `setup.notFound`. */
-    setup(id: string): MachineSetup
-  }
+interface SetupFeatureDeps {
+  readonly run: RunAction
 }
 
-export function openSetups({ deps, store, openHost, clusters, nodeLinks }: Core, run: RunAction) {
+export function createSetupFeature(
+  { deps, store, openHost, clusters, nodeLinks }: Core,
+  { run }: SetupFeatureDeps,
+) {
   const setups = new Setups({
     table: setupTable(store.database, deps.log),
     secrets: store.secrets,
@@ -26,7 +28,10 @@ export function openSetups({ deps, store, openHost, clusters, nodeLinks }: Core,
     nodeLinks,
   })
   return {
-    tools: { setup: (id: string): MachineSetup => setups.session(id).runner },
+    actions: bindTools(setupActions, (tools): SetupTools => ({
+      ...tools,
+      setup: (id) => setups.session(id).runner,
+    })),
     handlers: { setup: setupHandlers(setups) },
     close: () => setups.close(),
   }

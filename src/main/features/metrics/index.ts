@@ -1,7 +1,6 @@
-// Figures of nodes and services, while somebody looks and for the history.
+// Live and historical metrics of nodes and services.
 import { isLive } from '../../../shared/model/connection.ts'
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Activity } from '../activity/activity.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'
@@ -10,16 +9,14 @@ import { openHistory } from './history/history.ts'
 import { Metrics } from './metrics.ts'
 import { chosenOf, recordInBackground } from './recordInBackground.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** Of the nodes, as they were read last; none where nobody measures. */
-    figures(): readonly NodeFigures[]
-    /** Ids of nodes that could not be read last; none where nobody measures. */
-    unreached(): ReadonlySet<string>
-  }
+interface MetricsFeatureDeps {
+  readonly activity: Activity
 }
 
-export function openMetrics({ deps, store, clusters, nodeLinks }: Core, activity: Activity) {
+export function createMetricsFeature(
+  { deps, store, clusters, nodeLinks }: Core,
+  { activity }: MetricsFeatureDeps,
+) {
   const history = openHistory(deps.dataDir, deps.log)
   const metrics = new Metrics({
     engine: (id, signal) => clusters.engine(id, signal),
@@ -54,6 +51,7 @@ export function openMetrics({ deps, store, clusters, nodeLinks }: Core, activity
     }),
     handlers: { metrics: metricsHandlers(metrics) },
     background: (lease: Lease) => recordInBackground({ metrics, history, chosen: watched, lease }),
-    close: () => metrics.close(),
+    /** Runs at shutdown, after the other features have closed. */
+    stop: () => metrics.close(),
   }
 }

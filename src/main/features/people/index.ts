@@ -1,4 +1,4 @@
-// People and programs with a token of their own for the browser host.
+// Access tokens for the browser host.
 import { highestRole, type Find, type Role, type Thing } from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -24,11 +24,15 @@ interface TokenRules {
   readonly disableOrphaned: (caller: Caller) => void
 }
 
-export function openPeople(
+interface PeopleFeatureDeps {
+  readonly things: Things
+  readonly volumes: Sources['volumes']
+  readonly rules: TokenRules
+}
+
+export function createPeopleFeature(
   { deps, store, clusters }: Core,
-  things: Things,
-  volumes: Sources['volumes'],
-  rules: TokenRules,
+  { things, volumes, rules }: PeopleFeatureDeps,
 ) {
   const find: Find = (thing, ids) => {
     const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
@@ -128,5 +132,5 @@ export function openPeople(
       return { disabledRules: found.rules }
     },
   }
-  return { people, handlers: { people: handlers } }
+  return { people, handlers: { people: handlers }, close: () => people.close() }
 }

@@ -1,57 +1,49 @@
-// Apps from Git: what is known of their commits and builds, and what is done for them while nobody looks.
+// Apps built from Git, with their previews and automatic deploys.
 import { buildDemoVersion, demoApps, keepRepository } from '../../../demo/apps.ts'
 import { isAutomatic, previewSettingsIn } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import type { ActionTools, RunAction } from '../../core/actions/accepted.ts'
+import type { RunAction } from '../../core/actions/accepted.ts'
+import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
 import type { BuildContext } from '../images/buildContext.ts'
 import type { Held } from '../images/held.ts'
 import type { Core } from '../../core/core.ts'
 import { newestCommit, newestCommits, type GitDeps } from '../../core/git/cloneGit.ts'
-import { appBook, type AppBook } from '../../core/store/appBook.ts'
+import { appBook } from '../../core/store/appBook.ts'
 import type { Lease } from '../../core/store/lease.ts'
+import { bindTools } from '../../core/actions/define.ts'
+import { lateBinding } from '../../core/lateBinding.ts'
+import type { StackActionTools } from '../stacks/tools.ts'
 import { buildVersion } from './buildVersion.ts'
-import { keptBuildSecrets, type BuildSecrets } from './buildSecrets.ts'
+import { keptBuildSecrets } from './buildSecrets.ts'
 import { checkSite } from './checkSite.ts'
 import { deployNewest } from './deployNewest.ts'
 import { errorLines } from './errorLines.ts'
 import { appsHandlers } from './handlers.ts'
-import { openPreviews } from './previews/open.ts'
+import { openPreviews } from './previews/index.ts'
 import { registryLogin } from './registry/useRegistry.ts'
 import { saveDockerfile } from './saveDockerfile.ts'
 import { CertificateWatch } from './tendCertificates.ts'
 import { tendImages } from './tendImages.ts'
 import { inTurns, tendVersions } from './tendVersions.ts'
 import { CommitWatch, type CommitWatchParts, type WatchedApp } from './watchCommits.ts'
-import { openWebhooks } from './webhooks/open.ts'
+import { openWebhooks } from './webhooks/index.ts'
+import type { AppTools } from './tools.ts'
+import { appActions } from './actions.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    readonly appBook: Pick<AppBook, 'addBuild' | 'builds' | 'commits' | 'forget'>
-    readonly buildSecrets: BuildSecrets
-    /** Makes the image of a commit and brings it to the nodes. */
-    readonly buildVersion: typeof buildVersion
-    /** Commits a Dockerfile on the branch of an app's repository and pushes it. Errors: `git.*`, `input.invalid`. */
-    saveDockerfile(
-      file: { readonly source: AppSource; readonly commit: string; readonly text: string },
-      signal: AbortSignal,
-    ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
-  }
-}
-
-interface Parts {
+interface AppsFeatureDeps {
   readonly git: GitDeps
   /** Of the registries outside of swarms. */
   readonly logins: ActionTools['logins']
+  readonly stacks: StackActionTools['stacks']
   readonly contexts: Held<BuildContext>
   readonly run: RunAction
   readonly followed: CommitWatchParts['followed']
   /** Whether an operation on a service of this name is under way. */
   readonly isChanging: (connectionId: string, name: string) => boolean
-  readonly previewTools: (connection: ActionTools['connection']) => ActionTools
+  readonly previewTools: GetTools
 }
 
 /** For one question to a cluster in the background; milliseconds. */
@@ -65,9 +57,9 @@ const isUnattended = ({ labels }: Service): boolean =>
     ? recordIn(labels)?.autoDeploy === true || isAutomatic(previewSettingsIn(labels))
     : nextIn(labels) !== null
 
-export function openApps(
+export function createAppsFeature(
   core: Core,
-  { git, logins, contexts, run: runAction, followed, isChanging, previewTools }: Parts,
+  { git, logins, stacks, contexts, run: runAction, followed, isChanging, previewTools }: AppsFeatureDeps,
 ) {
   const { deps, store, clusters, nodeLinks, self } = core
   const { log } = deps
@@ -88,8 +80,12 @@ export function openApps(
       })
     })
   const previews = openPreviews(core, { git, contexts, book, run, isChanging })
-  const webhooks = openWebhooks(core, { followed: () => watch.repositories(), onPush: () => watch.hurry() })
-  const watch: CommitWatch = new CommitWatch({
+  const lateWatch = lateBinding<CommitWatch>('commitWatch')
+  const webhooks = openWebhooks(core, {
+    followed: () => lateWatch.get().repositories(),
+    onPush: () => lateWatch.get().hurry(),
+  })
+  const watch = new CommitWatch({
     book,
     // The demo's repositories are made up.
     apps: () => connected().filter(({ connectionId }) => !clusters.connection(connectionId).demo),
@@ -101,6 +97,7 @@ export function openApps(
     pushedAt: webhooks.pushedAt,
     log,
   })
+  lateWatch.set(watch)
   const real = appsHandlers({ clusters, nodeLinks, contexts, git, book, watch, secrets: store.secrets })
   const demo = demoApps(real.list, (id) =>
     [...(clusters.picture(id)?.nodes.values() ?? [])].map(({ address }) => address),
@@ -118,18 +115,25 @@ export function openApps(
       unattendedCounts.set(services, count)
       return count
     },
+    actions: bindTools(appActions, (tools): AppTools => {
+      const { id } = tools.connection
+      const isDemo = clusters.connection(id).demo
+      return {
+        ...tools,
+        ...previews.tools(id),
+        stacks,
+        context: (contextId) => contexts.get(contextId),
+        appBook: book,
+        buildVersion: isDemo ? buildDemoVersion : buildVersion,
+        buildSecrets: keptBuildSecrets(store.secrets, id),
+        saveDockerfile: isDemo ? keepRepository : (file, signal) => saveDockerfile(file, git, signal),
+      }
+    }),
     tools: ({ id, name }: ActionTools['connection']) => ({
-      ...previews.tools(id),
-      buildVersion: clusters.connection(id).demo ? buildDemoVersion : buildVersion,
-      appBook: book,
       logins: (image: string) =>
         isInSwarmRegistry(image)
           ? registryLogin(previewTools({ id, name }), AbortSignal.timeout(2 * patienceMs))
           : logins(image),
-      buildSecrets: keptBuildSecrets(store.secrets, id),
-      saveDockerfile: clusters.connection(id).demo
-        ? keepRepository
-        : (...[file, signal]: Parameters<ActionTools['saveDockerfile']>) => saveDockerfile(file, git, signal),
     }),
     handlers: {
       previews: previews.handlers,

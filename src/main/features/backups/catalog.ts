@@ -1,39 +1,29 @@
-// Backups of volumes and databases, and where their copies are kept.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+// A set of backup destinations, with the backups stored there and their problems.
 import type { DatabaseSync } from 'node:sqlite'
 import { backUpData } from '../../../shared/actions/backups.ts'
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isAvailable } from '../../../shared/model/backupReading.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
-import type { Failure } from '../alerts/failures.ts'
+import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import { backupProblems, type BackupProblem } from './backedData.ts'
-import type { Copies, KeptCopy } from './copies.ts'
-import { passingDatabase } from '../../core/store/database.ts'
 import type { Lease } from '../../core/store/lease.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Failure } from '../alerts/failures.ts'
+import { backupProblems, type BackupProblem } from './backedData.ts'
+import type { KeptCopy } from './copies.ts'
 import { tellCoverage } from './coverage.ts'
 import { tidyCutOff } from './tidyCutOff.ts'
 import { destinationBook } from './destinationBook.ts'
 import { maskError } from './destinationPrivacy.ts'
-import { Destinations, marker } from './destinations.ts'
+import { Destinations } from './destinations.ts'
 import { backupsHandlers } from './handlers.ts'
 import { belongsTo, claimLegacyBackups, dataIdOfCopy } from './identity.ts'
 import { keptCopies } from './keptCopies.ts'
 import { swarmCopies } from './swarmCopies.ts'
+import type { BackupTools } from './tools.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    readonly copies: Copies
-  }
-}
-
-/** Destinations are looked at so often, whether somebody looks or not. */
-const lookEveryMs = 30 * 60_000
+const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
 
 const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => string>> = {
   damaged: (name) => `The newest backup of ${name} is damaged`,
@@ -41,8 +31,8 @@ const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => 
   undersized: (name) => `A backup of ${name} is empty or much smaller than before`,
 }
 
-interface Parts {
-  readonly tools: (connection: ActionTools['connection']) => ActionTools
+export interface BackupsFeatureDeps {
+  readonly tools: GetTools
   /** Of one cluster, or of all. */
   readonly rules: (connectionId?: string) => readonly ScheduledRule[]
 }
@@ -57,63 +47,9 @@ interface ScheduledRule {
   readonly failed: string | null
 }
 
-/** The only destination of the demo: a temporary folder. */
-export const DEMO_DESTINATION = 'Demo disk'
-
-/** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
-export function openBackups(core: Core, parts: Parts) {
-  const { deps, store, clusters } = core
-  // Without background work, as in tests, the demo stands for an ordinary cluster.
-  const isSeparate = ({ demo }: { readonly demo: boolean }): boolean =>
-    demo && deps.worksInBackground === true
-  const isDemo = (connectionId: string | undefined): boolean =>
-    connectionId !== undefined && isSeparate(clusters.connection(connectionId))
-  const real = openCatalog(core, parts, store.database, (connection) => !isSeparate(connection))
-  const openDemo = () => {
-    const database = passingDatabase()
-    const catalog = openCatalog(core, parts, database, isSeparate)
-    const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
-    // Synchronous, because the action that needs the destination may already be running.
-    writeFileSync(join(path, marker), '')
-    const place = { kind: 'folder', path } as const
-    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: false, seenAt: null, problem: null })
-    const close = (): Promise<void> => {
-      try {
-        rmSync(path, { recursive: true, force: true })
-      } catch (error) {
-        deps.log('warn', 'The backups of the demo could not be removed', { error: String(error) })
-      }
-      return catalog.close()
-    }
-    return { ...catalog, close }
-  }
-  let demo: ReturnType<typeof openDemo> | undefined
-  const catalogOf = (connectionId: string | undefined) =>
-    isDemo(connectionId) ? (demo ??= openDemo()) : real
-  const handlers: Handlers['backups'] = {
-    ...real.handlers,
-    read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
-    newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
-    previewRetention: async (input, context) =>
-      catalogOf(input.connectionId).handlers.previewRetention(input, context),
-    acceptSize: async (input, context) => catalogOf(input.connectionId).handlers.acceptSize(input, context),
-    destinations: async (input, context) =>
-      catalogOf(input?.connectionId).handlers.destinations(input, context),
-  }
-  return {
-    tools: (connection: ActionTools['connection'], caller: Caller) =>
-      catalogOf(connection.id).tools(connection, caller),
-    handlers: { backups: handlers },
-    failures: (connectionId: string) => (isDemo(connectionId) ? demo : real)?.failures(connectionId) ?? [],
-    background: real.background,
-    cutOff: real.cutOff,
-    close: () => Promise.all([real.close(), demo?.close()]),
-  }
-}
-
-function openCatalog(
+export function openCatalog(
   { deps, store, clusters, openHost }: Core,
-  { tools, rules }: Parts,
+  { tools, rules }: BackupsFeatureDeps,
   database: DatabaseSync,
   serves: (connection: { readonly demo: boolean }) => boolean,
 ) {
@@ -126,15 +62,19 @@ function openCatalog(
     fetch: deps.fetch ?? fetch,
   })
   const copies = keptCopies({ book, destinations, log: deps.log })
-  const toolsOf = ({ id }: ActionTools['connection'], caller: Caller): { readonly copies: Copies } => ({
-    copies: swarmCopies({ store: copies, swarm: () => clusters.connection(id), log: deps.log }, caller),
+  const extendTools = (common: ActionTools): BackupTools => ({
+    ...common,
+    copies: swarmCopies(
+      { store: copies, swarm: () => clusters.connection(common.connection.id), log: deps.log },
+      common.caller,
+    ),
   })
   const backupsOf = ({ actions }: ScheduledRule) =>
     actions.flatMap((action) => backUpData.schema.safeParse(action).data ?? [])
   const handlers = backupsHandlers({
     clusters,
     audit: store.audit,
-    tools,
+    tools: (connection) => extendTools(tools(connection)),
     book,
     destinations,
     copies,
@@ -205,26 +145,24 @@ function openCatalog(
     }
   }
   claimLegacy()
-  const background = (lease: Lease): (() => void) => {
-    const stop = new AbortController()
-    const look = (): void => {
-      if (!lease.held) return
-      // How it went is noted with the destination.
-      for (const { name } of book.list()) copies.list(name, stop.signal).catch(() => {})
-    }
-    const timer = setInterval(look, lookEveryMs).unref()
-    return () => {
-      clearInterval(timer)
-      stop.abort()
-    }
-  }
+  const background = (lease: Lease) =>
+    startPeriodicJob({
+      intervalMs: DESTINATION_CHECK_INTERVAL_MS,
+      holdsLease: () => lease.held,
+      log: deps.log,
+      failureMessage: 'Backup destinations could not be checked',
+      run: (signal) => {
+        // Each result is saved with its destination. Not awaited, so that one slow destination does not delay the others.
+        for (const { name } of book.list()) copies.list(name, signal).catch(() => {})
+      },
+    })
   const stops = [
     clusters.onChange(claimLegacy),
     book.onChange(claimLegacy),
     tellCoverage({ clusters, book, store: copies, serves }),
   ]
   return {
-    tools: toolsOf,
+    extendTools,
     handlers,
     book,
     failures,

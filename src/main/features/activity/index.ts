@@ -1,4 +1,4 @@
-// Activity: what happened in each cluster, and the cluster as a whole.
+// The event history and overview of each cluster.
 import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
 import { passingDatabase } from '../../core/store/database.ts'
@@ -7,9 +7,14 @@ import { Activity } from './activity.ts'
 import { activityBook, type ActivityBook } from './activityBook.ts'
 import { clusterHandlers } from './handlers.ts'
 
-export function openActivity(
+interface ActivityFeatureDeps {
+  /** Records an out-of-memory kill. */
+  readonly noteKill: (connectionId: string, serviceId: string, at: number) => void
+}
+
+export function createActivityFeature(
   { store, clusters, nodeLinks, deps }: Core,
-  noteKill: (connectionId: string, serviceId: string, at: number) => void,
+  { noteKill }: ActivityFeatureDeps,
 ) {
   const recorded = activityBook(store.database)
   let recordedOfDemo: ActivityBook | null = null

@@ -1,21 +1,20 @@
 // Compose projects on an engine without a swarm.
 import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
+import { bindTools } from '../../core/actions/define.ts'
 import { Held } from '../images/held.ts'
 import { standaloneHandlers } from './handlers.ts'
 import type { Project } from './project.ts'
+import type { ProjectTools } from './tools.ts'
+import { standaloneActions } from './actions.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** A Compose project's files, by the id of standalone.hold. Errors: `input.invalid` where it is gone. */
-    project(id: string): Project
-  }
-}
-
-export function openProjects({ clusters, nodeLinks }: Core) {
+export function createStandaloneFeature({ clusters, nodeLinks }: Core) {
   const projects = new Held<Project>({ what: 'project' })
   return {
-    tools: { project: (id: string) => projects.get(id) },
+    actions: bindTools(standaloneActions, (tools): ProjectTools => ({
+      ...tools,
+      project: (id) => projects.get(id),
+    })),
     handlers: {
       standalone: standaloneHandlers({
         clusters,

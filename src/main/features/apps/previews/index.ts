@@ -18,16 +18,6 @@ import { previewedApp } from './makePreview.ts'
 import { repositories, type Repositories } from './repositories.ts'
 import { PreviewTending } from './tendPreviews.ts'
 
-declare module '../../../core/actions/accepted.ts' {
-  interface ActionTools {
-    readonly repositories: Repositories
-    /** Holds files for a build. @returns what `context` finds them by */
-    keepContext(context: BuildContext): string
-    /** Whether an operation on a service of this name is under way in this program. */
-    isChanging(name: string): boolean
-  }
-}
-
 interface Parts {
   readonly git: GitDeps
   readonly contexts: Held<BuildContext>

@@ -3,13 +3,15 @@ import { hostname } from 'node:os'
 import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
-import type { ActionTools, RunAction } from '../../core/actions/accepted.ts'
+import type { RunAction } from '../../core/actions/accepted.ts'
 import type { SelfChecks } from '../alerts/observe.ts'
 import type { Core } from '../../core/core.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
 import type { Registries } from '../registries/registries.ts'
 import type { Lease } from '../../core/store/lease.ts'
-import { Moves } from './actions.ts'
+import { bindTools } from '../../core/actions/define.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import { alwaysOnActions, Moves } from './actions.ts'
 import { withDeadline } from './farHost.ts'
 import { Handovers, type HandoverDeps } from './handover.ts'
 import { Heartbeats } from './heartbeat.ts'
@@ -19,20 +21,25 @@ import { planMove } from './movePlan.ts'
 import { Relay } from './relay.ts'
 import { takeHandlers } from './takeHandlers.ts'
 import { DowntimeWatch, HostWatch } from './watchers.ts'
+import type { AlwaysOnTools } from './tools.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000
 /** Each attempt is an operation with an audit entry, so one that keeps failing is not repeated with every check. */
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
-interface Parts extends Pick<MoveParts, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
+interface AlwaysOnFeatureDeps
+  extends Pick<MoveParts, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
   /** A client of this process. */
   readonly own: () => Client
   readonly adoptLogin: Registries['adopt']
   readonly run: RunAction
 }
 
-export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, journal, rules, run }: Parts) {
+export function createAlwaysOnFeature(
+  core: Core,
+  { own, stacks, keptLogin, adoptLogin, journal, rules, run }: AlwaysOnFeatureDeps,
+) {
   const { deps, store, openHost, wake, work } = core
   // Set by systemd for the main process of a service.
   const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
@@ -103,19 +110,25 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, j
   }
 
   function background(lease: Lease): () => void {
+    const failureMessage = 'A background check failed'
     const logFailure = (error: unknown): void => {
-      if (!work.signal.aborted) deps.log('error', 'A background check failed', { error: String(error) })
+      if (!work.signal.aborted) deps.log('error', failureMessage, { error: String(error) })
     }
-    const poll = async (): Promise<unknown> => {
-      wake.check()
-      const now = Date.now()
-      if (lease.held) downtime.recordIfDue(now)
-      return Promise.all([watchHost(now), lease.held && heartbeat.sendIfDue(now)])
-    }
-    const timer = setInterval(() => void poll().catch(logFailure), POLL_INTERVAL_MS).unref()
+    const stopPolling = startPeriodicJob({
+      intervalMs: POLL_INTERVAL_MS,
+      log: deps.log,
+      failureMessage,
+      run: () => {
+        wake.check()
+        const now = Date.now()
+        if (lease.held) downtime.recordIfDue(now)
+        // Not awaited, so that an unresponsive host does not delay the next heartbeat.
+        Promise.all([watchHost(now), lease.held && heartbeat.sendIfDue(now)]).catch(logFailure)
+      },
+    })
     const unsubscribe = wake.onResume(() => hostWatch.wake())
     return () => {
-      clearInterval(timer)
+      stopPolling()
       unsubscribe()
       try {
         // A service also stops cleanly when its machine shuts down, and that is downtime.
@@ -128,7 +141,10 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, j
 
   return {
     handlers: { alwaysOn: handlers, heartbeat: heartbeat.handlers() },
-    tools: (connection: ActionTools['connection']) => ({ alwaysOn: moves.tools(connection) }),
+    actions: bindTools(alwaysOnActions, (tools): AlwaysOnTools => ({
+      ...tools,
+      alwaysOn: moves.tools(tools.connection),
+    })),
     background,
     failures: (connectionId: string) => handovers.failures(connectionId),
     selfChecks: (): SelfChecks => ({
@@ -143,6 +159,6 @@ export function openAlwaysOn(core: Core, { own, stacks, keptLogin, adoptLogin, j
       const status = hostWatch.status()
       return known && { name: known.name, here: false, ...(status && { reachable: status.error === null }) }
     },
-    close: () => link.dispose(),
+    close: () => void link.dispose(),
   }
 }

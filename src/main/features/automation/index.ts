@@ -5,7 +5,7 @@ import { roleOf } from '../../../shared/actions/index.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { partsOfRule } from '../../../shared/model/automation.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { AlertBook } from '../alerts/alertBook.ts'
 import { ruleUser, type Failure } from '../alerts/failures.ts'
 import { mostOf } from '../alerts/preview.ts'
@@ -19,7 +19,7 @@ import { automationBook } from './automationBook.ts'
 import { proposeCronjobRules } from './cronjobLabels.ts'
 import type { AutomationDeps } from './deps.ts'
 import { findService } from './findService.ts'
-import { actionsAfterMove, type DataMove } from './followMove.ts'
+import { actionsAfterMove } from './followMove.ts'
 import { automationHandlers, recordRuleChange } from './handlers.ts'
 import { imageRuleTools } from './imageRuns.ts'
 import { jobRuns } from './jobRuns.ts'
@@ -29,14 +29,7 @@ import { previewLoad } from './previewLoad.ts'
 import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOwners.ts'
 import { runOperation } from './runOperation.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
-    readonly followMove: (move: DataMove) => readonly string[]
-  }
-}
-
-interface Parts {
+interface AutomationFeatureDeps {
   readonly operations: Operations
   readonly alerts: Pick<AlertBook, 'after' | 'newestId' | 'settings'>
   /** As measured last. */
@@ -48,9 +41,9 @@ const dayMs = 24 * 3_600_000
 /** For reading a job's output and cleaning up. Logs never end if the job's node is cut off. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
-export function openAutomation(
+export function createAutomationFeature(
   { deps, store, clusters, nodeLinks, self, work }: Core,
-  { operations, alerts, metrics, commits }: Parts,
+  { operations, alerts, metrics, commits }: AutomationFeatureDeps,
 ) {
   const jobs = jobRuns({ clusters, nodeLinks })
   const book = automationBook(store.database)
@@ -160,7 +153,8 @@ export function openAutomation(
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
     countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
-    close: () => automation.close(),
+    /** Runs at shutdown, before running work is canceled, so that no rule starts. */
+    stop: () => automation.close(),
   }
 }
 

@@ -1,4 +1,4 @@
-// Alerts: what lasts too long in any open cluster, and who is told.
+// Alert rules and notifications.
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
@@ -13,7 +13,7 @@ import type { SelfChecks } from './observe.ts'
 import { troubleSince } from './troubleSince.ts'
 import { alerted } from '../../../shared/model/alert.ts'
 
-interface Parts {
+interface AlertsFeatureDeps {
   readonly metrics: Metrics
   readonly commits: AppBook['commits']
   /** Rules that run by themselves and failed, and destinations of backups that cannot be used. */
@@ -21,9 +21,9 @@ interface Parts {
   readonly selfChecks: () => SelfChecks
 }
 
-export function openAlerts(
+export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, selfChecks }: Parts,
+  { metrics, commits, failedRules, selfChecks }: AlertsFeatureDeps,
 ) {
   const book = alertBook(store.database)
   const alerts = new Alerts({

@@ -1,5 +1,5 @@
 // Stacks: their files, plans and revisions.
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
 import { pinStore } from '../storage/pinStore.ts'
 import type { ShareProfiles } from '../storage/shareProfiles.ts'
@@ -11,7 +11,7 @@ import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { stacksHandlers } from './handlers.ts'
 import { HeldPlans } from './heldPlans.ts'
 import { lookAtNodes } from './lookAtNodes.ts'
-import { stackFile } from './stackFile.ts'
+import { stackFileTools } from './stackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
 import { isRunning } from './planNewest.ts'
 import { revisionTable } from './revisionTable.ts'
@@ -21,22 +21,19 @@ import { openShelf } from './templates/shelf.ts'
 import { keptMarks, keptVariables, type StackTools } from './stackTools.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'
 import { parts } from '../../../shared/access/stackParts.ts'
+import { bindTools } from '../../core/actions/define.ts'
+import type { StackActionTools } from './tools.ts'
+import { stackActions } from './actions.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    readonly stacks: StackTools
-    /** Keeps the file of a service's stack as its service is. */
-    readonly stackFile: typeof stackFile
-  }
+interface StacksFeatureDeps {
+  readonly logins: ActionTools['logins']
+  readonly profiles: ShareProfiles
+  readonly scaledByLoad: StackTools['scaledByLoad']
 }
 
-export function openStacks(
+export function createStacksFeature(
   { deps, store, clusters, nodeLinks }: Core,
-  {
-    logins,
-    profiles,
-    scaledByLoad,
-  }: Pick<ActionTools, 'logins'> & Pick<StackTools, 'scaledByLoad'> & { readonly profiles: ShareProfiles },
+  { logins, profiles, scaledByLoad }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
     env: deps.env,
@@ -88,7 +85,15 @@ export function openStacks(
       const found = stacks.revisions.get(id)
       return found && { parts: parts('stack', found.revision.stack) }
     },
-    tools: { stacks, stackFile },
+    stacks,
+    actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
+    tools: ({ id }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes'> => ({
+      stackFile: stackFileTools(stacks),
+      findVolumes: async (names, nodeIds, signal) => {
+        const request = { volumes: new Set(names), ports: new Set<string>(), nodeIds }
+        return (await stacks.nodes(id, '', request, signal)).volumes
+      },
+    }),
     handlers: {
       stacks: {
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),

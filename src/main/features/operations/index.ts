@@ -1,10 +1,9 @@
-// Actions in progress, with what a program that was killed left behind.
+// Runs actions, tracks their progress, and recovers from interruptions.
 import { partsOf } from '../../../shared/actions/index.ts'
-import type { Caller } from '../../../shared/contract/index.ts'
-import type { ActionTools } from '../../core/actions/accepted.ts'
+import type { ActionTools, GetTools, NotedTasks } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import type { NotedTasks } from '../../core/actions/tools.ts'
-import type { SpecChange } from '../services/dataRisk.ts'
+import type { ActionTable } from '../../core/actions/define.ts'
+import { lateBinding } from '../../core/lateBinding.ts'
 import { tellCutOff } from './cutOff.ts'
 import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
@@ -14,43 +13,42 @@ import { pinStore } from '../storage/pinStore.ts'
 import { putBackSecondTasks } from './putBack.ts'
 import { secondTaskBook } from './secondTaskBook.ts'
 import { unfinishedBook, type Unfinished } from './unfinishedBook.ts'
+import { createActionRegistry } from './registry.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /**
-     * Keeps in mind the replicas that an action changes for its own time, should the program be killed in the middle: what a
-     * drain adds, what a migration stops.
-     */
-    readonly secondTasks: NotedTasks
-    /** For an action that knows its changes only once it runs. Errors: `data.atRisk`. */
-    readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
-  }
-}
-
-interface Parts {
-  readonly tools: (connection: ActionTools['connection'], caller?: Caller) => ActionTools
-  readonly previewTools: (connection: ActionTools['connection'], caller?: Caller) => ActionTools
-  /** Hears of what was cut off. */
+interface OperationsFeatureDeps {
+  readonly actionTable: () => ActionTable
+  readonly tools: GetTools
+  readonly previewTools: GetTools
+  /** Receives the operations that a previous process left unfinished. */
   readonly cutOff: (left: readonly Unfinished[]) => void
 }
 
-export function openOperations(
+export function createOperationsFeature(
   { deps, store, clusters, self, work }: Core,
-  { tools, previewTools, cutOff }: Parts,
+  { actionTable, tools, previewTools, cutOff }: OperationsFeatureDeps,
 ) {
   const { audit } = store
   const { log } = deps
   const book = secondTaskBook(store.database)
   const unfinished = unfinishedBook(store.database)
   const locations = pinStore(store.database)
+  const actions = createActionRegistry(actionTable)
+  const lateOperations = lateBinding<Operations>('operations')
   const pins = releasePins({
     store: locations,
     clusters,
     log,
-    isChanging: (id, service): boolean => operations.isChanging(id, service),
+    isChanging: (id, service) => lateOperations.get().isChanging(id, service),
   })
-  const guard = dataGuard({ store: locations, journal: pins.journal, state: (id) => clusters.picture(id) })
-  const operations = new Operations({ clusters, audit, log, tools, unfinished, work, guard })
+  const guard = dataGuard({
+    actions,
+    store: locations,
+    journal: pins.journal,
+    state: (id) => clusters.picture(id),
+  })
+  const operations = lateOperations.set(
+    new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard }),
+  )
   const left = unfinished.left()
   cutOff(left)
   const stopTelling = tellCutOff({ left, clusters, operations })
@@ -69,8 +67,11 @@ export function openOperations(
       const found = operations.find(id)
       return found && { connectionId: found.connectionId, parts: partsOf([found.action]) }
     },
-    handlers: { actions: actionsHandlers({ clusters, operations, audit, guard, tools: previewTools }) },
-    close: () => {
+    handlers: {
+      actions: actionsHandlers({ clusters, operations, audit, actions, guard, tools: previewTools }),
+    },
+    /** Runs at shutdown, before streams end. @returns the changes that could not be reverted */
+    stop: () => {
       stopPuttingBack()
       stopTelling()
       return [...operations.close(), ...pins.close()]

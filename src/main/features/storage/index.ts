@@ -1,22 +1,19 @@
-// Volumes, and the shares on the network that they are made of.
-import type { ActionTools } from '../../core/actions/accepted.ts'
+// Volumes and network shares.
+import type { GetTools } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { shareProfiles } from './shareProfiles.ts'
 import { ShareWatch } from './shareWatch.ts'
+import { storageActions } from './actions.ts'
 
-declare module '../../core/actions/accepted.ts' {
-  interface ActionTools {
-    /** The password kept with the profile of a CIFS share; null where there is none. */
-    sharePassword(profileId: string): string | null
-  }
+interface StorageFeatureDeps {
+  readonly tools: GetTools
 }
 
-/** @param tools of a connection's actions: looking at volumes takes the same ways */
-export function openStorage(
+export function createStorageFeature(
   { deps, store, clusters, nodeLinks, work }: Core,
-  tools: (connection: ActionTools['connection']) => ActionTools,
+  { tools }: StorageFeatureDeps,
 ) {
   const profiles = shareProfiles(store.database, store.secrets)
   const watch = new ShareWatch({
@@ -36,7 +33,8 @@ export function openStorage(
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,
-    tools: { sharePassword: (profileId: string) => profiles.password(profileId) },
+    actions: storageActions,
+    tools: () => ({ sharePassword: (profileId: string) => profiles.password(profileId) }),
     handlers: { volumes: volumesHandlers({ clusters, tools, profiles, audit: store.audit }) },
   }
 }

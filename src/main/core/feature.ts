@@ -1,0 +1,49 @@
+import type { Caller, Handlers } from '../../shared/contract/index.ts'
+import type { ActionTable } from './actions/define.ts'
+import type { ActionTools } from './actions/tools.ts'
+import type { Lease } from './store/lease.ts'
+
+/** Returned by the factory in a feature's `index.ts`, along with any services that other features depend on. */
+export interface Feature {
+  readonly handlers?: Partial<Handlers>
+  readonly actions?: Partial<ActionTable>
+  /** The common action tools that this feature supplies. */
+  readonly tools?: (connection: ActionTools['connection'], caller: Caller) => Partial<ActionTools>
+  /** Starts the background jobs, which must check the lease themselves. @returns a function that stops them */
+  readonly background?: (lease: Lease) => () => void
+  /** Runs after running work has stopped. Connections stay open until a returned promise resolves or shutdown times out. */
+  readonly close?: () => void | Promise<unknown>
+}
+
+/** The intersection of one property across features. Exact keys make a missing handler, action or tool a compile error. */
+type Merged<Features, Key extends keyof Feature> = Features extends readonly [infer First, ...infer Rest]
+  ? (First extends Record<Key, infer Value> ? Result<Value> : unknown) & Merged<Rest, Key>
+  : unknown
+type Result<Value> = Value extends (...args: never) => infer Returned ? Returned : Value
+
+interface CombinedFeatures<Features> {
+  readonly handlers: Merged<Features, 'handlers'>
+  readonly actions: Merged<Features, 'actions'>
+  readonly tools: (connection: ActionTools['connection'], caller: Caller) => Merged<Features, 'tools'>
+  readonly background: (lease: Lease) => () => void
+  /** Starts closing the features in reverse order, then waits for all of them. */
+  readonly close: () => Promise<unknown>
+}
+
+export function combineFeatures<const Features extends readonly Feature[]>(
+  features: Features,
+): CombinedFeatures<Features>
+export function combineFeatures(features: readonly Feature[]): CombinedFeatures<unknown> {
+  const merge = (select: (feature: Feature) => object | undefined): unknown =>
+    Object.assign({}, ...features.map(select))
+  return {
+    handlers: merge(({ handlers }) => handlers),
+    actions: merge(({ actions }) => actions),
+    tools: (connection, caller) => merge(({ tools }) => tools?.(connection, caller)),
+    background: (lease) => {
+      const stops = features.map(({ background }) => background?.(lease))
+      return () => stops.forEach((stop) => stop?.())
+    },
+    close: () => Promise.all(features.toReversed().map(async ({ close }) => close?.())),
+  }
+}

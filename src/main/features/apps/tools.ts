@@ -1,0 +1,25 @@
+import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
+import type { AppBook } from '../../core/store/appBook.ts'
+import type { BuildContext } from '../images/buildContext.ts'
+import type { ImageTools } from '../images/tools.ts'
+import type { StackActionTools } from '../stacks/tools.ts'
+import type { buildVersion } from './buildVersion.ts'
+import type { BuildSecrets } from './buildSecrets.ts'
+import type { Repositories } from './previews/repositories.ts'
+
+export interface AppTools extends ImageTools, StackActionTools {
+  readonly appBook: Pick<AppBook, 'addBuild' | 'builds' | 'commits' | 'forget'>
+  readonly buildSecrets: BuildSecrets
+  /** Builds the image of a commit and delivers it to the nodes. */
+  readonly buildVersion: typeof buildVersion
+  /** Commits a Dockerfile on the branch of an app's repository and pushes it. Errors: `git.*`, `input.invalid`. */
+  saveDockerfile(
+    file: { readonly source: AppSource; readonly commit: string; readonly text: string },
+    signal: AbortSignal,
+  ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
+  readonly repositories: Repositories
+  /** Holds files for a build. @returns the id to pass to `context` */
+  keepContext(context: BuildContext): string
+  /** Whether an operation on a service of this name is running in this process. */
+  isChanging(name: string): boolean
+}

@@ -1,0 +1,64 @@
+// Backups of volumes and databases.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Core } from '../../core/core.ts'
+import { passingDatabase } from '../../core/store/database.ts'
+import { bindTools } from '../../core/actions/define.ts'
+import { marker } from './destinations.ts'
+import { backupActions } from './actions.ts'
+import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
+
+/** The only destination of the demo: a temporary folder. */
+export const DEMO_DESTINATION = 'Demo disk'
+
+/** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
+export function createBackupsFeature(core: Core, parts: BackupsFeatureDeps) {
+  const { deps, store, clusters } = core
+  // Without background work, as in tests, the demo stands for an ordinary cluster.
+  const isSeparate = ({ demo }: { readonly demo: boolean }): boolean =>
+    demo && deps.worksInBackground === true
+  const isDemo = (connectionId: string | undefined): boolean =>
+    connectionId !== undefined && isSeparate(clusters.connection(connectionId))
+  const real = openCatalog(core, parts, store.database, (connection) => !isSeparate(connection))
+  const openDemo = () => {
+    const database = passingDatabase()
+    const catalog = openCatalog(core, parts, database, isSeparate)
+    const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
+    // Synchronous, because the action that needs the destination may already be running.
+    writeFileSync(join(path, marker), '')
+    const place = { kind: 'folder', path } as const
+    catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: false, seenAt: null, problem: null })
+    const close = (): Promise<void> => {
+      try {
+        rmSync(path, { recursive: true, force: true })
+      } catch (error) {
+        deps.log('warn', 'The backups of the demo could not be removed', { error: String(error) })
+      }
+      return catalog.close()
+    }
+    return { ...catalog, close }
+  }
+  let demo: ReturnType<typeof openDemo> | undefined
+  const catalogOf = (connectionId: string | undefined) =>
+    isDemo(connectionId) ? (demo ??= openDemo()) : real
+  const handlers: Handlers['backups'] = {
+    ...real.handlers,
+    read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
+    newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
+    previewRetention: async (input, context) =>
+      catalogOf(input.connectionId).handlers.previewRetention(input, context),
+    acceptSize: async (input, context) => catalogOf(input.connectionId).handlers.acceptSize(input, context),
+    destinations: async (input, context) =>
+      catalogOf(input?.connectionId).handlers.destinations(input, context),
+  }
+  return {
+    actions: bindTools(backupActions, (tools) => catalogOf(tools.connection.id).extendTools(tools)),
+    handlers: { backups: handlers },
+    failures: (connectionId: string) => (isDemo(connectionId) ? demo : real)?.failures(connectionId) ?? [],
+    background: real.background,
+    cutOff: real.cutOff,
+    close: () => void Promise.all([real.close(), demo?.close()]),
+  }
+}

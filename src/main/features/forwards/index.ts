@@ -1,0 +1,17 @@
+// Port forwarding to tasks.
+import { serviceOfTask } from '../../../shared/access/stackParts.ts'
+import type { Core } from '../../core/core.ts'
+import { Forwards } from './forwards.ts'
+import { forwardsHandlers } from './handlers.ts'
+
+export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
+  const forwards = new Forwards({ clusters, nodeLinks, audit: store.audit })
+  return {
+    find: (id: string) => {
+      const found = forwards.find(id)
+      return found && { connectionId: found.connectionId, parts: serviceOfTask(found.name) }
+    },
+    handlers: { forwards: forwardsHandlers(forwards) },
+    close: () => forwards.end(),
+  }
+}

@@ -1,0 +1,7 @@
+// Log streaming and search.
+import type { Core } from '../../core/core.ts'
+import { logsHandlers } from './handlers.ts'
+
+export function createLogsFeature({ clusters, nodeLinks }: Core) {
+  return { handlers: { logs: logsHandlers(clusters, nodeLinks) } }
+}

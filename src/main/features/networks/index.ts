@@ -1,0 +1,12 @@
+// Docker networks.
+import type { Core } from '../../core/core.ts'
+import { networksHandlers } from './handlers.ts'
+import { networkActions } from './actions.ts'
+
+export function createNetworksFeature({ clusters, nodeLinks }: Core) {
+  const networks = networksHandlers(
+    clusters,
+    (connectionId) => (nodeId, signal) => nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
+  )
+  return { handlers: { networks }, actions: networkActions }
+}

@@ -1,0 +1,14 @@
+// Tasks, their containers and their files.
+import type { Core } from '../../core/core.ts'
+import { Uploads } from './files/uploads.ts'
+import { tasksHandlers } from './handlers.ts'
+import { taskActions } from './actions.ts'
+
+export function createTasksFeature({ store, clusters, nodeLinks, work }: Core) {
+  const uploads = new Uploads()
+  work.signal.addEventListener('abort', () => uploads.close())
+  return {
+    handlers: { tasks: tasksHandlers({ clusters, nodeLinks, uploads, audit: store.audit, work }) },
+    actions: taskActions,
+  }
+}

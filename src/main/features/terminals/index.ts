@@ -1,0 +1,24 @@
+// Shells in containers and on nodes.
+import { terminalParts, terminalRole } from '../../../shared/contract/terminals.ts'
+import type { Core } from '../../core/core.ts'
+import { terminalsHandlers } from './handlers.ts'
+import { Terminals } from './terminals.ts'
+
+export function createTerminalsFeature({ store, clusters, nodeLinks }: Core) {
+  const terminals = new Terminals({ clusters, nodeLinks, audit: store.audit })
+  return {
+    terminals,
+    find: (id: string) => {
+      const found = terminals.find(id)
+      return (
+        found && {
+          connectionId: found.connectionId,
+          role: terminalRole(found.target),
+          parts: terminalParts(found),
+        }
+      )
+    },
+    handlers: { terminals: terminalsHandlers(terminals) },
+    close: () => terminals.end(),
+  }
+}

@@ -1,0 +1,44 @@
+// Runs actions without an app, using the tools that a test supplies.
+import { bindTools } from '../../main/core/actions/define.ts'
+import type { ActionTools } from '../../main/core/actions/tools.ts'
+import { alwaysOnActions } from '../../main/features/alwaysOn/actions.ts'
+import { appActions } from '../../main/features/apps/actions.ts'
+import { backupActions } from '../../main/features/backups/actions.ts'
+import { clusterActions } from '../../main/features/cluster/actions.ts'
+import { databaseActions } from '../../main/features/databases/actions.ts'
+import { imageActions } from '../../main/features/images/actions.ts'
+import { networkActions } from '../../main/features/networks/actions.ts'
+import { nodeActions } from '../../main/features/nodes/actions.ts'
+import { secretActions } from '../../main/features/secrets/actions.ts'
+import { serviceActions } from '../../main/features/services/actions.ts'
+import { setupActions } from '../../main/features/setup/actions.ts'
+import { stackActions } from '../../main/features/stacks/actions.ts'
+import { standaloneActions } from '../../main/features/standalone/actions.ts'
+import { storageActions } from '../../main/features/storage/actions.ts'
+import { taskActions } from '../../main/features/tasks/actions.ts'
+import { createActionRegistry } from '../../main/features/operations/registry.ts'
+import { toolsWith } from './toolsFixture.ts'
+
+const table = bindTools(
+  {
+    ...alwaysOnActions,
+    ...appActions,
+    ...backupActions,
+    ...clusterActions,
+    ...databaseActions,
+    ...imageActions,
+    ...networkActions,
+    ...nodeActions,
+    ...secretActions,
+    ...serviceActions,
+    ...setupActions,
+    ...stackActions,
+    ...standaloneActions,
+    ...storageActions,
+    ...taskActions,
+  },
+  toolsWith,
+)
+
+export const actionRegistry = createActionRegistry<ActionTools>(() => table)
+export const { preview: previewAction, run: runAction } = actionRegistry
