@@ -26,7 +26,7 @@ export interface ActionFormProps {
   readonly actions: readonly [ActionInput, ...ActionInput[]]
   /** The actions without their tokens and keys, where they hold any: a secret must not stay in the cache. */
   readonly keptAs?: readonly [ActionInput, ...ActionInput[]]
-  readonly onTitle: (title: string) => void
+  readonly onTitle?: (title: string) => void
   readonly onClose: () => void
   /** The engine has accepted; closes where left out. */
   readonly onAccepted?: (operations: readonly Operation[]) => void
@@ -109,7 +109,7 @@ export function ActionForm(props: ActionFormProps) {
     ? `Scale ${targetOf(actions[0])} by load`
     : ((isLater ? later.ruleName : null) ?? preview?.title ?? props.provisional ?? provisionalTitle(actions))
   useEffect(() => {
-    onTitle(title)
+    onTitle?.(title)
     // The title alone decides; a new callback with the same title changes nothing.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])

@@ -2,19 +2,23 @@
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
+import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { RaiseInstead } from '../databases/RaiseInstead.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { withoutFrom } from './withoutFrom.ts'
-import classes from './ImageDialog.module.css'
 
 type ChangeImage = Extract<ActionInput, { readonly kind: 'service.image' }>
 
 type Actions = readonly [ChangeImage, ...ChangeImage[]]
 
+const imageField = z.object({ image: imageReference })
 const hasVersion = /:v?\d+[.-]\d[^:/]*$/
 const versions = [
   { value: 'exact', label: 'Exactly this tag' },
@@ -41,29 +45,29 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   const [wanted, setWanted] = useState<Actions>([withDefaults(all[0]), ...all.slice(1).map(withDefaults)])
   const [asked] = wanted
   const isOne = wanted.length === 1
-  const [typed, setTyped] = useState(asked.image)
   // The actions of a saved rule may differ from each other, so only what the user changes applies to all of them.
-  const [choices, setChoices] = useState<Pick<ChangeImage, 'newest' | 'withRegistryAuth'>>({})
+  const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
+  const form = useFormState({
+    initial: { image: asked.image, choices: noChoices },
+    validate: (values) => validate(imageField, values),
+  })
+  const { choices } = form.values
   const { newest, withRegistryAuth = false } = { ...asked, ...choices }
   const isByVersion = newest === 'patch' || newest === 'minor'
-  const parsed = imageReference.safeParse(typed)
-  const error = parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter an image.')
-  const [settled] = useDebouncedValue(parsed.success ? parsed.data : asked.image, 300)
+  const [settled] = useDebouncedValue(form.data?.image ?? asked.image, 300)
   const actions = useMemo<Actions>(() => {
     const [first, ...others] = wanted
     return [{ ...first, image: settled, ...choices }, ...others.map((each) => ({ ...each, ...choices }))]
   }, [wanted, settled, choices])
   const offersVersions = isByVersion || wanted.some(({ image }) => hasVersion.test(withoutDigest(image)))
   const changeTyped = (image: string) => {
-    setTyped(image)
     const isCurrentTag = asked.newest !== undefined && image.trim() === asked.image
-    setChoices({ ...choices, newest: isCurrentTag ? 'build' : undefined })
+    form.set({ image, choices: { ...choices, newest: isCurrentTag ? 'build' : undefined } })
   }
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
     // These choices ignore the field, so it must not show another image.
-    if (chosen !== undefined) setTyped(asked.image)
-    setChoices({ ...choices, newest: chosen })
+    form.set({ ...(chosen !== undefined && { image: asked.image }), choices: { ...choices, newest: chosen } })
   }
   const raiseInstead = (refusal: AppErrorData) => (
     <RaiseInstead connectionId={common.connectionId} refusal={refusal} onLeave={common.onClose} />
@@ -73,21 +77,18 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       {...common}
       actions={actions}
       confirm={isOne ? `Change image of ${asked.service}` : 'Update images'}
-      asked={parsed.success}
-      settling={parsed.success && settled !== parsed.data}
+      asked={form.isValid}
+      settling={form.isValid && settled !== form.data?.image}
       onLookAgain={() => setWanted(withoutFrom(wanted))}
       afterRefusal={raiseInstead}
     >
       {isOne && (
         <TextInput
           label="Image"
-          value={typed}
+          {...form.text('image')}
           onChange={(event) => changeTyped(event.currentTarget.value)}
-          error={error}
           disabled={isByVersion}
-          classNames={{ input: classes.mono ?? '' }}
-          autoComplete="off"
-          spellCheck={false}
+          {...monoText}
           data-autofocus
         />
       )}
@@ -97,13 +98,14 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
           value === 'exact' ? isOne || asked.newest === undefined : value === 'build' || offersVersions,
         )}
         value={newest ?? 'exact'}
-        allowDeselect={false}
         onChange={chooseVersion}
       />
       <Checkbox
         label="Send registry credentials"
         checked={withRegistryAuth}
-        onChange={(event) => setChoices({ ...choices, withRegistryAuth: event.currentTarget.checked })}
+        onChange={(event) =>
+          form.set({ choices: { ...choices, withRegistryAuth: event.currentTarget.checked } })
+        }
       />
     </ActionForm>
   )

@@ -1,21 +1,20 @@
 // A channel: where it is, and which rules tell it.
-import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
-import { useState, type FormEvent } from 'react'
+import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
   channelChange,
   channelDraft,
   type AlertChannel,
   type AlertRule,
-  type ChannelChange,
   type ChannelDraft,
 } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { useSecretsKept } from '../connections/secretsKept.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
-import form from '../../ui/DialogForm.module.css'
 
 export interface ChannelFormProps {
   /** Null for a new one. */
@@ -33,39 +32,39 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   const kept = useSecretsKept()
   const isNew = channel === null
   const telling = rules.filter((rule) => isNew || rule.channels.includes(channel.id)).map(({ id }) => id)
-  const [kind, setKind] = useState<string>(channel?.kind ?? 'webhook')
-  const [name, setName] = useState(channel?.name ?? '')
-  const [target, setTarget] = useState(channel?.kind === 'command' ? channel.target : '')
-  const [page, setPage] = useState(channel?.page ?? ownPage())
-  const [isAll, setAll] = useState(telling.length === rules.length)
-  const [chosen, setChosen] = useState(telling)
-  const [isAsked, setAsked] = useState(false)
-  const add = useRuleChange((draft: ChannelDraft) => client.alerts.addChannel(draft), onClose)
-  const change = useRuleChange(
-    (to: ChannelChange) => client.alerts.changeChannel({ id: channel?.id ?? '', to }),
-    onClose,
-  )
-  const draft = { kind, name, target, page, rules: isAll ? null : chosen }
-  // An address that is gone has to be typed again.
-  const added = (isNew || !channel.usable ? channelDraft : channelChange).safeParse(draft)
-  const wrong = (field: string): string | undefined =>
-    isAsked ? added.error?.issues.find(({ path }) => path[0] === field)?.message : undefined
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    setAsked(true)
-    if (!added.success) return
-    if (isNew) add.mutate(added.data)
-    else change.mutate(added.data)
-  }
-  const isWebhook = kind === 'webhook'
-  const error = add.error ?? change.error
+  const form = useFormState({
+    initial: {
+      kind: channel?.kind ?? 'webhook',
+      name: channel?.name ?? '',
+      target: channel?.kind === 'command' ? channel.target : '',
+      page: channel?.page ?? ownPage(),
+      isAll: telling.length === rules.length,
+      chosen: telling,
+    },
+    validate: ({ isAll, chosen, ...fields }) =>
+      // If the stored address is lost, it must be entered again.
+      validate(isNew || !channel.usable ? channelDraft : channelChange, {
+        ...fields,
+        rules: isAll ? null : chosen,
+      }),
+    showErrors: 'afterSubmit',
+  })
+  const save = useRuleChange(async (to: ChannelDraft) => {
+    await (isNew ? client.alerts.addChannel(to) : client.alerts.changeChannel({ id: channel.id, to }))
+  }, onClose)
+  const isWebhook = form.values.kind === 'webhook'
   return (
-    <form className={form.form} onSubmit={submit} noValidate>
+    <DialogForm
+      form={form}
+      onSubmit={(draft) => save.mutateAsync(draft)}
+      onCancel={onClose}
+      submitLabel={isNew ? 'Add' : 'Save'}
+      note={isWebhook && kept}
+    >
       {isNew && (
         <SegmentedControl
           aria-label="How"
-          value={kind}
-          onChange={setKind}
+          {...form.field('kind')}
           data={[
             { value: 'webhook', label: 'Webhook' },
             { value: 'command', label: 'Command' },
@@ -75,9 +74,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
       <TextInput
         label="Name"
         placeholder={isWebhook ? '#ops' : 'On call'}
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
-        error={wrong('name')}
+        {...form.text('name')}
         data-autofocus
       />
       <TextInput
@@ -88,29 +85,19 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
             : 'Runs on the machine with Swarmdeck; the message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), the cluster in $ALERT_CLUSTER.'
         }
         placeholder={isWebhook && channel?.usable ? `As it is, at ${channel.target}` : undefined}
-        value={target}
-        onChange={(event) => setTarget(event.currentTarget.value)}
-        error={wrong('target')}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('target')}
+        {...plainText}
       />
       <TextInput
         label="Link in messages"
         description="Where whoever gets it can open Swarmdeck. Empty: no link."
         placeholder="https://swarmdeck.example.com"
-        value={page}
-        onChange={(event) => setPage(event.currentTarget.value)}
-        error={wrong('page')}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('page')}
+        {...plainText}
       />
-      <Checkbox
-        label="Tell it of every rule"
-        checked={isAll}
-        onChange={(event) => setAll(event.currentTarget.checked)}
-      />
-      {!isAll && (
-        <Checkbox.Group label="Rules that tell it" value={chosen} onChange={setChosen}>
+      <Checkbox label="Tell it of every rule" {...form.checkbox('isAll')} />
+      {!form.values.isAll && (
+        <Checkbox.Group label="Rules that tell it" {...form.field('chosen')}>
           <div className={classes.choices}>
             {rules.map((rule) => (
               <Checkbox key={rule.id} value={rule.id} label={rule.name} />
@@ -118,16 +105,6 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
           </div>
         </Checkbox.Group>
       )}
-      {error !== null && <ErrorNotice error={errorData(error)} />}
-      <div className={form.foot}>
-        <span className={form.note}>{isWebhook && kept}</span>
-        <Button variant="default" onClick={onClose}>
-          Cancel
-        </Button>
-        <Button type="submit" loading={add.isPending || change.isPending}>
-          {isNew ? 'Add' : 'Save'}
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }

@@ -1,13 +1,12 @@
 // When a channel is left in peace: every day between two times.
-import { Button, Checkbox, Switch, TextInput } from '@mantine/core'
-import { useState, type FormEvent } from 'react'
+import { Checkbox, Switch, TextInput } from '@mantine/core'
 import { quietHours, type AlertChannel, type QuietHours } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
-import form from '../../ui/DialogForm.module.css'
 
 export interface QuietHoursFormProps {
   readonly channel: AlertChannel
@@ -16,61 +15,35 @@ export interface QuietHoursFormProps {
 
 export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
   const client = useClient()
-  const [isOn, setOn] = useState(channel.quiet !== null)
-  const [quiet, setQuiet] = useState<QuietHours>(
-    channel.quiet ?? { from: '22:00', to: '07:00', exceptCritical: true },
-  )
+  const quiet: QuietHours = channel.quiet ?? { from: '22:00', to: '07:00', exceptCritical: true }
+  const form = useFormState({
+    initial: { ...quiet, isOn: channel.quiet !== null },
+    validate: ({ isOn, ...hours }) => validate(quietHours.nullable(), isOn ? hours : null),
+  })
+  const { isOn } = form.values
   const save = useRuleChange(
     (next: QuietHours | null) => client.alerts.setQuietHours({ id: channel.id, quiet: next }),
     onClose,
   )
-  const read = quietHours.safeParse(quiet)
-  const wrong = (field: string): string | undefined =>
-    read.error?.issues.find(({ path }) => path[0] === field)?.message
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (!isOn) save.mutate(null)
-    else if (read.success) save.mutate(read.data)
-  }
-  const time = (field: 'from' | 'to', label: string) => (
-    <TextInput
-      type="time"
-      label={label}
-      value={quiet[field]}
-      disabled={!isOn}
-      error={isOn ? wrong(field) : undefined}
-      onChange={(event) => setQuiet({ ...quiet, [field]: event.currentTarget.value })}
-    />
-  )
   return (
-    <form className={form.form} onSubmit={submit} noValidate>
-      <Switch
-        label="Quiet hours, every day"
-        checked={isOn}
-        onChange={(event) => setOn(event.currentTarget.checked)}
-        data-autofocus
-      />
+    <DialogForm
+      form={form}
+      onSubmit={(hours) => save.mutateAsync(hours)}
+      onCancel={onClose}
+      submitLabel="Save"
+      note="By the clock of the machine that runs Swarmdeck."
+    >
+      <Switch label="Quiet hours, every day" {...form.checkbox('isOn')} data-autofocus />
       <div className={classes.times}>
-        {time('from', 'From')}
-        {time('to', 'To')}
+        <TextInput type="time" label="From" disabled={!isOn} {...form.text('from')} />
+        <TextInput type="time" label="To" disabled={!isOn} {...form.text('to')} />
       </div>
       <Checkbox
         label="Except critical alerts"
         description="All others wait until the quiet hours are over, and are sent if they still last."
-        checked={quiet.exceptCritical}
+        {...form.checkbox('exceptCritical')}
         disabled={!isOn}
-        onChange={(event) => setQuiet({ ...quiet, exceptCritical: event.currentTarget.checked })}
       />
-      {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
-      <div className={form.foot}>
-        <span className={form.note}>By the clock of the machine that runs Swarmdeck.</span>
-        <Button variant="default" onClick={onClose}>
-          Cancel
-        </Button>
-        <Button type="submit" loading={save.isPending}>
-          Save
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }

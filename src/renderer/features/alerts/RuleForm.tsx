@@ -1,14 +1,14 @@
 // A rule: what is watched for, how long it must last, where, and who is told.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
-import { useState, type FormEvent } from 'react'
 import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
 import { findingWords, selfLabels } from './ruleWords.ts'
 import { useRuleChange } from './useAlerts.ts'
-import form from '../../ui/DialogForm.module.css'
 
 export interface RuleFormProps {
   /** The cluster that it is tried on. */
@@ -58,70 +58,81 @@ const remindersWith = (present: number) =>
     .sort((a, b) => a - b)
     .map((hours) => ({ value: String(hours), label: hours === 0 ? 'Never' : `Every ${hours} h` }))
 
+interface RuleValues {
+  readonly name: string
+  readonly kind: string
+  readonly findings: string[]
+  readonly over: number | string
+  readonly minutes: number | string
+  readonly only: string[]
+  readonly channels: string[]
+  readonly remindHours: string
+}
+
+const toValues = ({ name, when, minutes, only, channels, remindHours }: AlertRule): RuleValues => ({
+  name,
+  kind: choiceOf(when),
+  findings: when.kind === 'finding' ? [...when.findings] : [],
+  over: when.kind === 'figure' ? when.over : 85,
+  minutes,
+  only: [...only],
+  channels: [...channels],
+  remindHours: String(remindHours),
+})
+
+function toCondition({ kind, findings, over }: RuleValues) {
+  if (kind in figures) return { kind: 'figure', ...figures[kind], over }
+  if (kind === 'finding') return { kind, findings }
+  return kind === 'away' ? { kind } : { kind: kind in selfLabels ? 'self' : 'failed', what: kind }
+}
+
 export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }: RuleFormProps) {
   const client = useClient()
-  const { when } = rule
-  const [name, setName] = useState(rule.name)
-  const [kind, setKind] = useState(choiceOf(when))
-  const [findings, setFindings] = useState<string[]>(when.kind === 'finding' ? [...when.findings] : [])
-  const [over, setOver] = useState<number | string>(when.kind === 'figure' ? when.over : 85)
-  const [minutes, setMinutes] = useState<number | string>(rule.minutes)
-  const [only, setOnly] = useState<string[]>([...rule.only])
-  const [told, setTold] = useState<string[]>([...rule.channels])
-  const [remindHours, setRemindHours] = useState(String(rule.remindHours))
-  const [isAsked, setAsked] = useState(false)
+  const validateRule = (values: RuleValues) =>
+    validate(alertRule, {
+      ...rule,
+      ...values,
+      remindHours: Number(values.remindHours),
+      when: toCondition(values),
+    })
+  const form = useFormState({ initial: toValues(rule), validate: validateRule, showErrors: 'afterSubmit' })
+  const { kind } = form.values
   const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next), onClose)
   const remove = useRuleChange(() => client.alerts.removeRule({ id: rule.id }), onClose)
   const figure = figures[kind]
-  const draft = {
-    ...rule,
-    name,
-    minutes,
-    only,
-    channels: told,
-    remindHours: Number(remindHours),
-    when:
-      figure !== undefined
-        ? { kind: 'figure', ...figure, over }
-        : kind === 'finding'
-          ? { kind, findings }
-          : kind === 'away'
-            ? { kind }
-            : { kind: kind in selfLabels ? 'self' : 'failed', what: kind },
-  }
-  const read = alertRule.safeParse(draft)
-  const preview = alertRule.safeParse({ ...draft, name: 'preview', channels: [] })
-  const wrong = (field: string): string | undefined =>
-    isAsked ? read.error?.issues.find(({ path }) => path.at(-1) === field)?.message : undefined
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    setAsked(true)
-    if (read.success) save.mutate(read.data)
-  }
-  const error = save.error ?? remove.error
+  const preview = validateRule({ ...form.values, name: 'preview', channels: [] }).data
   return (
-    <form className={form.form} onSubmit={submit} noValidate>
-      <TextInput
-        label="Name"
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
-        error={wrong('name')}
-        data-autofocus
-      />
-      <Select
-        label="When"
-        data={kinds}
-        value={kind}
-        allowDeselect={false}
-        onChange={(value) => setKind(value ?? 'finding')}
-      />
+    <DialogForm
+      form={form}
+      onSubmit={(next) => save.mutateAsync(next)}
+      onCancel={onClose}
+      submitLabel="Save rule"
+      errorTitle="The rule is as it was."
+      note="Rules hold for all clusters."
+      extraButton={
+        !isNew && (
+          <Button
+            variant="default"
+            size="md"
+            color="red"
+            loading={remove.isPending}
+            onClick={() =>
+              remove.mutate(undefined, { onError: (error) => form.setFailure(errorData(error)) })
+            }
+          >
+            Remove
+          </Button>
+        )
+      }
+    >
+      <TextInput label="Name" {...form.text('name')} data-autofocus />
+      <Select label="When" data={kinds} {...form.select('kind')} />
       {kind === 'finding' && (
         <MultiSelect
           label="What is wrong"
           data={findingChoices}
-          value={findings}
-          onChange={setFindings}
-          error={wrong('findings') === undefined ? undefined : 'Choose at least one.'}
+          {...form.field('findings')}
+          error={form.errors['when.findings'] && 'Choose at least one.'}
         />
       )}
       {figure !== undefined && (
@@ -135,32 +146,22 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           suffix=" %"
           min={1}
           max={100}
-          value={over}
-          onChange={setOver}
-          error={wrong('over')}
+          {...form.field('over')}
+          error={form.errors['when.over']}
         />
       )}
-      <NumberInput
-        label="For at least"
-        suffix=" min"
-        min={0}
-        max={1440}
-        value={minutes}
-        onChange={setMinutes}
-        error={wrong('minutes')}
-      />
+      <NumberInput label="For at least" suffix=" min" min={0} max={1440} {...form.field('minutes')} />
       {kind !== 'away' && !(kind in selfLabels) && (
         <TagsInput
           label="Only on"
           description="Names of nodes, services or stacks. Empty: on all."
           data={[...names]}
-          value={only}
-          onChange={setOnly}
+          {...form.field('only')}
         />
       )}
-      {preview.success && <RulePreview connectionId={connectionId} rule={preview.data} />}
+      {preview !== undefined && <RulePreview connectionId={connectionId} rule={preview} />}
       {channels.length > 0 && (
-        <Checkbox.Group label="Notify, besides this desktop" value={told} onChange={setTold}>
+        <Checkbox.Group label="Notify, besides this desktop" {...form.field('channels')}>
           {channels.map(({ id, name: label }) => (
             <Checkbox key={id} value={id} label={label} />
           ))}
@@ -169,30 +170,8 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       <Select
         label="Remind while it lasts"
         data={remindersWith(rule.remindHours)}
-        value={remindHours}
-        allowDeselect={false}
-        onChange={(value) => setRemindHours(value ?? '0')}
+        {...form.select('remindHours')}
       />
-      {error !== null && <ErrorNotice error={errorData(error)} title="The rule is as it was." />}
-      <div className={form.foot}>
-        <span className={form.note}>Rules hold for all clusters.</span>
-        {!isNew && (
-          <Button
-            variant="default"
-            color="red"
-            loading={remove.isPending}
-            onClick={() => remove.mutate(undefined)}
-          >
-            Remove
-          </Button>
-        )}
-        <Button variant="default" onClick={onClose}>
-          Cancel
-        </Button>
-        <Button type="submit" loading={save.isPending}>
-          Save rule
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }

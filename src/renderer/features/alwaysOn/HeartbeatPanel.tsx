@@ -1,12 +1,13 @@
 // The URL that Swarmdeck requests every minute, and the result of the last request.
 import { Button, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
+import { useState } from 'react'
 import type { Heartbeat } from '../../../shared/model/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
@@ -108,15 +109,12 @@ function UrlForm({
   readonly onClose: () => void
 }) {
   const client = useClient()
-  const [url, setUrl] = useState('')
-  const save = useMutation({
-    mutationFn: () => client.heartbeat.set({ url: url.trim() }),
-    onSuccess: () => onSaved().then(onClose),
+  const form = useFormState({ initial: { url: '' } })
+  const submit = form.onSubmit(async ({ url }) => {
+    await client.heartbeat.set({ url: url.trim() })
+    await onSaved()
+    onClose()
   })
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    save.mutate()
-  }
   return (
     <form className={classes.content} onSubmit={submit} noValidate>
       <TextInput
@@ -125,12 +123,11 @@ function UrlForm({
         placeholder="https://hc-ping.com/…"
         autoComplete="off"
         autoFocus
-        value={url}
-        onChange={(event) => setUrl(event.currentTarget.value)}
-        error={save.isError ? errorData(save.error).message : undefined}
+        {...form.text('url')}
+        error={form.failure?.message}
       />
       <div className={classes.buttons}>
-        <Button type="submit" loading={save.isPending}>
+        <Button type="submit" loading={form.isPending}>
           Save heartbeat
         </Button>
         <Button variant="default" onClick={onClose}>

@@ -1,6 +1,5 @@
 // Where an app answers, and how Traefik knows its requests.
 import { Button, PasswordInput, TagsInput, TextInput } from '@mantine/core'
-import { useMemo, useState } from 'react'
 import { addressIn, loginKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -9,12 +8,14 @@ import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactList } from '../../ui/FactList.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Apps.module.css'
-import { SettingsForm } from './SettingsForm.tsx'
+import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { SiteState } from './SiteState.tsx'
 
 const none: AppAddress = { domains: [], path: '', user: '', headers: {} }
@@ -112,98 +113,85 @@ interface AddressDialogProps {
   readonly control: DialogControl
 }
 
+interface AddressValues extends Omit<AppAddress, 'headers'> {
+  readonly password: string
+  readonly headers: readonly KeyValue[]
+}
+
+const toAddress = ({ domains, path, user, headers }: AddressValues): AppAddress => ({
+  domains,
+  path,
+  user,
+  headers: Object.fromEntries(headers.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
+})
+
 function AddressDialog({ connectionId, app, address, hasTraefik, control }: AddressDialogProps) {
-  const [domains, setDomains] = useState(address.domains)
-  const [path, setPath] = useState(address.path)
-  const [user, setUser] = useState(address.user)
-  const [password, setPassword] = useState('')
-  const [headers, setHeaders] = useState<readonly KeyValue[]>(
-    Object.entries(address.headers).map(([key, value]) => ({ key, value })),
-  )
-  const wanted = useMemo(
-    () => ({
-      domains,
-      path,
-      user,
-      headers: Object.fromEntries(
-        headers.filter(({ key }) => key !== '').map(({ key, value }) => [key, value]),
-      ),
-    }),
-    [domains, path, user, headers],
-  )
-  const settings = useMemo(() => ({ address: { ...wanted, password } }), [wanted, password])
-  const keptAs = useMemo(
-    () => ({ address: { ...wanted, password: password === '' ? '' : '…' } }),
-    [wanted, password],
-  )
-  const plain = { autoComplete: 'off', spellCheck: false } as const
+  const headers = Object.entries(address.headers).map(([key, value]) => ({ key, value }))
+  const initial: AddressValues = { ...address, password: '', headers }
+  const form = useFormState({
+    initial,
+    validate: (values) =>
+      validateSettings(app, { address: { ...toAddress(values), password: values.password } }),
+  })
+  const { domains, user, password } = form.values
+  const wanted = toAddress(form.values)
   const isRouted = domains.length > 0
   return (
     <SettingsForm
       connectionId={connectionId}
-      app={app}
       control={control}
-      settings={settings}
-      keptAs={keptAs}
-      isChanged={JSON.stringify(wanted) !== JSON.stringify(address) || password !== ''}
+      action={form.data}
+      masked={{ address: { ...wanted, password: password === '' ? '' : '…' } }}
+      isReady={JSON.stringify(wanted) !== JSON.stringify(address) || password !== ''}
     >
-      {(errors) => (
-        <>
-          <TagsInput
-            label="Domains"
-            // Nothing is proposed; an open list would take the first Escape.
-            dropdownOpened={false}
-            description={
-              hasTraefik
-                ? 'Traefik routes them to the app. None: a published port.'
-                : 'Needs Traefik: set it up on the Apps page.'
-            }
-            placeholder={isRouted ? '' : 'shop.example.com'}
-            value={domains}
-            onChange={(next) => setDomains(next.map((each) => each.trim().toLowerCase()))}
-            error={errors['address']}
-            data-autofocus
-          />
-          <TextInput
-            {...plain}
-            label="Path"
-            description="Only requests beneath it. Empty: all."
-            placeholder="/shop"
-            value={path}
-            disabled={!isRouted}
-            onChange={(event) => setPath(event.currentTarget.value)}
-          />
-          <div className={classes.pair}>
-            <TextInput
-              {...plain}
-              label="User"
-              description="Empty: open to everybody."
-              value={user}
-              disabled={!isRouted}
-              onChange={(event) => setUser(event.currentTarget.value)}
-            />
-            <PasswordInput
-              label="Password"
-              description={
-                address.user !== '' && user === address.user
-                  ? 'Empty: the present one stays.'
-                  : 'Kept as a hash.'
-              }
-              value={password}
-              disabled={!isRouted || user === ''}
-              onChange={(event) => setPassword(event.currentTarget.value)}
-              autoComplete="new-password"
-            />
-          </div>
-          <KeyValueEditor
-            noun="response header"
-            pairs={headers}
-            onChange={setHeaders}
-            disabled={!isRouted}
-            keyPlaceholder="Strict-Transport-Security"
-          />
-        </>
-      )}
+      <TagsInput
+        label="Domains"
+        // Nothing is proposed; an open list would take the first Escape.
+        dropdownOpened={false}
+        description={
+          hasTraefik
+            ? 'Traefik routes them to the app. None: a published port.'
+            : 'Needs Traefik: set it up on the Apps page.'
+        }
+        placeholder={isRouted ? '' : 'shop.example.com'}
+        value={domains}
+        onChange={(next) => form.set({ domains: next.map((each) => each.trim().toLowerCase()) })}
+        error={form.errors['address']}
+        data-autofocus
+      />
+      <TextInput
+        {...plainText}
+        label="Path"
+        description="Only requests beneath it. Empty: all."
+        placeholder="/shop"
+        {...form.text('path')}
+        disabled={!isRouted}
+      />
+      <div className={classes.pair}>
+        <TextInput
+          {...plainText}
+          label="User"
+          description="Empty: open to everybody."
+          {...form.text('user')}
+          disabled={!isRouted}
+        />
+        <PasswordInput
+          label="Password"
+          description={
+            address.user !== '' && user === address.user ? 'Empty: the present one stays.' : 'Kept as a hash.'
+          }
+          {...form.text('password')}
+          disabled={!isRouted || user === ''}
+          autoComplete="new-password"
+        />
+      </div>
+      <KeyValueEditor
+        noun="response header"
+        pairs={form.values.headers}
+        onChange={(headers) => form.set({ headers })}
+        disabled={!isRouted}
+        keyPlaceholder="Strict-Transport-Security"
+      />
     </SettingsForm>
   )
 }

@@ -1,6 +1,5 @@
 // What is new in an app's repository, and whether it is deployed by itself.
 import { Button, Switch, TextInput } from '@mantine/core'
-import { useMemo, useState } from 'react'
 import { waitingCommits } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
@@ -8,6 +7,8 @@ import { errorData } from '../../api/followStream.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatClock } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -17,7 +18,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Apps.module.css'
 import { commitNews, placeIn } from './appWords.ts'
 import { RepositoryLogin } from './RepositoryLogin.tsx'
-import { SettingsForm } from './SettingsForm.tsx'
+import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import {
   useAppBuilds,
   useAppCommits,
@@ -172,29 +173,25 @@ interface BeforeDialogProps {
 }
 
 function BeforeDialog({ connectionId, app, control }: BeforeDialogProps) {
-  const [before, setBefore] = useState(app.before)
-  const settings = useMemo(() => ({ before }), [before])
+  const form = useFormState({
+    initial: { before: app.before },
+    validate: (values) => validateSettings(app.name, values),
+  })
   return (
     <SettingsForm
       connectionId={connectionId}
-      app={app.name}
       control={control}
-      settings={settings}
-      isChanged={before.trim() !== app.before}
+      action={form.data}
+      isReady={form.values.before.trim() !== app.before}
     >
-      {(errors) => (
-        <TextInput
-          label="Command"
-          description="Runs once with the new image, the app’s environment and networks. If it fails, the earlier version stays."
-          placeholder="npm run migrate"
-          value={before}
-          error={errors['before']}
-          onChange={(event) => setBefore(event.currentTarget.value)}
-          autoComplete="off"
-          spellCheck={false}
-          data-autofocus
-        />
-      )}
+      <TextInput
+        label="Command"
+        description="Runs once with the new image, the app’s environment and networks. If it fails, the earlier version stays."
+        placeholder="npm run migrate"
+        {...form.text('before')}
+        {...plainText}
+        data-autofocus
+      />
     </SettingsForm>
   )
 }

@@ -1,14 +1,16 @@
 // Where an app is built, where its images go, and which secrets its build reads.
 import { Button, Input, Select, TextInput } from '@mantine/core'
-import { useMemo, useState } from 'react'
+import { useState } from 'react'
 import type { App } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useCluster, useConnectionId } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { SettingsForm } from './SettingsForm.tsx'
+import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 export function BuildSettings({ app }: { readonly app: App }) {
   const connectionId = useConnectionId()
@@ -44,87 +46,68 @@ interface BuildDialogProps {
 }
 
 function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
-  const [buildOn, setBuildOn] = useState(app.buildOn)
-  const [registry, setRegistry] = useState(app.registry)
-  const [target, setTarget] = useState(app.target ?? '')
-  const [known] = useState(() => app.buildSecrets.map((key) => ({ key, value: '' })))
-  const [secrets, setSecrets] = useState<readonly KeyValue[]>(known)
-  const settings = useMemo(() => {
-    const buildSecrets = Object.fromEntries(secrets.map(({ key, value }) => [key, value]))
-    return { buildOn, registry, target: target.trim(), ...(secrets === known ? {} : { buildSecrets }) }
-  }, [buildOn, registry, target, secrets, known])
-  const keptAs = useMemo(
-    () => ({ ...settings, ...(secrets === known ? {} : { buildSecrets: {} }) }),
-    [settings, secrets, known],
-  )
+  const [known] = useState<readonly KeyValue[]>(() => app.buildSecrets.map((key) => ({ key, value: '' })))
+  const form = useFormState({
+    initial: { buildOn: app.buildOn, registry: app.registry, target: app.target ?? '', secrets: known },
+    validate: ({ secrets, target, ...settings }) =>
+      validateSettings(app.name, {
+        ...settings,
+        target: target.trim(),
+        ...(secrets !== known && {
+          buildSecrets: Object.fromEntries(secrets.map(({ key, value }) => [key, value])),
+        }),
+      }),
+  })
+  const { secrets } = form.values
   return (
     <SettingsForm
       connectionId={connectionId}
-      app={app.name}
       control={control}
-      settings={settings}
-      keptAs={keptAs}
-      isChanged={
-        buildOn !== app.buildOn ||
-        registry !== app.registry ||
-        target !== (app.target ?? '') ||
-        secrets !== known
-      }
+      action={form.data}
+      masked={secrets === known ? {} : { buildSecrets: {} }}
+      isReady={form.isDirty || secrets !== known}
     >
-      {(errors) => (
-        <>
-          <Select
-            label="Node"
-            description="Where the image is built."
-            data={[
-              { value: '', label: 'The one with the cache, else the one with the most room' },
-              ...nodes.map(({ id, hostname, state }) => ({
-                value: id,
-                label: state === 'ready' ? hostname : `${hostname} (${state})`,
-              })),
-            ]}
-            value={buildOn}
-            onChange={(id) => setBuildOn(id ?? '')}
-            error={errors['buildOn']}
-            allowDeselect={false}
-            data-autofocus
-          />
-          <TextInput
-            label="Registry"
-            description="Images are pushed there, with the login saved in Settings. Empty: to the swarm’s own registry, or without one to the nodes over SSH."
-            placeholder="registry.example.com/shop"
-            value={registry}
-            onChange={(event) => setRegistry(event.currentTarget.value)}
-            error={errors['registry']}
-            autoComplete="off"
-            spellCheck={false}
-          />
-          {app.type === 'dockerfile' && (
-            <TextInput
-              label="Stage"
-              description="The part of the Dockerfile that becomes the image, from the next build on. Empty: the last one."
-              placeholder="production"
-              value={target}
-              onChange={(event) => setTarget(event.currentTarget.value)}
-              error={errors['target']}
-              autoComplete="off"
-              spellCheck={false}
-            />
-          )}
-          <Input.Wrapper
-            label="Build secrets"
-            description="For RUN --mount=type=secret,id=NAME. Not kept in the image; an empty value stays as it is."
-            error={errors['buildSecrets']}
-          >
-            <KeyValueEditor
-              noun="build secret"
-              pairs={secrets}
-              onChange={setSecrets}
-              keyPlaceholder="NPM_TOKEN"
-            />
-          </Input.Wrapper>
-        </>
+      <Select
+        label="Node"
+        description="Where the image is built."
+        data={[
+          { value: '', label: 'The one with the cache, else the one with the most room' },
+          ...nodes.map(({ id, hostname, state }) => ({
+            value: id,
+            label: state === 'ready' ? hostname : `${hostname} (${state})`,
+          })),
+        ]}
+        {...form.select('buildOn')}
+        data-autofocus
+      />
+      <TextInput
+        label="Registry"
+        description="Images are pushed there, with the login saved in Settings. Empty: to the swarm’s own registry, or without one to the nodes over SSH."
+        placeholder="registry.example.com/shop"
+        {...form.text('registry')}
+        {...plainText}
+      />
+      {app.type === 'dockerfile' && (
+        <TextInput
+          label="Stage"
+          description="The part of the Dockerfile that becomes the image, from the next build on. Empty: the last one."
+          placeholder="production"
+          {...form.text('target')}
+          {...plainText}
+        />
       )}
+      <Input.Wrapper
+        label="Build secrets"
+        description="For RUN --mount=type=secret,id=NAME. Not kept in the image; an empty value stays as it is."
+        error={form.errors['buildSecrets']}
+      >
+        <KeyValueEditor
+          noun="build secret"
+          pairs={secrets}
+          onChange={(secrets) => form.set({ secrets })}
+          keyPlaceholder="NPM_TOKEN"
+        />
+      </Input.Wrapper>
     </SettingsForm>
   )
 }

@@ -111,7 +111,6 @@ function DeployCommitDialog({
           key={`${chosen?.kind} ${chosen?.ref} ${isGone}`}
           connectionId={connectionId}
           actions={actions}
-          onTitle={() => {}}
           onClose={control.close}
           confirm="Deploy"
           asked={action !== null}

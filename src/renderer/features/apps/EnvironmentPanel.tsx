@@ -1,7 +1,7 @@
 // What an app's containers are given: variables, secrets, volumes, networks and memory, with the way to change them.
 import { Button, Input, MultiSelect, NumberInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useState } from 'react'
 import { networkOfProxy } from '../../../shared/apps/appAddress.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { App } from '../../../shared/model/app.ts'
@@ -13,6 +13,8 @@ import { errorData } from '../../api/followStream.ts'
 import { objectNamesQuery, serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
@@ -21,7 +23,7 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
 import classes from './Apps.module.css'
 import { inShort, NetworksField, reachedNames } from './NetworksField.tsx'
-import { SettingsForm } from './SettingsForm.tsx'
+import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 interface Environment {
   readonly env: readonly KeyValue[]
@@ -176,97 +178,85 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
   const { connectionId, app, found, networks, services, control } = props
   const { data: names } = useQuery(objectNamesQuery(useClient(), connectionId))
   const [first] = useState<Form>({ ...found, port: app.port, healthCheck: app.healthCheck ?? 'port' })
-  const [form, setForm] = useState(first)
-  const change = (part: Partial<Form>): void => setForm((last) => ({ ...last, ...part }))
-  // Only what was touched: somebody else may have changed the rest.
-  const settings = useMemo(() => {
+  // Only changed fields are sent, because someone else may have changed the others.
+  const getChanges = (values: Form) => {
     const before = new Map(Object.entries(settingsOf(first)))
-    return Object.fromEntries(
-      Object.entries(settingsOf(form)).filter(
-        ([field, value]) => JSON.stringify(value) !== JSON.stringify(before.get(field)),
-      ),
+    return Object.entries(settingsOf(values)).filter(
+      ([field, value]) => JSON.stringify(value) !== JSON.stringify(before.get(field)),
     )
-  }, [first, form])
+  }
+  const form = useFormState({
+    initial: first,
+    validate: (values) => validateSettings(app.name, Object.fromEntries(getChanges(values))),
+  })
+  const { values, errors } = form
   return (
     <SettingsForm
       connectionId={connectionId}
-      app={app.name}
       control={control}
-      settings={settings}
-      isChanged={Object.keys(settings).length > 0}
+      action={form.data}
+      isReady={getChanges(values).length > 0}
     >
-      {(errors) => (
-        <>
-          <KeyValueEditor
-            noun="variable"
-            pairs={form.env}
-            onChange={(env) => change({ env })}
-            keyPlaceholder="DATABASE_URL"
-          />
-          {errors['env'] !== undefined && <p className={classes.faint}>{errors['env']}</p>}
-          <MultiSelect
-            label="Secrets"
-            description="Each is a file of its name in /run/secrets."
-            data={[...new Set([...(names?.secrets ?? []), ...found.secrets])]}
-            value={[...form.secrets]}
-            onChange={(secrets) => change({ secrets })}
-            error={errors['secrets']}
-            nothingFoundMessage="No such secret: create it on the Secrets page"
-            searchable
-          />
-          <Input.Wrapper
-            label="Volumes"
-            description="The volume’s name, and its path in the container. Data on a node’s own disk keeps the app there."
-            error={errors['volumes']}
-          >
-            <KeyValueEditor
-              noun="volume"
-              pairs={form.volumes}
-              onChange={(volumes) => change({ volumes })}
-              keyPlaceholder={`${app.name}_data`}
-              valuePlaceholder="/data"
-            />
-          </Input.Wrapper>
-          <NetworksField
-            app={app.name}
-            value={form.networks}
-            onChange={(chosen) => change({ networks: chosen })}
-            networks={networks}
-            services={services}
-            proxys={networkOfProxy(services.find(({ id }) => id === app.serviceId)?.labels ?? {})}
-            error={errors['networks']}
-          />
-          <div className={classes.pair}>
-            <NumberInput
-              label="Memory limit"
-              description="Per task. Empty: none."
-              suffix=" MiB"
-              value={form.memoryMiB}
-              onChange={(memoryMiB) => change({ memoryMiB })}
-              error={errors['memoryLimit']}
-              min={0}
-            />
-            <NumberInput
-              label="Port"
-              description="Where the app listens."
-              value={form.port}
-              onChange={(port) => change({ port })}
-              error={errors['port']}
-              min={1}
-              max={65_535}
-            />
-          </div>
-          <TextInput
-            label="Health check"
-            description="A path, as in /healthz, a command, or “port”: whether the app listens there. Empty: none."
-            value={form.healthCheck}
-            onChange={(event) => change({ healthCheck: event.currentTarget.value })}
-            error={errors['healthCheck']}
-            autoComplete="off"
-            spellCheck={false}
-          />
-        </>
-      )}
+      <KeyValueEditor
+        noun="variable"
+        pairs={values.env}
+        onChange={(env) => form.set({ env })}
+        keyPlaceholder="DATABASE_URL"
+      />
+      {errors['env'] !== undefined && <p className={classes.faint}>{errors['env']}</p>}
+      <MultiSelect
+        label="Secrets"
+        description="Each is a file of its name in /run/secrets."
+        data={[...new Set([...(names?.secrets ?? []), ...found.secrets])]}
+        value={[...values.secrets]}
+        onChange={(secrets) => form.set({ secrets })}
+        error={errors['secrets']}
+        nothingFoundMessage="No such secret: create it on the Secrets page"
+        searchable
+      />
+      <Input.Wrapper
+        label="Volumes"
+        description="The volume’s name, and its path in the container. Data on a node’s own disk keeps the app there."
+        error={errors['volumes']}
+      >
+        <KeyValueEditor
+          noun="volume"
+          pairs={values.volumes}
+          onChange={(volumes) => form.set({ volumes })}
+          keyPlaceholder={`${app.name}_data`}
+          valuePlaceholder="/data"
+        />
+      </Input.Wrapper>
+      <NetworksField
+        app={app.name}
+        {...form.field('networks')}
+        networks={networks}
+        services={services}
+        proxys={networkOfProxy(services.find(({ id }) => id === app.serviceId)?.labels ?? {})}
+      />
+      <div className={classes.pair}>
+        <NumberInput
+          label="Memory limit"
+          description="Per task. Empty: none."
+          suffix=" MiB"
+          {...form.field('memoryMiB')}
+          error={errors['memoryLimit']}
+          min={0}
+        />
+        <NumberInput
+          label="Port"
+          description="Where the app listens."
+          {...form.field('port')}
+          min={1}
+          max={65_535}
+        />
+      </div>
+      <TextInput
+        label="Health check"
+        description="A path, as in /healthz, a command, or “port”: whether the app listens there. Empty: none."
+        {...form.text('healthCheck')}
+        {...plainText}
+      />
     </SettingsForm>
   )
 }

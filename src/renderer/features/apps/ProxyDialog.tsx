@@ -1,13 +1,11 @@
 // Sets up Traefik in front of the apps, or changes the settings of the one that runs.
 import { Select, Switch, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
-import { readAction } from '../actions/readAction.ts'
-import { unasked } from '../actions/unasked.ts'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 
 /** @param managers their host names @param settings those of the Traefik that runs, or null */
 export const openProxyDialog = (
@@ -31,37 +29,31 @@ interface ProxyDialogProps {
 }
 
 function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogProps) {
-  const [form, setForm] = useState<ProxySettings>(
-    settings ?? { node: managers[0] ?? '', email: '', staging: true, redirect: true, domain: '' },
-  )
-  const change = (part: Partial<ProxySettings>) => setForm((before) => ({ ...before, ...part }))
-  const read = useMemo(() => readAction({ kind: 'app.proxy', ...form }), [form])
-  const errors = 'errors' in read ? read.errors : {}
-  const isChanged =
-    settings === null || Object.entries(form).some(([key, value]) => Reflect.get(settings, key) !== value)
-  const isWhole = 'action' in read && isChanged
-  const [settled] = useDebouncedValue(read, 250)
-  const action = 'action' in settled ? settled.action : unasked
-  const actions = useMemo<readonly [ActionInput]>(() => [action], [action])
-  const confirm = settings === null ? 'Set up Traefik' : 'Change settings'
+  const initial: ProxySettings = settings ?? {
+    node: managers[0] ?? '',
+    email: '',
+    staging: true,
+    redirect: true,
+    domain: '',
+  }
+  const form = useFormState({
+    initial,
+    validate: (values) => validateAction({ kind: 'app.proxy', ...values }),
+    quietIfEmpty: ['email'],
+  })
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
-      onTitle={() => {}}
+      action={form.data}
       onClose={control.close}
-      confirm={confirm}
-      provisional={confirm}
-      asked={isWhole}
-      settling={isWhole && settled !== read}
+      confirm={settings === null ? 'Set up Traefik' : 'Change settings'}
+      isReady={settings === null || form.isDirty}
     >
       <TextInput
         label="E-mail for Let’s Encrypt"
         type="email"
         placeholder="ops@example.com"
-        value={form.email}
-        onChange={(event) => change({ email: event.currentTarget.value })}
-        error={form.email === '' ? undefined : errors['email']}
+        {...form.text('email')}
         autoComplete="off"
         data-autofocus
       />
@@ -69,32 +61,21 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
         label="Manager"
         description="Domains lead to this node. Certificates are stored on it."
         data={[...managers]}
-        value={form.node}
-        onChange={(node) => change({ node: node ?? '' })}
-        error={errors['node']}
-        allowDeselect={false}
+        {...form.select('node')}
       />
       <TextInput
         label="Domain for new apps"
         description="Optional. With example.com, the app shop is offered shop.example.com."
         placeholder="example.com"
-        value={form.domain}
-        onChange={(event) => change({ domain: event.currentTarget.value })}
-        error={errors['domain']}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('domain')}
+        {...plainText}
       />
       <Switch
         label="Staging certificates"
         description="For testing: browsers do not trust them. Turn this off once a domain answers."
-        checked={form.staging}
-        onChange={(event) => change({ staging: event.currentTarget.checked })}
+        {...form.checkbox('staging')}
       />
-      <Switch
-        label="Redirect http to https"
-        checked={form.redirect}
-        onChange={(event) => change({ redirect: event.currentTarget.checked })}
-      />
-    </ActionForm>
+      <Switch label="Redirect http to https" {...form.checkbox('redirect')} />
+    </DraftActionForm>
   )
 }

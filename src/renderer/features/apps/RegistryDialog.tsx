@@ -26,10 +26,8 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
     <ActionForm
       connectionId={connectionId}
       actions={actions}
-      onTitle={() => {}}
       onClose={control.close}
       confirm="Set up registry"
-      provisional="Set up a registry"
       asked={node !== ''}
     >
       <DataNodeField label="Node for the images" choices={choices} value={node} onChange={setNode} />

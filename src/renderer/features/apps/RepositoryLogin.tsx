@@ -1,11 +1,12 @@
 // Asks for the login of a Git server that wants one, and keeps it sealed.
 import { Button, PasswordInput, TextInput } from '@mantine/core'
-import { useMutation, useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useQueryClient } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validIf } from '../../ui/form/validation.ts'
 import { useSecretsKept } from '../connections/secretsKept.ts'
 import classes from './Apps.module.css'
 
@@ -18,50 +19,26 @@ export interface RepositoryLoginProps {
 export function RepositoryLogin({ url, onSaved }: RepositoryLoginProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const [username, setUsername] = useState('')
-  const [token, setToken] = useState('')
+  const form = useFormState({
+    initial: { username: '', token: '' },
+    validate: (login) => validIf(login.username.trim() !== '' && login.token !== '', login),
+  })
   const kept = useSecretsKept()
-  const save = useMutation({
-    mutationFn: () => client.apps.saveLogin({ url, username, token }),
-    onSuccess: async () => {
-      onSaved()
-      await cache.invalidateQueries({ queryKey: keys.gitLogins })
-    },
+  const save = form.onSubmit(async (login) => {
+    await client.apps.saveLogin({ url, ...login })
+    onSaved()
+    await cache.invalidateQueries({ queryKey: keys.gitLogins })
   })
   const server = URL.parse(url)?.host ?? 'the Git server'
   return (
-    <form
-      className={classes.login}
-      aria-label={`Login for ${server}`}
-      onSubmit={(event) => {
-        event.preventDefault()
-        save.mutate()
-      }}
-      noValidate
-    >
+    <form className={classes.login} aria-label={`Login for ${server}`} onSubmit={save} noValidate>
       <div className={classes.pair}>
-        <TextInput
-          label={`User name at ${server}`}
-          value={username}
-          onChange={(event) => setUsername(event.currentTarget.value)}
-          autoComplete="off"
-          spellCheck={false}
-        />
-        <PasswordInput
-          label="Access token"
-          value={token}
-          onChange={(event) => setToken(event.currentTarget.value)}
-          autoComplete="new-password"
-        />
+        <TextInput label={`User name at ${server}`} {...form.text('username')} {...plainText} />
+        <PasswordInput label="Access token" {...form.text('token')} autoComplete="new-password" />
       </div>
-      {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
+      {form.failure !== null && <ErrorNotice error={form.failure} />}
       <div>
-        <Button
-          variant="default"
-          loading={save.isPending}
-          disabled={username.trim() === '' || token === ''}
-          type="submit"
-        >
+        <Button variant="default" loading={form.isPending} disabled={!form.isValid} type="submit">
           Save login and read
         </Button>
         <p className={classes.faint}>

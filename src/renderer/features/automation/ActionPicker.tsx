@@ -1,17 +1,18 @@
 // Chooses what a new rule, or a new action of a rule, does and to which service, node or stack.
-import { Button, Select } from '@mantine/core'
+import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState, type FormEvent } from 'react'
+import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { searched } from '../../ui/searched.ts'
 import { revisionsQuery } from '../stacks/editor/startingSource.ts'
 import { isBranch } from '../stacks/FollowBranch.tsx'
 import { ruleChoices, type RuleChoice } from './ruleChoices.ts'
-import form from '../../ui/DialogForm.module.css'
 
 interface ActionPickerProps {
   readonly picture: ClusterPicture
@@ -32,8 +33,10 @@ export function ActionPicker(props: ActionPickerProps) {
     () => ruleChoices(picture).filter(({ trigger }) => !isForExistingRule || trigger !== 'load'),
     [picture, isForExistingRule],
   )
-  const [label, setLabel] = useState(initial ?? null)
-  const [target, setTarget] = useState<string | null>(null)
+  const form = useFormState<{ label: string | null; target: string | null }>({
+    initial: { label: initial ?? null, target: null },
+  })
+  const { label, target } = form.values
   const choice = choices.find((each) => each.label === label)
   const isStack = choice?.trigger === 'commit'
   const revisions = useQuery({
@@ -54,17 +57,27 @@ export function ActionPicker(props: ActionPickerProps) {
     choice !== undefined &&
     (choice.targets === undefined || target !== null) &&
     (!isStack || (revisions.data !== undefined && stackError === null))
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (isReady) onPick(choice, target ?? '')
-  }
   const groups = [...Map.groupBy(choices, ({ group }) => group)].map(([group, items]) => ({
     group,
     items: items.map((each) => each.label),
   }))
   const targets = choice?.targets
   return (
-    <form className={form.form} onSubmit={submit}>
+    <DialogForm
+      form={form}
+      onSubmit={() => isReady && onPick(choice, target ?? '')}
+      onCancel={onCancel}
+      submitLabel="Next"
+      disabled={!isReady}
+      note={
+        isStack &&
+        !isForExistingRule && (
+          <Link to={address.stackFromGit(connectionId, { url: '', ref: '', path: '' })} onClick={onCancel}>
+            Deploy a new stack from Git
+          </Link>
+        )
+      }
+    >
       <Select
         label="What it does"
         placeholder="Choose an action"
@@ -74,11 +87,7 @@ export function ActionPicker(props: ActionPickerProps) {
         openOnFocus={false}
         maxDropdownHeight={340}
         value={label}
-        allowDeselect={false}
-        onChange={(next) => {
-          setLabel(next)
-          setTarget(null)
-        }}
+        onChange={(next) => form.set({ label: next, target: null })}
         {...searched}
       />
       {targets !== undefined && (
@@ -86,27 +95,11 @@ export function ActionPicker(props: ActionPickerProps) {
           key={label}
           label={targets.label}
           data={[...targets.options]}
-          value={target}
-          onChange={setTarget}
+          {...form.field('target')}
           error={targets.options.length === 0 ? targets.whenEmpty : stackError}
           {...searched}
         />
       )}
-      <div className={form.foot}>
-        <span className={form.note}>
-          {isStack && !isForExistingRule && (
-            <Link to={address.stackFromGit(connectionId, { url: '', ref: '', path: '' })} onClick={onCancel}>
-              Deploy a new stack from Git
-            </Link>
-          )}
-        </span>
-        <Button variant="default" size="md" onClick={onCancel}>
-          Cancel
-        </Button>
-        <Button type="submit" size="md" disabled={!isReady}>
-          Next
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }

@@ -4,6 +4,7 @@ import { useWindowEvent } from '@mantine/hooks'
 import { IconArrowUp, IconPlus, IconTrash } from '@tabler/icons-react'
 import { useMutation } from '@tanstack/react-query'
 import { useEffect, useEffectEvent, useRef, useState, type FormEvent, type ReactNode } from 'react'
+import { z } from 'zod'
 import { commandLine, type Action } from '../../../shared/actions/index.ts'
 import {
   automationRule,
@@ -15,6 +16,8 @@ import type { ClusterPicture } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
@@ -26,7 +29,7 @@ import { ApplyToRule } from './useLater.tsx'
 import { FirstWhen, useWhen, type WhenTyped } from './useWhen.ts'
 import { useWhenKinds, WhenFields } from './WhenFields.tsx'
 import classes from './Automation.module.css'
-import form from '../../ui/DialogForm.module.css'
+import dialog from '../../ui/DialogForm.module.css'
 
 /** A saved rule, or the start of a new one. */
 export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
@@ -69,6 +72,8 @@ const SPECIAL_TRIGGERS = [
 type Screen =
   { readonly kind: 'rule' } | { readonly kind: 'add' } | { readonly kind: 'step'; readonly step: RuleStep }
 
+const nameField = z.object({ name: automationRule.shape.name })
+
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 interface EditRuleProps {
@@ -80,9 +85,12 @@ interface EditRuleProps {
 export function EditRule({ rule, picture, control }: EditRuleProps) {
   const client = useClient()
   const connectionId = picture.connection.id
-  const [name, setName] = useState(rule.name)
-  const [overlap, setOverlap] = useState(rule.overlap)
-  const [steps, setSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
+  const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
+  const form = useFormState({
+    initial: { name: rule.name, overlap: rule.overlap, steps: initialSteps },
+    validate: (values) => validate(nameField, values),
+  })
+  const { name, overlap, steps } = form.values
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
   const [isSubmitted, setSubmitted] = useState(false)
   const [isRemoving, setRemoving] = useState(false)
@@ -116,7 +124,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     onSuccess: control.close,
   })
   const changeSteps = (next: readonly RuleStep[]) => {
-    setSteps(next)
+    form.set({ steps: next })
     save.reset()
   }
 
@@ -209,7 +217,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   const [refusedField, refusedIndex] = refusal?.field?.replace(/^to\./, '').split('.') ?? []
   const refusalText = refusal === null ? undefined : `${refusal.message} ${refusal.hint}`
   const refusedAction = refusedField === 'actions' ? actions[Number(refusedIndex)] : undefined
-  const nameError = automationRule.shape.name.safeParse(name).error?.issues[0]?.message
+  const nameError = form.errors['name']
   const listError =
     steps.length === 0
       ? 'Add at least one action.'
@@ -238,7 +246,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   }
   return (
     <form
-      className={`${form.form} ${classes.editor}`}
+      className={`${dialog.form} ${classes.editor}`}
       onSubmit={submit}
       onChange={() => (submitsWhenParsed.current = false)}
       noValidate
@@ -246,8 +254,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     >
       <TextInput
         label="Name"
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
+        {...form.text('name')}
         error={nameError ?? (refusedField === 'name' && refusalText)}
         data-autofocus
       />
@@ -330,14 +337,13 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
           label="If the previous run is still running"
           data={[...OVERLAPS]}
           value={chosenOverlap}
-          allowDeselect={false}
-          onChange={(value) => setOverlap(value ?? 'skip')}
+          onChange={(value) => form.set({ overlap: value ?? 'skip' })}
         />
       )}
       {trigger !== 'load' && hasValidSteps && <CommandLine commands={actions.flatMap(commandLine)} folded />}
       {otherError !== null && <ErrorNotice error={otherError} />}
-      <div className={`${form.foot} ${classes.foot}`}>
-        <span className={form.note}>
+      <div className={`${dialog.foot} ${classes.foot}`}>
+        <span className={dialog.note}>
           {rule.id !== undefined && (
             <Button
               variant="subtle"

@@ -2,7 +2,8 @@
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { readAction, type FieldErrors } from '../actions/readAction.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
+import { validateAction } from '../actions/validateAction.ts'
 
 export interface RuleStep {
   readonly key: number
@@ -101,7 +102,9 @@ export function errorsOf({ template, actions }: RuleStep): FieldErrors {
   if (template.kind === 'cluster.rebalance' && template.services.length === 0)
     return { services: 'Choose a service.' }
   if (template.kind === 'image.prune' && removesNothing(template)) return { kinds: 'Choose what to remove.' }
-  const [invalid] = actions.map(readAction).filter((read) => 'errors' in read)
+  const [invalid] = actions
+    .map((action) => validateAction(action))
+    .filter((read) => read.errors !== undefined)
   return invalid?.errors ?? {}
 }
 

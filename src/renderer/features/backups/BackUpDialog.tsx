@@ -11,6 +11,7 @@ import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { searched } from '../../ui/searched.ts'
@@ -73,22 +74,39 @@ const isCount = (value: string | number, min: number, max: number): value is num
 const sourceLabel = (source: DataSource): string =>
   source.kind === 'volume' ? `${source.volume} on ${source.node}` : `${source.service} (database)`
 
+interface BackupValues {
+  /** Null until the user chooses a destination. */
+  readonly chosen: string | null
+  readonly sources: readonly DataSource[]
+  readonly stack: string | undefined
+  readonly meanwhile: Meanwhile
+  readonly deletesOlder: boolean
+  readonly copies: string | number
+  readonly days: string | number
+  readonly testsRestore: boolean
+  readonly testEveryDays: string | number
+}
+
 export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
   const { reading, error, again } = useBackups(connectionId)
   const demoBlock = useDemoBlock(connectionId)
-  const [chosen, setChosen] = useState<string | null>(initial?.destination || null)
   const [isAdding, setAdding] = useState(false)
-  const [sources, setSources] = useState<readonly DataSource[]>(initial?.sources ?? [])
-  const [copies, setCopies] = useState<string | number>(initial?.keep?.copies ?? 7)
-  const [days, setDays] = useState<string | number>(initial?.keep?.days ?? 0)
-  const [meanwhile, setMeanwhile] = useState<Meanwhile>(initial?.meanwhile ?? 'run')
-  const [deletesOlder, setDeletesOlder] = useState(false)
-  const [testsRestore, setTestsRestore] = useState(initial?.testEveryDays !== 0)
-  const [testEveryDays, setTestEveryDays] = useState<string | number>(
-    initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS,
-  )
-  const [stack, setStack] = useState(initial?.stack)
+  const form = useFormState<BackupValues>({
+    initial: {
+      chosen: initial?.destination || null,
+      sources: initial?.sources ?? [],
+      stack: initial?.stack,
+      meanwhile: initial?.meanwhile ?? 'run',
+      deletesOlder: false,
+      copies: initial?.keep?.copies ?? 7,
+      days: initial?.keep?.days ?? 0,
+      testsRestore: initial?.testEveryDays !== 0,
+      testEveryDays: initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS,
+    },
+  })
+  const { chosen, sources, stack, meanwhile, deletesOlder, copies, days, testsRestore, testEveryDays } =
+    form.values
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
   const found = useMemo(() => {
@@ -147,7 +165,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         <DestinationForm
           destination={null}
           onSaved={(name) => {
-            setChosen(name)
+            form.set({ chosen: name })
             setAdding(false)
             again()
           }}
@@ -198,7 +216,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           label="Data"
           data={[...choices.keys()]}
           value={sources.map(sourceLabel)}
-          onChange={(labels) => setSources(labels.flatMap((label) => choices.get(label) ?? []))}
+          onChange={(labels) => form.set({ sources: labels.flatMap((label) => choices.get(label) ?? []) })}
           placeholder={sources.length > 0 ? '' : 'All data'}
           searchable
         />
@@ -209,21 +227,14 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           placeholder="All stacks"
           data={[...new Set([...editing.stacks, ...(stack === undefined ? [] : [stack])])]}
           value={stack ?? null}
-          onChange={(value) => setStack(value ?? undefined)}
+          onChange={(value) => form.set({ stack: value ?? undefined })}
           clearable
           clearButtonProps={{ 'aria-label': 'Back up all stacks' }}
           {...searched}
         />
       )}
       <div className={classes.beside}>
-        <Select
-          label="Keep it in"
-          data={names}
-          value={destination}
-          onChange={(value) => setChosen(value)}
-          allowDeselect={false}
-          autoFocus
-        />
+        <Select label="Keep it in" data={names} {...form.field('chosen')} value={destination} autoFocus />
         <DisabledReason reason={demoBlock}>
           <Button variant="default" onClick={() => setAdding(true)}>
             New destination…
@@ -231,29 +242,14 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         </DisabledReason>
       </div>
       {hasSource('volume') && (
-        <Select
-          label="While volumes are read"
-          data={[...meanwhileWords]}
-          value={meanwhile}
-          onChange={(value) =>
-            setMeanwhile(meanwhileWords.find((each) => each.value === value)?.value ?? 'run')
-          }
-          allowDeselect={false}
-        />
+        <Select label="While volumes are read" data={[...meanwhileWords]} {...form.select('meanwhile')} />
       )}
-      {!isRule && (
-        <Checkbox
-          label="Delete older manual backups"
-          checked={deletesOlder}
-          onChange={(event) => setDeletesOlder(event.currentTarget.checked)}
-        />
-      )}
+      {!isRule && <Checkbox label="Delete older manual backups" {...form.checkbox('deletesOlder')} />}
       {hasRetention && (
         <div className={classes.pair}>
           <NumberInput
             label={isRule ? 'Backups of this rule to keep' : 'Manual backups to keep'}
-            value={copies}
-            onChange={setCopies}
+            {...form.field('copies')}
             min={1}
             max={1000}
             clampBehavior="none"
@@ -261,8 +257,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           />
           <NumberInput
             label="Keep all younger than (days)"
-            value={days}
-            onChange={setDays}
+            {...form.field('days')}
             min={0}
             max={3650}
             clampBehavior="none"
@@ -271,18 +266,13 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         </div>
       )}
       {isRule && hasSource('database') && (
-        <Checkbox
-          label="Test a restore of databases"
-          checked={testsRestore}
-          onChange={(event) => setTestsRestore(event.currentTarget.checked)}
-        />
+        <Checkbox label="Test a restore of databases" {...form.checkbox('testsRestore')} />
       )}
       {isRule && testsRestore && (hasSource('database') || testInterval === undefined) && (
         <div className={classes.pair}>
           <NumberInput
             label="Days between tests"
-            value={testEveryDays}
-            onChange={setTestEveryDays}
+            {...form.field('testEveryDays')}
             min={1}
             max={365}
             clampBehavior="none"

@@ -1,12 +1,13 @@
 // Where backups are kept: a folder, an SSH host or S3 storage. It is tried before it is saved; what is wrong stands at its field.
-import { Button, PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
-import { useState, type FormEvent } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
+import { PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import type { DestinationState } from '../../../shared/model/backupReading.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogFooter } from '../../ui/form/DialogForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import type { Validated } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/PathInput.tsx'
 import {
   emptyForm,
@@ -15,7 +16,6 @@ import {
   readForm,
   spreadForm,
   type ConnectionForm,
-  type FieldErrors,
 } from '../connections/connectionForm.ts'
 import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
 import { HopFields } from '../connections/HopFields.tsx'
@@ -38,7 +38,10 @@ const kinds = [
 ] as const
 type Kind = (typeof kinds)[number]['value']
 
+type Draft = ReturnType<typeof destinationDraft.parse>
+
 interface Typed {
+  readonly kind: Kind
   readonly name: string
   readonly path: string
   readonly ssh: ConnectionForm
@@ -59,66 +62,33 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
   const client = useClient()
   const kept = useSecretsKept()
   const isNew = destination === null
-  const [kind, setKind] = useState<Kind>(destination?.place.kind ?? 'folder')
-  const [typed, setTyped] = useState(() => typedOf(destination))
-  const [errors, setErrors] = useState<FieldErrors>({})
-  const [failure, setFailure] = useState<AppErrorData | null>(null)
-  const [busy, setBusy] = useState(false)
-  const set = (part: Partial<Typed>) => {
-    setTyped({ ...typed, ...part })
-    setFailure(null)
-    setErrors({})
-  }
-  const save = async () => {
-    const draft = read(kind, typed, destination)
-    setErrors('errors' in draft ? draft.errors : {})
-    setFailure(null)
-    if ('errors' in draft) return
-    setTyped({ ...typed, ssh: spreadForm(typed.ssh) })
-    setBusy(true)
-    try {
-      const saved = await client.backups.saveDestination({ ...draft.draft, isNew })
-      onSaved(saved.name)
-    } catch (thrown) {
-      const error = errorData(thrown)
-      const field = error.field === undefined ? null : placeOf(error.field)
-      if (field === null) setFailure(error)
-      else setErrors({ [field]: error.code === 'input.invalid' ? withHint(error) : error.message })
-    } finally {
-      setBusy(false)
-    }
+  const form = useFormState({
+    initial: typedOf(destination),
+    validate: (values) => read(values, destination),
+    showErrors: 'onSubmit',
+    normalize: (values) => ({ ...values, ssh: spreadForm(values.ssh) }),
+    toFieldErrors: ({ code, field, message, hint }) =>
+      field === undefined
+        ? null
+        : { [placeOf(field)]: code === 'input.invalid' ? `${message} ${hint}` : message },
+  })
+  const { values: typed, errors, failure, set } = form
+  const { kind } = typed
+  const save = async (draft: Draft) => {
+    const saved = await client.backups.saveDestination({ ...draft, isNew })
+    onSaved(saved.name)
   }
   const text = (field: TextField, label: string, placeholder: string) => (
-    <TextInput
-      label={label}
-      placeholder={placeholder}
-      value={typed[field]}
-      onChange={(event) => set({ [field]: event.currentTarget.value })}
-      error={errors[field]}
-      autoComplete="off"
-      spellCheck={false}
-    />
+    <TextInput label={label} placeholder={placeholder} {...form.text(field)} {...plainText} />
   )
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
   const isEncrypted = destination?.encrypted === true
   return (
-    <form
-      className={dialog.form}
-      onSubmit={(event: FormEvent) => {
-        event.preventDefault()
-        void save()
-      }}
-      noValidate
-    >
+    <form className={dialog.form} onSubmit={form.onSubmit(save)} noValidate>
       {isNew && (
         <SegmentedControl
           aria-label="Where"
-          value={kind}
-          onChange={(value) => {
-            setKind(kinds.find((each) => each.value === value)?.value ?? 'folder')
-            setErrors({})
-            setFailure(null)
-          }}
+          {...form.field('kind')}
           data={kinds.map((each) => ({ ...each }))}
         />
       )}
@@ -126,9 +96,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         <TextInput
           label="Name"
           placeholder={kind === 's3' ? 's3.prod.eu' : 'nas-1'}
-          value={typed.name}
-          onChange={(event) => set({ name: event.currentTarget.value })}
-          error={errors['name']}
+          {...form.text('name')}
           autoComplete="off"
           autoFocus
         />
@@ -139,9 +107,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           label="Folder"
           placeholder="/mnt/backups"
           description="On the machine that runs Swarmdeck, such as a mounted disk or share."
-          value={typed.path}
-          onChange={(path) => set({ path })}
-          error={errors['path']}
+          {...form.field('path')}
         />
       )}
       {kind === 'ssh' && (
@@ -179,9 +145,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
             <PasswordInput
               label="Secret key"
               placeholder={isNew ? '' : 'Leave empty to keep the saved one'}
-              value={typed.secretKey}
-              onChange={(event) => set({ secretKey: event.currentTarget.value })}
-              error={errors['secretKey']}
+              {...form.text('secretKey')}
               autoComplete="off"
               visibilityToggleButtonProps={{ 'aria-label': 'Show the secret key' }}
             />
@@ -189,13 +153,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           {text('region', 'Region', 'us-east-1')}
         </>
       )}
-      {!isEncrypted && (
-        <Switch
-          label="Encrypt backups with a passphrase"
-          checked={typed.encrypts}
-          onChange={(event) => set({ encrypts: event.currentTarget.checked })}
-        />
-      )}
+      {!isEncrypted && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
       {(typed.encrypts || isEncrypted) && (
         <PasswordInput
           label="Passphrase"
@@ -205,9 +163,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
               : 'Keep it somewhere else, too: without it, nobody can restore these backups.'
           }
           placeholder={isEncrypted ? 'Leave empty to keep the saved one' : ''}
-          value={typed.passphrase}
-          onChange={(event) => set({ passphrase: event.currentTarget.value })}
-          error={errors['passphrase']}
+          {...form.text('passphrase')}
           autoComplete="new-password"
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
@@ -215,9 +171,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
       {typed.encrypts && (
         <PasswordInput
           label="Repeat the passphrase"
-          value={typed.repeatedPassphrase}
-          onChange={(event) => set({ repeatedPassphrase: event.currentTarget.value })}
-          error={errors['repeatedPassphrase']}
+          {...form.text('repeatedPassphrase')}
           autoComplete="new-password"
           visibilityToggleButtonProps={{ 'aria-label': 'Show the repeated passphrase' }}
         />
@@ -227,34 +181,30 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         <FirstContactDialog
           name={typed.name.trim() || hostKey.host}
           hostKey={hostKey}
-          onClose={() => setFailure(null)}
-          onTrusted={() => void save()}
+          onClose={() => form.setFailure(null)}
+          onTrusted={() => form.submit(save)}
         />
       )}
-      <div className={dialog.foot}>
-        <span className={dialog.note}>
-          {kind === 'folder' && !typed.encrypts
+      <DialogFooter
+        onCancel={onCancel}
+        submitLabel={isNew ? 'Add destination' : 'Save'}
+        isPending={form.isPending}
+        note={
+          kind === 'folder' && !typed.encrypts
             ? 'A small file is written, read and removed first.'
             : kept &&
-              `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${kept.charAt(0).toLowerCase()}${kept.slice(1)}`}
-        </span>
-        <Button variant="default" size="md" onClick={onCancel}>
-          Cancel
-        </Button>
-        <Button type="submit" size="md" loading={busy}>
-          {isNew ? 'Add destination' : 'Save'}
-        </Button>
-      </div>
+              `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${kept.charAt(0).toLowerCase()}${kept.slice(1)}`
+        }
+      />
     </form>
   )
 }
-
-const withHint = ({ message, hint }: AppErrorData): string => `${message} ${hint}`
 
 function typedOf(destination: DestinationState | null): Typed {
   const place = destination?.place
   const s3 = place?.kind === 's3' ? place : null
   return {
+    kind: place?.kind ?? 'folder',
     name: destination?.name ?? '',
     path: place === undefined || place.kind === 's3' ? '' : place.path,
     ssh:
@@ -273,13 +223,8 @@ function typedOf(destination: DestinationState | null): Typed {
   }
 }
 
-/** What is typed as a draft, or what is wrong with it, by field. */
-function read(
-  kind: Kind,
-  typed: Typed,
-  destination: DestinationState | null,
-): { readonly draft: ReturnType<typeof destinationDraft.parse> } | { readonly errors: FieldErrors } {
-  const { name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = typed
+function read(typed: Typed, destination: DestinationState | null): Validated<Draft> {
+  const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = typed
   const before = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
   const ssh = kind === 'ssh' ? readForm({ ...typed.ssh, name: 'destination' }, before) : null
   const place =
@@ -301,7 +246,7 @@ function read(
   }
   if (typed.encrypts && typed.repeatedPassphrase !== passphrase)
     errors['repeatedPassphrase'] = 'The passphrases do not match.'
-  return parsed.success && Object.keys(errors).length === 0 ? { draft: parsed.data } : { errors }
+  return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }
 
 /** Where an error that main names (`place.bucket`) stands in the form. */

@@ -1,18 +1,19 @@
 // Chooses a backup and where to restore it. A new volume is the default, because no service has to stop for it.
 import { Button, Checkbox, Select, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
-import { volumeName } from '../../../shared/actions/storage.ts'
+import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
 import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
 import { useLiveCluster } from '../../api/cluster.ts'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { searched } from '../../ui/searched.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useAct } from '../actions/useAct.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import { copyStatus, kindWords } from './backupWords.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 import classes from './Backups.module.css'
@@ -28,6 +29,15 @@ interface RestoreDialogProps {
   readonly connectionId: string
   readonly data: BackedData
   readonly control: DialogControl
+}
+
+interface RestoreValues {
+  readonly chosen: string
+  readonly isInPlace: boolean
+  /** Null until the user replaces the suggestion. */
+  readonly volume: string | null
+  readonly node: string
+  readonly move: boolean
 }
 
 const keyOf = ({ destination, path }: CopySummary): string => `${destination} ${path}`
@@ -60,43 +70,36 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   // Computed once, so that a change in the cluster does not change the form while the user reads it.
   const [defaults] = useState(() => restoreDefaults(data, users, nodes))
   const first = defaults.copy
-  const [chosen, setChosen] = useState(first === undefined ? '' : keyOf(first))
-  const copy = copies.find((each) => keyOf(each) === chosen) ?? first
-  const [isInPlace, setInPlace] = useState(false)
-  const [typed, setTyped] = useState<string | null>(null)
-  const volume = typed ?? `${name}-${copy === undefined ? 'restored' : dayIn(copy.createdAt)}`
   const ready = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
-  const [chosenNode, setNode] = useState<string | null>(null)
-  const node = chosenNode ?? defaults.node ?? ready[0] ?? ''
-  const [move, setMove] = useState(defaults.move)
-  const parsed = volumeName.safeParse(volume)
-  const action = useMemo<ActionInput>(
-    () => ({
-      kind: 'backup.restore',
-      destination: copy?.destination ?? '',
-      copy: copy?.path ?? '',
-      name,
-      into: isInPlace ? { kind: 'inPlace' } : { kind: 'newVolume', volume, node, move },
-    }),
-    [copy?.destination, copy?.path, name, isInPlace, volume, node, move],
-  )
-  const [settled] = useDebouncedValue(action, 250)
-  const actions = useMemo<readonly [ActionInput]>(() => [settled], [settled])
+  const form = useFormState<RestoreValues>({
+    initial: { chosen: '', isInPlace: false, volume: null, node: '', move: defaults.move },
+    suggested: { chosen: first === undefined ? '' : keyOf(first), node: defaults.node ?? ready[0] ?? '' },
+  })
+  const { chosen, isInPlace, node, move } = form.values
+  const copy = copies.find((each) => keyOf(each) === chosen) ?? first
   if (copy === undefined) return null
+  const volume = form.values.volume ?? `${name}-${dayIn(copy.createdAt)}`
+  const action: ActionInput = {
+    kind: 'backup.restore',
+    destination: copy.destination,
+    copy: copy.path,
+    name,
+    into: isInPlace ? { kind: 'inPlace' } : { kind: 'newVolume', volume, node, move },
+  }
+  const { errors } = validateAction(action)
   const isUsed = services !== ''
   const isShare = typeof data.share === 'string'
   const lastFull = copy.undersized === true ? copies.find((each) => each.protected === true) : undefined
   const newest = copies.find(isUsable)
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
+      action={action}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={isInPlace ? `Stop ${services} and restore` : 'Restore into new volume'}
       provisional={`Restore ${name}`}
-      asked={isInPlace || (parsed.success && node !== '')}
-      settling={settled !== action}
+      isReady={errors?.['into'] === undefined}
     >
       <div className={classes.halves}>
         <fieldset className={classes.half}>
@@ -110,7 +113,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   type="radio"
                   name="copy"
                   checked={each === copy}
-                  onChange={() => setChosen(keyOf(each))}
+                  onChange={() => form.set({ chosen: keyOf(each) })}
                   data-autofocus={each === first || undefined}
                 />
                 <span className={classes.when}>{formatExact(each.createdAt)}</span>
@@ -151,7 +154,12 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
         <fieldset className={classes.half}>
           <legend>Restore into</legend>
           <label className={classes.into} data-chosen={!isInPlace || undefined}>
-            <input type="radio" name="into" checked={!isInPlace} onChange={() => setInPlace(false)} />
+            <input
+              type="radio"
+              name="into"
+              checked={!isInPlace}
+              onChange={() => form.set({ isInPlace: false })}
+            />
             <div>
               <b>A new volume</b>
               <small>
@@ -167,28 +175,14 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               <div className={classes.pair}>
                 <TextInput
                   label="Name"
+                  {...form.text('volume')}
                   value={volume}
-                  onChange={(event) => setTyped(event.currentTarget.value)}
-                  error={parsed.success ? undefined : parsed.error.issues[0]?.message}
-                  spellCheck={false}
-                  autoComplete="off"
+                  error={errors?.['into.volume']}
+                  {...plainText}
                 />
-                <Select
-                  label="Node"
-                  data={[...new Set(ready)]}
-                  value={node}
-                  onChange={setNode}
-                  allowDeselect={false}
-                  {...searched}
-                />
+                <Select label="Node" data={[...new Set(ready)]} {...form.select('node')} {...searched} />
               </div>
-              {isUsed && (
-                <Checkbox
-                  label={`Then move ${services} to it`}
-                  checked={move}
-                  onChange={(event) => setMove(event.currentTarget.checked)}
-                />
-              )}
+              {isUsed && <Checkbox label={`Then move ${services} to it`} {...form.checkbox('move')} />}
             </>
           )}
           <label className={classes.into} data-chosen={isInPlace || undefined}>
@@ -197,7 +191,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               name="into"
               checked={isInPlace}
               disabled={!isUsed || state === 'unreached'}
-              onChange={() => setInPlace(true)}
+              onChange={() => form.set({ isInPlace: true })}
             />
             <div>
               <b>In place</b>
@@ -212,6 +206,6 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
           </label>
         </fieldset>
       </div>
-    </ActionForm>
+    </DraftActionForm>
   )
 }

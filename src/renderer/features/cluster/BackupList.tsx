@@ -1,9 +1,10 @@
 // The backups kept here, newest first: when and where from, how large; save, check or delete each.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconCopy, IconDotsVertical, IconDownload, IconTrash } from '@tabler/icons-react'
+import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import { type AppErrorData, AppError } from '../../../shared/errors.ts'
+import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { useClient, useApi } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
@@ -175,20 +176,10 @@ interface DeleteBackupProps {
 
 function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
   const client = useClient()
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const remove = async () => {
-    setBusy(true)
-    setError(null)
-    try {
-      await client.swarm.removeBackup({ id: backup.id })
-      await onDeleted()
-      onClose()
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
-  }
+  const remove = useMutation({
+    mutationFn: () => client.swarm.removeBackup({ id: backup.id }),
+    onSuccess: () => onDeleted().then(onClose),
+  })
   return (
     <ConfirmForm
       intro={`${backup.node}, ${formatExact(backup.at)}, ${formatBytes(backup.bytes)}.`}
@@ -209,10 +200,10 @@ function DeleteBackup({ backup, onClose, onDeleted }: DeleteBackupProps) {
       confirm="Delete backup"
       note="Cannot be undone."
       destructive
-      busy={busy}
-      error={error}
+      busy={remove.isPending}
+      error={remove.error && errorData(remove.error)}
       onClose={onClose}
-      onConfirm={() => void remove()}
+      onConfirm={() => remove.mutate()}
     />
   )
 }

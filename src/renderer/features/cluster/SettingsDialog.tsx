@@ -1,26 +1,25 @@
 // Changes the swarm's settings: only what was touched is sent, together with what the user saw.
 import { ActionIcon, Textarea, TextInput, NumberInput, Select } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
 import { IconTrash } from '@tabler/icons-react'
-import { useMemo, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useState } from 'react'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AddButton } from '../../ui/AddButton.tsx'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
 import classes from './Cluster.module.css'
 import {
   emptyCa,
   type CaForm,
-  type SettingsErrors,
   changedSettings,
   lifeUnits,
   readSettings,
   rebaseSettings,
   settingsFormOf,
-  type SettingsForm,
 } from './settingsForm.ts'
 
 export interface SettingsDialogProps {
@@ -32,21 +31,16 @@ export interface SettingsDialogProps {
 export function SettingsDialog({ connectionId, from: opened, control }: SettingsDialogProps) {
   const client = useClient()
   const [from, setFrom] = useState(opened)
-  const [form, setForm] = useState(() => settingsFormOf(opened))
-  const read = useMemo(() => readSettings(form, from), [form, from])
-  const errors = 'errors' in read ? read.errors : {}
-  const wanted = 'settings' in read ? read.settings : null
-  const [settled] = useDebouncedValue(wanted ?? from, 200)
-  const actions = useMemo<readonly [ActionInput]>(
-    () => [{ kind: 'swarm.settings', settings: settled, from }],
-    [settled, from],
-  )
-  const change = (part: Partial<SettingsForm>) => setForm({ ...form, ...part })
+  const form = useFormState({
+    initial: settingsFormOf(opened),
+    validate: (values) => readSettings(values, from),
+  })
+  const { data: wanted, errors } = form
 
   /** What was typed stays, on top of what the settings are by now. */
   const lookAgain = async () => {
     const { settings: latest } = await client.swarm.details({ connectionId })
-    if (wanted !== null) setForm(settingsFormOf(rebaseSettings(wanted, from, latest)))
+    if (wanted !== undefined) form.set(settingsFormOf(rebaseSettings(wanted, from, latest)))
     setFrom(latest)
   }
   const number = (
@@ -58,9 +52,7 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
     <NumberInput
       label={label}
       description={description}
-      value={form[field]}
-      onChange={(value) => change({ [field]: value })}
-      error={errors[field]}
+      {...form.field(field)}
       suffix={unit}
       thousandSeparator=","
       clampBehavior="none"
@@ -68,14 +60,13 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
     />
   )
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
+      action={{ kind: 'swarm.settings', settings: wanted ?? from, from }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm="Change settings"
-      asked={wanted !== null && changedSettings(wanted, from).length > 0}
-      settling={wanted !== null && settled !== wanted && changedSettings(settled, wanted).length > 0}
+      isReady={changedSettings(wanted ?? from, from).length > 0}
       onLookAgain={() => void lookAgain().catch(tellFailure)}
     >
       <div className={classes.two}>
@@ -88,25 +79,19 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
         <NumberInput
           label="Node certificates last"
           description="At least one hour. Each node renews its own from half of it on."
-          value={form.certificateLife}
-          onChange={(certificateLife) => change({ certificateLife })}
+          {...form.field('certificateLife')}
           error={errors['certificateSeconds']}
           thousandSeparator=","
           clampBehavior="none"
         />
-        <Select
-          aria-label="Unit of the certificates' life"
-          data={lifeUnits}
-          value={form.lifeUnit}
-          onChange={(unit) => change({ lifeUnit: lifeUnits.find((each) => each === unit) ?? 'days' })}
-        />
+        <Select aria-label="Unit of the certificates' life" data={lifeUnits} {...form.select('lifeUnit')} />
       </div>
       <ExternalCas
-        cas={form.externalCas}
+        cas={form.values.externalCas}
         errors={errors}
-        onChange={(externalCas) => change({ externalCas })}
+        onChange={(externalCas) => form.set({ externalCas })}
       />
-    </ActionForm>
+    </DraftActionForm>
   )
 }
 
@@ -114,7 +99,7 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
 
 interface ExternalCasProps {
   readonly cas: readonly CaForm[]
-  readonly errors: SettingsErrors
+  readonly errors: FieldErrors
   readonly onChange: (cas: readonly CaForm[]) => void
 }
 
@@ -137,9 +122,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
             value={ca.url}
             onChange={(event) => replace(index, { url: event.currentTarget.value })}
             error={errors[`externalCas.${index}.url`]}
-            classNames={{ input: classes.mono ?? '' }}
-            autoComplete="off"
-            spellCheck={false}
+            {...monoText}
           />
           <ActionIcon
             aria-label={`Remove CA ${index + 1}`}

@@ -15,13 +15,13 @@ const from = settings()
 describe('what is typed', () => {
   it('reads as the settings it came from, untouched', () => {
     const read = readSettings(settingsFormOf(from), from)
-    expect('settings' in read && changedSettings(read.settings, from)).toEqual([])
+    expect(read.data && changedSettings(read.data, from)).toEqual([])
   })
 
   it('counts the life of certificates in the largest unit that holds it whole', () => {
     expect([90 * 86_400, 36 * 3600, 5400].map(lifeUnitOf)).toEqual(['days', 'hours', 'minutes'])
     const form = { ...settingsFormOf(from), certificateLife: '36', lifeUnit: 'hours' as const }
-    expect(readSettings(form, from)).toEqual({ settings: settings({ certificateSeconds: 129_600 }) })
+    expect(readSettings(form, from)).toEqual({ data: settings({ certificateSeconds: 129_600 }) })
   })
 
   it.each([
@@ -50,7 +50,12 @@ describe('what is typed', () => {
       ],
     }
     expect(readSettings(form, from)).toEqual({
-      errors: { 'externalCas.1.url': 'An external CA is reached with https://.' },
+      errors: Object.fromEntries(
+        ['externalCas', 'externalCas.1', 'externalCas.1.url'].map((path) => [
+          path,
+          'An external CA is reached with https://.',
+        ]),
+      ),
     })
   })
 
@@ -59,7 +64,7 @@ describe('what is typed', () => {
       externalCas: [{ protocol: 'cfssl', url: 'https://ca.example.com', caCert: 'PEM\n' }],
     })
     const read = readSettings(settingsFormOf(withCa), withCa)
-    expect('settings' in read && read.settings).toEqual(withCa)
+    expect(read.data).toEqual(withCa)
   })
 })
 

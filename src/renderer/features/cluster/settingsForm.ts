@@ -1,5 +1,6 @@
 // The form of the swarm's settings: what was typed, what it means, and which field is wrong. Pure.
 import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
+import { validate, type Validated } from '../../ui/form/validation.ts'
 
 export const lifeUnits = ['minutes', 'hours', 'days'] as const
 export type LifeUnit = (typeof lifeUnits)[number]
@@ -23,9 +24,6 @@ export interface SettingsForm {
   readonly externalCas: readonly CaForm[]
 }
 
-/** The field's path in the settings (`externalCas.0.url`) and what is wrong with it. */
-export type SettingsErrors = Readonly<Record<string, string>>
-
 let nextKey = 0
 export const emptyCa = (): CaForm => ({ url: '', caCert: '', key: `ca${(nextKey += 1)}` })
 
@@ -48,11 +46,8 @@ export const lifeUnitOf = (seconds: number): LifeUnit =>
   lifeUnits.findLast((unit) => seconds % unitSeconds[unit] === 0) ?? 'minutes'
 
 /** What the form says, on top of `from`; or what is wrong with it. */
-export function readSettings(
-  form: SettingsForm,
-  from: SwarmSettings,
-): { readonly settings: SwarmSettings } | { readonly errors: SettingsErrors } {
-  const parsed = swarmSettings.safeParse({
+export function readSettings(form: SettingsForm, from: SwarmSettings): Validated<SwarmSettings> {
+  const result = validate(swarmSettings, {
     ...from,
     taskHistory: numberOf(form.taskHistory),
     heartbeatSeconds: numberOf(form.heartbeatSeconds),
@@ -61,10 +56,7 @@ export function readSettings(
     certificateSeconds: times(numberOf(form.certificateLife), unitSeconds[form.lifeUnit]),
     externalCas: form.externalCas.map(({ url, caCert }) => ({ url: url.trim(), caCert: caCert.trim() })),
   })
-  if (parsed.success) return { settings: keepSame(parsed.data, from) }
-  // The first reason at each field: a later one of the same path must not replace it.
-  const reasons = parsed.error.issues.map((each) => [each.path.join('.'), each.message] as const).toReversed()
-  return { errors: Object.fromEntries(reasons) }
+  return result.data === undefined ? result : { data: keepSame(result.data, from) }
 }
 
 /** External CAs that differ only in white space are the same as before. */

@@ -2,7 +2,6 @@
 import { Button, Modal, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { useState, type FormEvent } from 'react'
 import { Link, useNavigate } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import type {
   ConnectionTest,
   Connection,
@@ -14,22 +13,22 @@ import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogFooter } from '../../ui/form/DialogForm.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import { useEndpointForm, ENDPOINT_KINDS } from './useEndpointForm.ts'
 import dialog from './Dialog.module.css'
 import { EndpointFields } from './EndpointFields.tsx'
 import { FirstContactDialog } from './FirstContactDialog.tsx'
 import {
   emptyForm,
-  fieldOf,
   formOf,
   readForm,
   spreadForm,
   suggestedName,
   withKey,
   type ConnectionForm,
-  type FieldErrors,
 } from './connectionForm.ts'
-import { asksUser, hopOf, hostKeyOf, needsKey } from './hostKeyDetails.ts'
+import { asksUser, hopOf, needsKey } from './hostKeyDetails.ts'
 import { formatLatency } from './latency.ts'
 import { useSecretsKept } from './secretsKept.ts'
 import { viaWords } from './viaWords.ts'
@@ -42,22 +41,11 @@ export interface AddressDialogProps {
   readonly onClose: () => void
 }
 
-const kinds = [
-  { value: 'ssh', label: 'SSH' },
-  { value: 'local', label: 'Local socket' },
-  { value: 'tls', label: 'TCP with TLS' },
-] as const
-
 export function AddressDialog({ connection, place = null, onClose }: AddressDialogProps) {
   const client = useClient()
   const navigate = useNavigate()
   const secretsNote = useSecretsKept()
-  const [form, setForm] = useState<ConnectionForm>(() => initialForm(connection, place))
-  const [errors, setErrors] = useState<FieldErrors>({})
-  const [busy, setBusy] = useState<'save' | 'test' | null>(null)
-  const [failure, setFailure] = useState<{ readonly title: string; readonly error: AppErrorData } | null>(
-    null,
-  )
+  const [request, setRequest] = useState<'save' | 'test'>('save')
   const [tested, setTested] = useState<ConnectionTest | null>(null)
   /** The saved cluster that a new address turned out to be part of. */
   const [same, setSame] = useState<Connection | null>(null)
@@ -66,51 +54,31 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
   // Secrets that are kept were given for the old address.
   const kept = place === null ? connection : undefined
   const isDemo = connection?.demo === true
+  const form = useEndpointForm(initialForm(connection, place), (values) =>
+    // The demo has no address to change.
+    isDemo
+      ? { draft: { name: values.name, readOnly: values.readOnly, endpoint: connection.endpoint } }
+      : readForm(values, kept?.endpoint),
+  )
+  const { values, failure, unknownHostKey: hostKey } = form
 
   const change = (part: Partial<ConnectionForm>) => {
-    const next = { ...form, ...part }
-    setForm(next)
-    // A field that was marked is judged again as it is corrected; no other one is marked before it is sent.
-    const read = isDemo ? null : readForm(next, kept?.endpoint)
-    const left = read !== null && 'errors' in read ? read.errors : {}
-    setErrors(Object.fromEntries(Object.entries(left).filter(([field]) => field in errors)))
+    form.set(part)
     setTested(null)
-    setFailure(null)
     setSame(null)
   }
 
-  /** Runs `work` with the connection that the form describes, or marks the fields that are wrong. */
-  const withDraft = async (
-    kind: 'save' | 'test',
-    title: string,
-    work: (draft: ConnectionDraft) => Promise<void>,
-  ) => {
-    const read = readDraft()
-    if (!isDemo) setForm(spreadForm(form))
+  const submit = (kind: typeof request, send: (draft: ConnectionDraft) => Promise<void>) => {
+    setRequest(kind)
     setTested(null)
-    setFailure(null)
-    setErrors('errors' in read ? read.errors : {})
-    if ('errors' in read) return
-    setBusy(kind)
-    try {
-      await work(read.draft)
-    } catch (thrown) {
-      const error = errorData(thrown)
-      const asked = needsKey(error) ? withKey(spreadForm(form), hopOf(error), '') : null
-      if (error.code === 'input.invalid' && error.field !== undefined) {
-        setErrors({ [fieldOf(form.kind, error.field.split('.'))]: error.message })
-      } else if (asked !== null) {
-        setForm(asked.form)
-        setErrors({ [asked.field]: `${error.message} ${error.hint}` })
-      } else setFailure({ title, error })
-    } finally {
-      setBusy(null)
-    }
+    form.submit((draft) => send(draft).catch(askForKey))
   }
-  const readDraft = (): ReturnType<typeof readForm> => {
-    // The demo has no address to change: only its name and switches.
-    if (isDemo) return { draft: { name: form.name, readOnly: form.readOnly, endpoint: connection.endpoint } }
-    return readForm(form, kept?.endpoint)
+  const askForKey = (thrown: unknown) => {
+    const error = errorData(thrown)
+    const asked = needsKey(error) ? withKey(spreadForm(values), hopOf(error), '') : null
+    if (asked === null) throw thrown
+    form.set(asked.form)
+    form.setErrors({ [asked.field]: `${error.message} ${error.hint}` })
   }
   /** Asked only where there is a swarm that it may belong to. What cannot be reached now is saved all the same. */
   const savedSwarmOf = async (draft: ConnectionDraft): Promise<Connection | null> => {
@@ -118,13 +86,10 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
     const found = tested ?? (await client.connections.test(draft).catch(() => null))
     return connections.find(({ id }) => id === found?.savedAs) ?? null
   }
-  const test = () =>
-    withDraft('test', 'It could not be reached.', async (draft) => {
-      setTested(await client.connections.test(draft))
-    })
+  const test = () => submit('test', async (draft) => setTested(await client.connections.test(draft)))
   const save = (event: FormEvent) => {
     event.preventDefault()
-    void withDraft('save', 'It was not saved.', async (draft) => {
+    submit('save', async (draft) => {
       if (isNew) {
         const known = same === null ? await savedSwarmOf(draft) : null
         if (known !== null) return setSame(known)
@@ -137,14 +102,13 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
       }
     })
   }
-  const hostKey = failure?.error.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure.error) : null
   if (hostKey !== null) {
     return (
       <FirstContactDialog
-        name={form.name.trim() || suggestedName(form)}
+        name={values.name.trim() || suggestedName(values)}
         hostKey={hostKey}
-        onClose={() => setFailure(null)}
-        onTrusted={() => void test()}
+        onClose={() => form.setFailure(null)}
+        onTrusted={test}
       />
     )
   }
@@ -159,10 +123,9 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
       <form onSubmit={save} className={dialog.form} noValidate>
         <TextInput
           label="Name"
-          placeholder={suggestedName(form) || 'prod-eu'}
-          value={form.name}
+          placeholder={suggestedName(values) || 'prod-eu'}
+          {...form.text('name')}
           onChange={(event) => change({ name: event.currentTarget.value })}
-          error={errors['name']}
           autoComplete="off"
           data-autofocus={!isNew || undefined}
         />
@@ -170,16 +133,13 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
           <>
             <SegmentedControl
               aria-label="How the engine is reached"
-              value={form.kind}
-              onChange={(value) =>
-                change({ kind: kinds.find((each) => each.value === value)?.value ?? 'ssh' })
-              }
-              data={kinds.map((each) => ({ ...each }))}
+              value={values.kind}
+              onChange={(kind) => change({ kind })}
+              data={ENDPOINT_KINDS}
             />
             <EndpointFields
-              form={form}
+              {...form.endpointProps}
               onChange={change}
-              errors={errors}
               secretKnown={kept?.secrets === 'saved' || kept?.secrets === 'session'}
               autoFocus={isNew}
             />
@@ -187,7 +147,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         )}
         <Switch
           label="Read-only: refuse every change through this connection"
-          checked={form.readOnly}
+          checked={values.readOnly}
           onChange={(event) => change({ readOnly: event.currentTarget.checked })}
         />
         {tested !== null && <TestResult result={tested} />}
@@ -204,33 +164,40 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
             </div>
           </div>
         )}
-        {failure !== null && asksUser(failure.error) && (
+        {failure !== null && asksUser(failure) && (
           <div className={dialog.found} data-status="warn" role="status">
             <StatusWord status="warn" strong>
               The login needs your answer
             </StatusWord>
             <div>
-              {failure.error.message} {failure.error.hint}
+              {failure.message} {failure.hint}
             </div>
           </div>
         )}
-        {failure !== null && !asksUser(failure.error) && (
-          <ErrorNotice error={failure.error} title={failure.title} />
+        {failure !== null && !asksUser(failure) && (
+          <ErrorNotice
+            error={failure}
+            title={request === 'test' ? 'It could not be reached.' : 'It was not saved.'}
+          />
         )}
-        <div className={dialog.foot}>
-          <span className={dialog.note}>{hasSecret(form) ? secretsNote : ''}</span>
-          {!isDemo && (
-            <Button variant="default" size="md" loading={busy === 'test'} onClick={() => void test()}>
-              Test
-            </Button>
-          )}
-          <Button variant="default" size="md" onClick={onClose}>
-            Cancel
-          </Button>
-          <Button type="submit" size="md" loading={busy === 'save'}>
-            {isNew ? (same === null ? 'Add cluster' : 'Add anyway') : 'Save changes'}
-          </Button>
-        </div>
+        <DialogFooter
+          onCancel={onClose}
+          submitLabel={isNew ? (same === null ? 'Add cluster' : 'Add anyway') : 'Save changes'}
+          isPending={form.isPending && request === 'save'}
+          note={form.hasSecret && secretsNote}
+          extraButton={
+            !isDemo && (
+              <Button
+                variant="default"
+                size="md"
+                loading={form.isPending && request === 'test'}
+                onClick={test}
+              >
+                Test
+              </Button>
+            )
+          }
+        />
       </form>
     </Modal>
   )
@@ -242,9 +209,6 @@ function initialForm(connection: Connection | undefined, place: FoundPlace | nul
   if (place !== null) return formOf({ name: place.name, readOnly: false, endpoint: place.endpoint })
   return emptyForm()
 }
-
-const hasSecret = ({ kind, target, jump }: ConnectionForm): boolean =>
-  kind === 'ssh' && [target, ...jump].some((hop) => hop.auth === 'key' || hop.auth === 'password')
 
 // What a test of a connection found, in a sentence.
 

@@ -1,6 +1,7 @@
 // Every dialog about connections, one at a time; opened from anywhere through the context.
-import { Button, Modal, PasswordInput } from '@mantine/core'
-import { useState, type FormEvent, useMemo, type ReactNode } from 'react'
+import { Modal, PasswordInput } from '@mantine/core'
+import { useMutation } from '@tanstack/react-query'
+import { useState, useMemo, type ReactNode } from 'react'
 import { useNavigate, useMatch } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { LinkState, Connection, FoundPlace } from '../../../shared/model/connection.ts'
@@ -8,12 +9,13 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validIf } from '../../ui/form/validation.ts'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { ConfirmDialog } from '../../ui/ConfirmDialog.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { AddressDialog } from './AddressDialog.tsx'
 import { formOf, readForm, withKey } from './connectionForm.ts'
-import dialog from './Dialog.module.css'
 import { FirstContactDialog } from './FirstContactDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
 import { hopOf, hostKeyOf } from './hostKeyDetails.ts'
@@ -121,25 +123,18 @@ function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
   const client = useClient()
   const navigate = useNavigate()
   const isHere = useMatch('/c/:connectionId/*')?.params.connectionId === connection.id
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const remove = async () => {
-    setBusy(true)
-    setError(null)
-    try {
+  const remove = useMutation({
+    mutationFn: async () => {
       await client.connections.remove({ id: connection.id })
       onClose()
       if (isHere) await navigate(address.welcome)
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
-  }
+    },
+  })
   return (
     <ConfirmDialog
       opened
       onClose={onClose}
-      onConfirm={() => void remove()}
+      onConfirm={() => remove.mutate()}
       title={`Remove ${connection.name} from Swarmdeck?`}
       consequences={
         connection.demo
@@ -156,8 +151,8 @@ function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
       note={connection.demo ? null : 'Can be added again by its address'}
       confirm={`Remove ${connection.name}`}
       destructive
-      busy={busy}
-      error={error}
+      busy={remove.isPending}
+      error={remove.error && errorData(remove.error)}
       errorTitle={`${connection.name} was not removed.`}
     />
   )
@@ -173,41 +168,30 @@ interface ErrorDialogProps {
 
 function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
-  const [path, setPath] = useState('')
-  const [busy, setBusy] = useState(false)
-  const [refused, setRefused] = useState<AppErrorData | null>(null)
-  const submit = async (event: FormEvent) => {
-    event.preventDefault()
+  const form = useFormState({
+    initial: { path: '' },
+    validate: ({ path }) => validIf(path.trim() !== '', path),
+  })
+  const connect = async (path: string) => {
     const chosen = withKey(formOf(connection), hopOf(error), path)
     const read = chosen && readForm(chosen.form, connection.endpoint)
     if (read === null || 'errors' in read) return
-    setBusy(true)
-    setRefused(null)
-    try {
-      await client.connections.update({ id: connection.id, endpoint: read.draft.endpoint })
-      await client.connections.connect({ id: connection.id })
-      onClose()
-    } catch (thrown) {
-      setRefused(errorData(thrown))
-      setBusy(false)
-    }
+    await client.connections.update({ id: connection.id, endpoint: read.draft.endpoint })
+    await client.connections.connect({ id: connection.id })
+    onClose()
   }
   return (
     <Modal opened onClose={onClose} title={`Key for ${connection.name}`} withCloseButton={false}>
-      <form onSubmit={(event) => void submit(event)} className={dialog.form} noValidate>
-        <p className={dialog.intro}>{error.message}</p>
-        <KeyFileField value={path} onChange={setPath} autoFocus />
-        {refused !== null && <ErrorNotice error={refused} />}
-        <div className={dialog.foot}>
-          <span className={dialog.note} />
-          <Button variant="default" size="md" onClick={onClose}>
-            Cancel
-          </Button>
-          <Button type="submit" size="md" disabled={path.trim() === ''} loading={busy}>
-            Connect
-          </Button>
-        </div>
-      </form>
+      <DialogForm
+        form={form}
+        onSubmit={connect}
+        onCancel={onClose}
+        submitLabel="Connect"
+        disabled={!form.isValid}
+        intro={error.message}
+      >
+        <KeyFileField {...form.field('path')} autoFocus />
+      </DialogForm>
     </Modal>
   )
 }
@@ -217,25 +201,17 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
 function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
   const secretsNote = useSecretsKept()
-  const [secret, setSecret] = useState('')
-  const [busy, setBusy] = useState(false)
-  const [refused, setRefused] = useState<AppErrorData | null>(null)
+  const form = useFormState({
+    initial: { secret: '' },
+    validate: ({ secret }) => validIf(secret !== '', secret),
+  })
   const hop = hopOf(error)
   const isPassphrase = error.code === 'ssh.passphraseNeeded'
   const what = isPassphrase ? 'passphrase' : 'password'
 
-  const submit = async (event: FormEvent) => {
-    event.preventDefault()
-    if (secret === '') return
-    setBusy(true)
-    setRefused(null)
-    try {
-      await client.connections.provideSecret({ id: connection.id, secret, hop })
-      onClose()
-    } catch (thrown) {
-      setRefused(errorData(thrown))
-      setBusy(false)
-    }
+  const connect = async (secret: string) => {
+    await client.connections.provideSecret({ id: connection.id, secret, hop })
+    onClose()
   }
   return (
     <Modal
@@ -244,27 +220,23 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
       title={`${isPassphrase ? 'Passphrase' : 'Password'} for ${connection.name}`}
       withCloseButton={false}
     >
-      <form onSubmit={(event) => void submit(event)} className={dialog.form} noValidate>
-        <p className={dialog.intro}>{error.message}</p>
+      <DialogForm
+        form={form}
+        onSubmit={connect}
+        onCancel={onClose}
+        submitLabel="Connect"
+        disabled={!form.isValid}
+        intro={error.message}
+        note={secretsNote}
+      >
         <PasswordInput
           label={`The ${what} of ${machineOf(connection, hop)}`}
-          value={secret}
-          onChange={(event) => setSecret(event.currentTarget.value)}
+          {...form.text('secret')}
           autoComplete="off"
           visibilityToggleButtonProps={{ 'aria-label': `Show the ${what}` }}
           data-autofocus
         />
-        {refused !== null && <ErrorNotice error={refused} />}
-        <div className={dialog.foot}>
-          <span className={dialog.note}>{secretsNote}</span>
-          <Button variant="default" size="md" onClick={onClose}>
-            Cancel
-          </Button>
-          <Button type="submit" size="md" disabled={secret === ''} loading={busy}>
-            Connect
-          </Button>
-        </div>
-      </form>
+      </DialogForm>
     </Modal>
   )
 }
@@ -306,7 +278,7 @@ interface QuestionsProps {
 
 function Questions({ connectionId, name, link }: QuestionsProps) {
   const client = useClient()
-  const [answers, setAnswers] = useState<readonly string[]>(() => link.prompts.map(() => ''))
+  const form = useFormState({ initial: { answers: link.prompts.map(() => '') } })
   const [isSent, setSent] = useState(false)
   const send = (given: string[] | null) => {
     setSent(true)
@@ -317,29 +289,28 @@ function Questions({ connectionId, name, link }: QuestionsProps) {
         tellFailure(error)
       })
   }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    send([...answers])
-  }
   return (
     <Modal opened={!isSent} onClose={() => send(null)} title={`${name} asks`} withCloseButton={false}>
-      <form onSubmit={submit} className={dialog.form} noValidate>
-        <p className={dialog.intro}>
-          {link.title === ''
+      <DialogForm
+        form={form}
+        onSubmit={({ answers }) => send(answers)}
+        onCancel={() => send(null)}
+        submitLabel="Answer"
+        cancelLabel="Give up"
+        note="These answers are not kept."
+        intro={
+          link.title === ''
             ? `${link.host} wants to know more before it lets you in.`
-            : `${link.host}: ${link.title}`}
-        </p>
-        <QuestionFields prompts={link.prompts} answers={answers} onChange={setAnswers} autoFocus />
-        <div className={dialog.foot}>
-          <span className={dialog.note}>These answers are not kept.</span>
-          <Button variant="default" size="md" onClick={() => send(null)}>
-            Give up
-          </Button>
-          <Button type="submit" size="md">
-            Answer
-          </Button>
-        </div>
-      </form>
+            : `${link.host}: ${link.title}`
+        }
+      >
+        <QuestionFields
+          prompts={link.prompts}
+          answers={form.values.answers}
+          onChange={(answers) => form.set({ answers: [...answers] })}
+          autoFocus
+        />
+      </DialogForm>
     </Modal>
   )
 }

@@ -1,7 +1,8 @@
 // The fields of an address, by how the engine is reached.
 import { PasswordInput, TextInput } from '@mantine/core'
+import type { FieldErrors } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/PathInput.tsx'
-import { spreadTls, type ConnectionForm, type FieldErrors } from './connectionForm.ts'
+import { spreadTls, type ConnectionForm } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 import { JumpFields } from './JumpFields.tsx'
 import dialog from './Dialog.module.css'

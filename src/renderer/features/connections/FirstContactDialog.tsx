@@ -1,15 +1,14 @@
 // First contact with a machine: its key's fingerprint, how to compare it, and only then the button that trusts it.
-import { Button, Checkbox, Modal, SegmentedControl, TextInput } from '@mantine/core'
+import { Checkbox, Modal, SegmentedControl, TextInput } from '@mantine/core'
 import { IconKey } from '@tabler/icons-react'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { compareFingerprint, fingerprintGroups, keyFile, keyKind, type Comparison } from './hostKey.ts'
 import type { HostKeyDetails } from './hostKeyDetails.ts'
@@ -28,29 +27,20 @@ export interface FirstContactDialogProps {
 export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstContactDialogProps) {
   const client = useClient()
   const queryClient = useQueryClient()
-  const [pasted, setPasted] = useState('')
-  const [isCompared, setCompared] = useState(false)
-  const [remember, setRemember] = useState<'app' | 'user'>('app')
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
+  const form = useFormState<{ pasted: string; isCompared: boolean; remember: 'app' | 'user' }>({
+    initial: { pasted: '', isCompared: false, remember: 'app' },
+  })
+  const { pasted, isCompared, remember } = form.values
   const { host, port, gate, fingerprint, key, keyType } = hostKey
   const comparison = compareFingerprint(fingerprint, keyType, pasted)
   const mayTrust = comparison.outcome === 'agrees' || (isCompared && comparison.outcome !== 'differs')
 
-  const trust = async (event: FormEvent) => {
-    event.preventDefault()
+  const trust = async () => {
     if (!mayTrust) return
-    setBusy(true)
-    setError(null)
-    try {
-      await client.connections.trustHostKey({ host, port, gate, key, remember })
-      void queryClient.invalidateQueries({ queryKey: keys.audits })
-      onTrusted?.()
-      onClose()
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
+    await client.connections.trustHostKey({ host, port, gate, key, remember })
+    void queryClient.invalidateQueries({ queryKey: keys.audits })
+    onTrusted?.()
+    onClose()
   }
   return (
     <Modal
@@ -62,7 +52,24 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
       // Another dialog may have asked for it.
       zIndex={300}
     >
-      <form onSubmit={(event) => void trust(event)} className={dialog.form} noValidate>
+      <DialogForm
+        form={form}
+        onSubmit={trust}
+        onCancel={onClose}
+        submitLabel="Trust this key"
+        disabled={!mayTrust}
+        errorTitle="The key was not remembered."
+        note={
+          <SegmentedControl
+            aria-label="Where the key is remembered"
+            {...form.field('remember')}
+            data={[
+              { value: 'app', label: 'Only here' },
+              { value: 'user', label: '~/.ssh/known_hosts' },
+            ]}
+          />
+        }
+      >
         <p className={`${dialog.intro} ${classes.intro}`}>
           This machine has not met{' '}
           <b>
@@ -91,48 +98,16 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
           </p>
           <CommandLine commands={`ssh-keygen -lf ${keyFile(keyType)}`} label="Command to compare" />
         </div>
-        <TextInput
-          label="Paste what it printed"
-          value={pasted}
-          onChange={(event) => setPasted(event.currentTarget.value)}
-          classNames={{ input: dialog.mono ?? '' }}
-          autoComplete="off"
-          spellCheck={false}
-          data-autofocus
-        />
+        <TextInput label="Paste what it printed" {...form.text('pasted')} {...monoText} data-autofocus />
         <div className={classes.verdict} role="status">
           <Verdict comparison={comparison} />
           {(comparison.outcome === 'empty' ||
             comparison.outcome === 'unreadable' ||
             comparison.outcome === 'otherKind') && (
-            <Checkbox
-              label="I compared it"
-              checked={isCompared}
-              onChange={(event) => setCompared(event.currentTarget.checked)}
-            />
+            <Checkbox label="I compared it" {...form.checkbox('isCompared')} />
           )}
         </div>
-        {error !== null && <ErrorNotice error={error} title="The key was not remembered." />}
-        <div className={dialog.foot}>
-          <div className={dialog.note}>
-            <SegmentedControl
-              aria-label="Where the key is remembered"
-              value={remember}
-              onChange={(value) => setRemember(value === 'user' ? 'user' : 'app')}
-              data={[
-                { value: 'app', label: 'Only here' },
-                { value: 'user', label: '~/.ssh/known_hosts' },
-              ]}
-            />
-          </div>
-          <Button variant="default" size="md" onClick={onClose}>
-            Cancel
-          </Button>
-          <Button type="submit" size="md" disabled={!mayTrust} loading={busy}>
-            Trust this key
-          </Button>
-        </div>
-      </form>
+      </DialogForm>
     </Modal>
   )
 }

@@ -1,6 +1,7 @@
 // One machine on the way in the address form: where it is and how to log in.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
-import { spreadHop, type AuthKind, type FieldErrors, type HopForm } from './connectionForm.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
+import { spreadHop, type AuthKind, type HopForm } from './connectionForm.ts'
 import dialog from './Dialog.module.css'
 import { KeyFileField } from './KeyFileField.tsx'
 

@@ -2,7 +2,8 @@
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { AddButton } from '../../ui/AddButton.tsx'
-import { emptyHop, type FieldErrors, type HopForm } from './connectionForm.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
+import { emptyHop, type HopForm } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 import dialog from './Dialog.module.css'
 

@@ -7,6 +7,7 @@ import {
   type ConnectionDraft,
   type Endpoint,
 } from '../../../shared/model/connection.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
 
 export type AuthKind = 'auto' | 'agent' | 'key' | 'password' | 'interactive'
 
@@ -40,9 +41,6 @@ export interface ConnectionForm {
   readonly cert: string
   readonly certKey: string
 }
-
-/** The field's path in the form (`jump.0.port`) and what is wrong with it. */
-export type FieldErrors = Readonly<Record<string, string>>
 
 let nextKey = 0
 export const emptyHop = (): HopForm => ({

@@ -17,11 +17,13 @@ import {
 import { withoutDigest } from '../../../shared/text/words.ts'
 import { ClusterContext, useCluster } from '../../api/cluster.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { useObjects } from '../secrets/useObjects.ts'
 import { useFreeDisk } from '../stacks/templates/useFreeDisk.ts'
-import { AccessFields, DatabaseForm, plainText, type Access } from './DatabaseForm.tsx'
+import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
 import classes from './Databases.module.css'
 import { useVariables } from './useVariables.ts'
 
@@ -60,32 +62,34 @@ function firstFree(usual: string, other: string, joint: string, isTaken: (name: 
 function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const { connection, nodes, services } = useCluster()
   const usual = usualName(app, engine)
-  const [form, setForm] = useState<Form>(() => ({
-    name: firstFree(usual, usual, '-', (each) => services.some(({ name }) => name === each)),
-    passwordAs: 'variable',
-  }))
-  const change = (part: Partial<Form>): void => setForm((last) => ({ ...last, ...part }))
+  const form = useFormState<Form>({
+    initial: {
+      name: firstFree(usual, usual, '-', (each) => services.some(({ name }) => name === each)),
+      passwordAs: 'variable',
+    },
+  })
+  const { values } = form
   const env = useVariables(services.find(({ name }) => name === app)?.id ?? app) ?? []
   const isTaken = (prefix: string): boolean =>
-    variableNames({ engine, prefix, passwordAs: form.passwordAs }).some((name) =>
+    variableNames({ engine, prefix, passwordAs: values.passwordAs }).some((name) =>
       env.some((line) => line.startsWith(`${name}=`)),
     )
-  const prefix = form.prefix ?? firstFree(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
+  const prefix = values.prefix ?? firstFree(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
   const free = useFreeDisk()
   const fitting = nodesByRoom(nodes, free)
   // Once all are measured, the proposal no longer changes under the pointer.
   const [roomiest, setRoomiest] = useState<string | undefined>()
   if (roomiest === undefined && fitting.length > 0 && fitting.every(({ id }) => free.has(id)))
     setRoomiest(fitting[0]?.id)
-  const secret = useObjects(connection.id).objects?.find(({ name }) => name === secretOf(form.name))
+  const secret = useObjects(connection.id).objects?.find(({ name }) => name === secretOf(values.name))
   const kept = keptIn(secret?.labels ?? {})?.data
-  const image = form.image ?? (kept === undefined ? usualImage(engine) : withoutDigest(kept.image))
+  const image = values.image ?? (kept === undefined ? usualImage(engine) : withoutDigest(kept.image))
   const node =
-    form.node ?? fitting.find(({ hostname }) => hostname === kept?.node)?.id ?? roomiest ?? fitting[0]?.id
+    values.node ?? fitting.find(({ hostname }) => hostname === kept?.node)?.id ?? roomiest ?? fitting[0]?.id
   return (
     <DatabaseForm
       connectionId={connection.id}
-      wish={{ kind: 'database.add', app, engine, ...form, image, node, prefix }}
+      wish={{ kind: 'database.add', app, engine, ...values, image, node, prefix }}
       confirm={`Add ${engines[engine].title}`}
       control={control}
     >
@@ -94,8 +98,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
           <div className={classes.pair}>
             <TextInput
               label="Name"
-              value={form.name}
-              onChange={(event) => change({ name: event.currentTarget.value })}
+              {...form.text('name')}
               error={errors['name']}
               data-autofocus
               {...plainText}
@@ -109,10 +112,9 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
                   label: bytes === undefined ? hostname : `${hostname}, ${formatBytes(bytes)} free`,
                 }
               })}
+              {...form.select('node')}
               value={node ?? null}
-              onChange={(chosen) => chosen !== null && change({ node: chosen })}
               error={errors['node']}
-              allowDeselect={false}
             />
           </div>
           <Autocomplete
@@ -120,12 +122,12 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
             description="From any registry, if it takes the variables of the official image."
             data={offeredImages(engine)}
             filter={({ options }) => options}
+            {...form.field('image')}
             value={image}
-            onChange={(typed) => change({ image: typed })}
             error={errors['image']}
             {...plainText}
           />
-          <AccessFields value={{ ...form, prefix }} onChange={change} errors={errors} />
+          <AccessFields value={{ ...values, prefix }} onChange={form.set} errors={errors} />
         </>
       )}
     </DatabaseForm>

@@ -1,6 +1,6 @@
 // Attaches a database to an app, or changes the variables by which it is attached.
-import { useState } from 'react'
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { AccessFields, DatabaseForm, type Access } from './DatabaseForm.tsx'
 
@@ -24,22 +24,15 @@ function AttachDialog({
   app,
   control,
 }: AttachDialogProps) {
-  const [access, setAccess] = useState<Access>({ prefix, passwordAs })
+  const form = useFormState<Access>({ initial: { prefix, passwordAs } })
   return (
     <DatabaseForm
       connectionId={connectionId}
-      wish={{ kind: 'database.attach', service: service.name, app, ...access }}
+      wish={{ kind: 'database.attach', service: service.name, app, ...form.values }}
       confirm={`Attach ${service.name}`}
       control={control}
     >
-      {(errors) => (
-        <AccessFields
-          value={access}
-          onChange={(part) => setAccess({ ...access, ...part })}
-          errors={errors}
-          isFirst
-        />
-      )}
+      {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} isFirst />}
     </DatabaseForm>
   )
 }

@@ -1,65 +1,51 @@
 // The form of a database's action: the preview follows what is typed, and what is refused stands at its field.
 import { Select, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, type ReactNode } from 'react'
+import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { passwordAs, type DatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
+import { plainText } from '../../ui/form/inputProps.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
-import { readAction } from '../actions/readAction.ts'
-import { unasked } from '../actions/unasked.ts'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
 
 /** True: marked only, since the notice beneath says why. */
-type FieldErrors = Readonly<Record<string, string | true>>
+type FieldMarks = Readonly<Record<string, string | true>>
 
 interface DatabaseFormProps {
   readonly connectionId: string
   readonly wish: ActionInput
-  /** What the form itself finds wrong. */
   readonly errors?: FieldErrors
   readonly confirm: string
   readonly control: DialogControl
-  readonly children: (errors: FieldErrors) => ReactNode
+  readonly children: (errors: FieldMarks) => ReactNode
 }
 
 export function DatabaseForm({ connectionId, wish, errors, confirm, control, children }: DatabaseFormProps) {
-  const typed = JSON.stringify(wish)
-  const [settled] = useDebouncedValue(typed, 300)
-  const read = errors === undefined ? readAction(wish) : { errors }
-  const actions = useMemo<readonly [ActionInput]>(() => {
-    const asked = readAction(JSON.parse(settled))
-    return ['action' in asked ? asked.action : unasked]
-  }, [settled])
-  const isWhole = 'action' in read
+  const result = validateAction(wish, errors)
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
+      action={result.data}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={confirm}
       provisional={confirm}
-      asked={isWhole}
-      settling={isWhole && settled !== typed}
     >
       {({ refusal }) =>
-        children(
-          'errors' in read ? read.errors : refusal?.field === undefined ? {} : { [refusal.field]: true },
-        )
+        children(result.errors ?? (refusal?.field === undefined ? {} : { [refusal.field]: true }))
       }
-    </ActionForm>
+    </DraftActionForm>
   )
 }
-
-export const plainText = { autoComplete: 'off', spellCheck: false } as const
 
 export type Access = Pick<DatabaseRecord, 'prefix' | 'passwordAs'>
 
 interface AccessFieldsProps {
   readonly value: Access
   readonly onChange: (part: Partial<Access>) => void
-  readonly errors: FieldErrors
+  readonly errors: FieldMarks
   readonly isFirst?: boolean
 }
 
@@ -82,7 +68,6 @@ export const AccessFields = ({ value, onChange, errors, isFirst = false }: Acces
       ]}
       value={value.passwordAs}
       onChange={(chosen) => onChange({ passwordAs: passwordAs.parse(chosen) })}
-      allowDeselect={false}
     />
   </div>
 )

@@ -1,11 +1,12 @@
 // Raises the major version of a database: the newest that its data can go to is proposed.
 import { Autocomplete } from '@mantine/core'
-import { useState } from 'react'
 import { higherImages, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { DatabaseForm, plainText } from './DatabaseForm.tsx'
+import { DatabaseForm } from './DatabaseForm.tsx'
 
 /** @param wanted an image that was asked for elsewhere */
 export const openRaise = (connectionId: string, database: AppDatabase, wanted?: string): void =>
@@ -26,7 +27,8 @@ interface RaiseDialogProps {
 
 function RaiseDialog({ connectionId, database: { engine, service }, wanted, control }: RaiseDialogProps) {
   const offered = higherImages(engine, service.image)
-  const [image, setImage] = useState(wanted ?? offered[0] ?? '')
+  const form = useFormState({ initial: { image: wanted ?? offered[0] ?? '' } })
+  const { image } = form.values
   const why = whyNotRaised(engine, service.image, image.trim())
   const runs = `${service.name} runs ${withoutDigest(service.image)}.`
   return (
@@ -46,8 +48,7 @@ function RaiseDialog({ connectionId, database: { engine, service }, wanted, cont
           data={offered}
           filter={({ options }) => options}
           openOnFocus={false}
-          value={image}
-          onChange={setImage}
+          {...form.field('image')}
           error={image === '' ? undefined : errors['image']}
           data-autofocus
           {...plainText}

@@ -3,15 +3,15 @@ import { Autocomplete, Button, Select, TextInput } from '@mantine/core'
 import { IconExternalLink } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import type { PortForward } from '../../../shared/model/portForward.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/followStream.ts'
 import { useShownHost } from '../../api/shownHost.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { atFields } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { useShow } from '../alwaysOn/useShow.ts'
 import { localAddress } from './localAddress.ts'
@@ -59,11 +59,11 @@ function OpenPort({
   onClose,
 }: Wish & { readonly onClose: () => void }) {
   const client = useClient()
-  const [task, setTask] = useState(tasks[0]?.id ?? '')
-  const [typed, setTyped] = useState(target === undefined ? null : String(target))
-  const [localPort, setLocalPort] = useState('')
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const [isBusy, setBusy] = useState(false)
+  const form = useFormState({
+    initial: { task: tasks[0]?.id ?? '', port: target === undefined ? null : String(target), localPort: '' },
+    toFieldErrors: atFields('localPort'),
+  })
+  const { task, localPort } = form.values
   const [opened, setOpened] = useState<PortForward | null>(null)
   const exposed = useQuery({
     queryKey: ['forwards.ports', connectionId, task],
@@ -72,19 +72,11 @@ function OpenPort({
   })
   const published = service.ports.filter(({ protocol }) => protocol === 'tcp').map((each) => each.target)
   const ports = [...new Set([...published, ...(exposed.data ?? [])])].map(String)
-  const port = typed ?? ports[0] ?? ''
+  const port = form.values.port ?? ports[0] ?? ''
   const isLocalPort = localPort === '' || isPortNumber(localPort)
   const open = async () => {
-    setBusy(true)
-    setError(null)
-    try {
-      const chosen = localPort === '' ? {} : { localPort: Number(localPort) }
-      setOpened(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
-    } catch (thrown) {
-      setError(errorData(thrown))
-    } finally {
-      setBusy(false)
-    }
+    const chosen = localPort === '' ? {} : { localPort: Number(localPort) }
+    setOpened(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
   }
   if (opened !== null) return <Opened forward={opened} onClose={onClose} />
   return (
@@ -93,24 +85,22 @@ function OpenPort({
       confirm="Open port"
       hasField
       waiting={!isPortNumber(port) || !isLocalPort || task === ''}
-      busy={isBusy}
-      error={error?.field === 'localPort' ? null : error}
+      busy={form.isPending}
+      error={form.failure}
       onClose={onClose}
-      onConfirm={() => void open()}
+      onConfirm={() => form.submit(open)}
     >
       <Select
         label="Task"
         data={tasks.map(({ id, name }) => ({ value: id, label: name }))}
-        value={task}
-        allowDeselect={false}
-        onChange={(next) => setTask(next ?? '')}
+        {...form.select('task')}
       />
       <Autocomplete
         data-autofocus
         label="Port in the container"
         data={ports}
+        {...form.field('port')}
         value={port}
-        onChange={setTyped}
         error={port !== '' && !isPortNumber(port) ? notPort : null}
         openOnFocus={false}
         filter={({ options }) => options}
@@ -122,11 +112,8 @@ function OpenPort({
         }
         inputMode="numeric"
         value={localPort}
-        onChange={({ currentTarget }) => {
-          setLocalPort(currentTarget.value.trim())
-          setError(null)
-        }}
-        error={!isLocalPort ? notPort : error?.field === 'localPort' ? error.message : null}
+        onChange={(event) => form.set({ localPort: event.currentTarget.value.trim() })}
+        error={isLocalPort ? form.errors['localPort'] : notPort}
       />
     </ConfirmForm>
   )

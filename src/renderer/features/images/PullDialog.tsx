@@ -1,12 +1,11 @@
 // Which image is pulled, and by which nodes.
 import { Checkbox, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { ActionInput } from '../../../shared/actions/index.ts'
-import { imageReference } from '../../../shared/model/serviceSpec.ts'
 import type { NodeReading } from '../../../shared/model/volume.ts'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import classes from './FreeSpace.module.css'
 
 export interface PullDialogProps {
@@ -18,45 +17,38 @@ export interface PullDialogProps {
 }
 
 export function PullDialog({ nodes, ...common }: PullDialogProps) {
-  const [typed, setTyped] = useState('')
-  const [chosen, setChosen] = useState<string[]>(() =>
-    nodes.flatMap(({ nodeId, state }) => (state === 'read' ? [nodeId] : [])),
-  )
-  const parsed = imageReference.safeParse(typed)
-  const image = parsed.success ? parsed.data : ''
-  const [settled] = useDebouncedValue(image, 300)
-  const actions = useMemo<readonly [ActionInput]>(
-    () => [
-      { kind: 'image.pull', image: settled, nodes: chosen.length === nodes.length ? [allNodes] : chosen },
-    ],
-    [settled, chosen, nodes.length],
-  )
+  const form = useFormState({
+    initial: { image: '', chosen: nodes.flatMap(({ nodeId, state }) => (state === 'read' ? [nodeId] : [])) },
+    validate: ({ image, chosen }) =>
+      validateAction({
+        kind: 'image.pull',
+        image,
+        nodes: chosen.length > 0 && chosen.length === nodes.length ? [allNodes] : chosen,
+      }),
+    quietIfEmpty: ['image'],
+  })
   return (
-    <ActionForm
+    <DraftActionForm
       {...common}
-      actions={actions}
+      action={form.data ?? { kind: 'image.pull', image: '', nodes: [] }}
       confirm="Pull image"
       provisional="Pull an image"
-      asked={parsed.success && chosen.length > 0}
-      settling={settled !== image}
+      isReady={form.isValid}
     >
       <TextInput
         label="Image"
         placeholder="nginx:1.27"
-        value={typed}
-        onChange={(event) => setTyped(event.currentTarget.value)}
-        error={typed === '' || parsed.success ? null : parsed.error.issues[0]?.message}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('image')}
+        {...plainText}
         data-autofocus
       />
-      <Checkbox.Group label="On" value={chosen} onChange={setChosen}>
+      <Checkbox.Group label="On" {...form.field('chosen')}>
         <div className={classes.choices}>
           {nodes.map(({ nodeId, hostname }) => (
             <Checkbox key={nodeId} value={nodeId} label={hostname} />
           ))}
         </div>
       </Checkbox.Group>
-    </ActionForm>
+    </DraftActionForm>
   )
 }

@@ -3,6 +3,8 @@ import { Button, Popover, TextInput } from '@mantine/core'
 import { IconChevronDown, IconClock } from '@tabler/icons-react'
 import { useState } from 'react'
 import { logQuery } from '../../../shared/contract/logs.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import type { Validated } from '../../ui/form/validation.ts'
 import { rangeLabel, rangePresets, type LogRange } from './logRange.ts'
 import classes from './LogsPane.module.css'
 
@@ -11,29 +13,28 @@ export interface LogRangePickerProps {
   readonly onRange: (range: LogRange) => void
 }
 
+function validateRange(values: { readonly since: string; readonly tail: string }): Validated<LogRange> {
+  const since = logQuery.shape.since.safeParse(values.since.trim() || undefined)
+  const tail = logQuery.shape.tail.safeParse(values.tail.trim() === '' ? 'all' : Number(values.tail))
+  if (since.success && tail.success) return { data: { tail: tail.data, since: since.data ?? null } }
+  return {
+    errors: {
+      ...(!since.success && { since: 'Enter a time such as 15m, 2h or 2026-01-31T10:00:00Z.' }),
+      ...(!tail.success && { tail: 'Enter a whole number up to 100,000, or leave it empty for all.' }),
+    },
+  }
+}
+
 export function LogRangePicker({ range, onRange }: LogRangePickerProps) {
   const [opened, setOpened] = useState(false)
-  const [since, setSince] = useState(range.since ?? '')
-  const [tail, setTail] = useState(range.tail === 'all' ? '' : String(range.tail))
-  const [errors, setErrors] = useState<{ readonly since?: string; readonly tail?: string }>({})
+  const form = useFormState({
+    initial: { since: range.since ?? '', tail: range.tail === 'all' ? '' : String(range.tail) },
+    validate: validateRange,
+    showErrors: 'onSubmit',
+  })
   const choose = (next: LogRange) => {
     onRange(next)
     setOpened(false)
-  }
-  const apply = () => {
-    const sinceCheck = logQuery.shape.since.safeParse(since.trim() === '' ? undefined : since.trim())
-    const tailCheck = logQuery.shape.tail.safeParse(tail.trim() === '' ? 'all' : Number(tail))
-    if (sinceCheck.success && tailCheck.success) {
-      setErrors({})
-      choose({ tail: tailCheck.data, since: sinceCheck.data ?? null })
-      return
-    }
-    setErrors({
-      ...(sinceCheck.success ? {} : { since: 'Enter a time such as 15m, 2h or 2026-01-31T10:00:00Z.' }),
-      ...(tailCheck.success
-        ? {}
-        : { tail: 'Enter a whole number up to 100,000, or leave it empty for all.' }),
-    })
   }
   return (
     <Popover opened={opened} onChange={setOpened} position="bottom-start" trapFocus>
@@ -59,28 +60,9 @@ export function LogRangePicker({ range, onRange }: LogRangePickerProps) {
             {preset.label}
           </Button>
         ))}
-        <form
-          className={classes.custom}
-          onSubmit={(event) => {
-            event.preventDefault()
-            apply()
-          }}
-        >
-          <TextInput
-            label="Since"
-            placeholder="15m, 2h, 2026-01-31T10:00:00Z"
-            value={since}
-            error={errors.since}
-            onChange={(event) => setSince(event.currentTarget.value)}
-          />
-          <TextInput
-            label="Lines per task"
-            placeholder="all"
-            inputMode="numeric"
-            value={tail}
-            error={errors.tail}
-            onChange={(event) => setTail(event.currentTarget.value)}
-          />
+        <form className={classes.custom} onSubmit={form.onSubmit(choose)}>
+          <TextInput label="Since" placeholder="15m, 2h, 2026-01-31T10:00:00Z" {...form.text('since')} />
+          <TextInput label="Lines per task" placeholder="all" inputMode="numeric" {...form.text('tail')} />
           <Button type="submit">Read</Button>
         </form>
       </Popover.Dropdown>

@@ -1,17 +1,18 @@
 // Creates an overlay network: what it lets through, and where its addresses come from.
 import { ActionIcon, Button, Collapse, Switch, TextInput } from '@mantine/core'
-import { useDebouncedValue, useDisclosure } from '@mantine/hooks'
+import { useDisclosure } from '@mantine/hooks'
 import { IconTrash } from '@tabler/icons-react'
-import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import { subnetFaults } from '../../../shared/network/networkCheck.ts'
 import { AddButton } from '../../ui/AddButton.tsx'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import type { FieldErrors, Validated } from '../../ui/form/validation.ts'
 import { type KeyValue, KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
-import { readAction } from '../actions/readAction.ts'
-import { unasked } from '../actions/unasked.ts'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
 import classes from '../secrets/Secrets.module.css'
 
@@ -30,69 +31,48 @@ interface CreateNetworkDialogProps {
 }
 
 export function CreateNetworkDialog({ connectionId, present, control }: CreateNetworkDialogProps) {
-  const [form, setForm] = useState<NetworkForm>(emptyNetwork)
   const [isOpen, { toggle }] = useDisclosure(false)
-  const change = (part: Partial<NetworkForm>) => setForm((before) => ({ ...before, ...part }))
-  const read = useMemo(() => readNetwork(form, present), [form, present])
-  const { errors } = read
-  const isWhole =
-    read.action !== null &&
-    Object.keys({ ...labelErrors(form.labels), ...labelErrors(form.options) }).length === 0
-  const [settled] = useDebouncedValue(read, 250)
-  const action = settled.action ?? unasked
-  const actions = useMemo<readonly [ActionInput]>(() => [action], [action])
+  const form = useFormState({
+    initial: emptyNetwork,
+    validate: (values) => readNetwork(values, present),
+  })
+  const { values, errors } = form
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
-      onTitle={() => {}}
+      action={form.data}
       onClose={control.close}
       confirm="Create network"
-      provisional="Create network"
-      asked={isWhole}
-      settling={isWhole && settled !== read}
+      isReady={Object.keys({ ...labelErrors(values.labels), ...labelErrors(values.options) }).length === 0}
     >
       {({ refusal }) => (
         <>
           <TextInput
             label="Name"
-            value={form.name}
-            onChange={(event) => change({ name: event.currentTarget.value })}
+            {...form.text('name')}
             error={
-              form.name === ''
+              values.name === ''
                 ? undefined
                 : (errors['name'] ?? (refusal?.code === 'object.name' ? refusal.message : undefined))
             }
-            classNames={{ input: classes.mono ?? '' }}
-            autoComplete="off"
-            spellCheck={false}
+            {...monoText}
             data-autofocus
           />
           <Switch
             label="Encrypt what goes between nodes"
             description="Every node must pass IP protocol 50 (ESP). It cannot be changed later."
-            checked={form.encrypted}
-            onChange={(event) => change({ encrypted: event.currentTarget.checked })}
+            {...form.checkbox('encrypted')}
           />
-          <Switch
-            label="Let containers that are started by hand join"
-            checked={form.attachable}
-            onChange={(event) => change({ attachable: event.currentTarget.checked })}
-          />
-          <Switch
-            label="Internal: nothing leads out of it"
-            checked={form.internal}
-            onChange={(event) => change({ internal: event.currentTarget.checked })}
-          />
+          <Switch label="Let containers that are started by hand join" {...form.checkbox('attachable')} />
+          <Switch label="Internal: nothing leads out of it" {...form.checkbox('internal')} />
           {!present.some(({ ingress }) => ingress) && (
             <Switch
               label="Ingress: publish ports through it"
               description="This swarm has no ingress network, so no port is published on every node."
-              checked={form.ingress}
-              onChange={(event) => change({ ingress: event.currentTarget.checked })}
+              {...form.checkbox('ingress')}
             />
           )}
-          <Subnets form={form} errors={errors} onChange={(subnets) => change({ subnets })} />
+          <Subnets form={values} errors={errors} onChange={(subnets) => form.set({ subnets })} />
           <div>
             <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={toggle}>
               {isOpen ? 'Fewer options' : 'Driver options and labels'}
@@ -102,28 +82,28 @@ export function CreateNetworkDialog({ connectionId, present, control }: CreateNe
             <div className={classes.form}>
               <KeyValueEditor
                 noun="option"
-                pairs={form.options}
-                onChange={(options) => change({ options })}
-                errors={labelErrors(form.options)}
+                pairs={values.options}
+                onChange={(options) => form.set({ options })}
+                errors={labelErrors(values.options)}
                 keyPlaceholder="com.docker.network.driver.mtu"
               />
               <KeyValueEditor
                 noun="label"
-                pairs={form.labels}
-                onChange={(labels) => change({ labels })}
-                errors={labelErrors(form.labels)}
+                pairs={values.labels}
+                onChange={(labels) => form.set({ labels })}
+                errors={labelErrors(values.labels)}
               />
             </div>
           </Collapse>
         </>
       )}
-    </ActionForm>
+    </DraftActionForm>
   )
 }
 
 interface SubnetsProps {
   readonly form: NetworkForm
-  readonly errors: Readonly<Record<string, string>>
+  readonly errors: FieldErrors
   readonly onChange: (subnets: readonly SubnetForm[]) => void
 }
 
@@ -145,9 +125,7 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
             onChange={(event) => replace(index, { [name]: event.currentTarget.value })}
             // An empty line is not marked before something was typed.
             error={each.subnet === '' && name === 'subnet' ? undefined : errors[`subnets.${index}.${name}`]}
-            classNames={{ input: classes.mono ?? '' }}
-            autoComplete="off"
-            spellCheck={false}
+            {...monoText}
           />
         )
         return (
@@ -205,16 +183,9 @@ const emptyNetwork: NetworkForm = {
 }
 const emptySubnet: SubnetForm = { subnet: '', gateway: '', ipRange: '' }
 
-interface ReadNetwork {
-  /** null while a field is wrong. */
-  readonly action: ActionInput | null
-  /** By field, as in `name` and `subnets.0.gateway`. */
-  readonly errors: Readonly<Record<string, string>>
-}
-
 /** @param present all networks that are there */
-function readNetwork(form: NetworkForm, present: readonly Network[]): ReadNetwork {
-  const subnets = form.subnets
+function readNetwork(values: NetworkForm, present: readonly Network[]): Validated<ActionInput> {
+  const subnets = values.subnets
     .map(({ subnet, gateway, ipRange }) => ({
       subnet: subnet.trim(),
       ...(gateway.trim() === '' ? {} : { gateway: gateway.trim() }),
@@ -225,23 +196,16 @@ function readNetwork(form: NetworkForm, present: readonly Network[]): ReadNetwor
     subnets,
     present.filter(({ scope }) => scope === 'swarm'),
   )
-  const read = readAction({
+  const action = {
+    ...values,
     kind: 'network.create',
-    name: form.name,
-    encrypted: form.encrypted,
-    attachable: form.attachable,
-    internal: form.internal,
-    ingress: form.ingress,
     subnets,
-    options: labelsOf(form.options.filter(({ key }) => key.trim() !== '')),
-    labels: labelsOf(form.labels),
-  })
-  const errors: Record<string, string> = {
-    ...('errors' in read ? read.errors : {}),
-    ...(present.some(({ name }) => name === form.name.trim())
-      ? { name: `There is a network named ${form.name.trim()} already.` }
-      : {}),
-    ...Object.fromEntries(faults.toReversed().map(({ field, message }) => [field, message])),
+    options: labelsOf(values.options.filter(({ key }) => key.trim() !== '')),
+    labels: labelsOf(values.labels),
   }
-  return { action: 'action' in read && Object.keys(errors).length === 0 ? read.action : null, errors }
+  const name = values.name.trim()
+  return validateAction(action, {
+    name: present.some((network) => network.name === name) && `There is a network named ${name} already.`,
+    ...Object.fromEntries(faults.toReversed().map(({ field, message }) => [field, message])),
+  })
 }

@@ -1,16 +1,18 @@
 // Makes a token for a person or a program. It is shown once, in place of the form.
 import { Button, MultiSelect, SegmentedControl, Select, TagsInput, TextInput } from '@mantine/core'
 import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
 import { role, type Role } from '../../../shared/access/access.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { stackName } from '../../../shared/model/stack.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogFooter } from '../../ui/form/DialogForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate, atFields } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { aboutRole, aboutStackOperator, formatDay, roleNames } from './roleWords.ts'
 import classes from './People.module.css'
@@ -19,59 +21,57 @@ const dayMs = 24 * 3_600_000
 const lasting = [7, 30, 90, 365]
 const inDays = (days: number): Date => new Date(Date.now() + days * dayMs)
 
+interface TokenValues {
+  readonly name: string
+  readonly role: Role
+  readonly clusters: string[]
+  readonly stacks: string[]
+  readonly days: string
+}
+
+const INITIAL_VALUES: TokenValues = { name: '', role: 'viewer', clusters: [], stacks: [], days: '90' }
+
+function validateToken({ clusters, days, ...values }: TokenValues) {
+  const stacks = values.role === 'admin' ? [] : values.stacks
+  const invalid = stacks.find((each) => !stackName.safeParse(each).success)
+  const draft = {
+    ...values,
+    clusters: clusters.length === 0 ? null : clusters,
+    stacks: stacks.length === 0 ? null : stacks,
+    expiresAt: days === '' ? null : inDays(Number(days)).toISOString(),
+  }
+  return validate(personDraft, draft, {
+    stacks: invalid && `${invalid}: ${stackName.safeParse(invalid).error?.issues[0]?.message}`,
+  })
+}
+
 export function NewToken({ onClose }: { readonly onClose: () => void }) {
   const client = useClient()
   const cache = useQueryClient()
   const { list } = useConnections()
-  const [name, setName] = useState('')
-  const [chosen, setChosen] = useState<Role>('viewer')
-  const [clusters, setClusters] = useState<string[]>([])
-  const [typedStacks, setStacks] = useState<string[]>([])
-  const stacks = chosen === 'admin' ? [] : typedStacks
-  const known = useStackNames(clusters)
-  const wrong = stacks.find((each) => !stackName.safeParse(each).success)
-  const [days, setDays] = useState('90')
+  const form = useFormState({
+    initial: INITIAL_VALUES,
+    validate: validateToken,
+    quietIfEmpty: ['name'],
+    toFieldErrors: atFields('name'),
+  })
+  const chosen = form.values.role
+  const stacks = chosen === 'admin' ? [] : form.values.stacks
+  const known = useStackNames(form.values.clusters)
   const add = useMutation({
-    mutationFn: () =>
-      client.people.add({
-        name,
-        role: chosen,
-        clusters: clusters.length === 0 ? null : clusters,
-        stacks: stacks.length === 0 ? null : stacks,
-        expiresAt: days === '' ? null : inDays(Number(days)).toISOString(),
-      }),
+    mutationFn: (draft: NonNullable<typeof form.data>) => client.people.add(draft),
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
   if (add.data !== undefined)
     return <FreshToken name={add.data.person.name} token={add.data.token} onClose={onClose} />
-  const read = personDraft.shape.name.safeParse(name)
-  const error = add.error === null ? null : errorData(add.error)
-  const nameError =
-    error?.field === 'name'
-      ? error.message
-      : name === '' || read.success
-        ? null
-        : read.error.issues[0]?.message
   return (
     <Panel title="New token">
-      <form
-        className={classes.form}
-        onSubmit={(event) => {
-          event.preventDefault()
-          if (read.success && wrong === undefined && !add.isPending) add.mutate()
-        }}
-      >
+      <form className={classes.form} onSubmit={form.onSubmit((draft) => add.mutateAsync(draft))}>
         <TextInput
           label="Name"
           description="A person or a program. One token each, so that Activity shows who did what."
-          value={name}
-          onChange={(event) => {
-            setName(event.currentTarget.value)
-            if (add.isError) add.reset()
-          }}
-          error={nameError}
-          autoComplete="off"
-          spellCheck={false}
+          {...form.text('name')}
+          {...plainText}
           autoFocus
         />
         <div>
@@ -79,8 +79,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           <SegmentedControl
             aria-label="Role"
             fullWidth
-            value={chosen}
-            onChange={(value) => setChosen(role.parse(value))}
+            {...form.field('role')}
             data={role.options.map((value) => ({ value, label: roleNames[value] }))}
           />
           <p className={classes.about}>
@@ -91,8 +90,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
           label="Only these clusters"
           description="Empty: all clusters, also new ones"
           data={(list ?? []).map(({ connection: { id, name: label } }) => ({ value: id, label }))}
-          value={clusters}
-          onChange={setClusters}
+          {...form.field('clusters')}
           searchable
         />
         <TagsInput
@@ -103,13 +101,10 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
               : 'Empty: all stacks, and the nodes. A stack need not be deployed yet.'
           }
           data={known}
+          {...form.field('stacks')}
           value={stacks}
-          onChange={setStacks}
           splitChars={[',', ' ']}
           disabled={chosen === 'admin'}
-          error={
-            wrong === undefined ? null : `${wrong}: ${stackName.safeParse(wrong).error?.issues[0]?.message}`
-          }
         />
         <Select
           label="Expires"
@@ -120,24 +115,15 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
             })),
             { value: '', label: 'never' },
           ]}
-          value={days}
-          allowDeselect={false}
-          onChange={(value) => setDays(value ?? '')}
+          {...form.select('days')}
         />
-        {error !== null && error.field !== 'name' && <ErrorNotice error={error} />}
-        <div className={classes.buttons}>
-          <Button variant="default" size="md" onClick={onClose}>
-            Cancel
-          </Button>
-          <Button
-            type="submit"
-            size="md"
-            disabled={!read.success || wrong !== undefined}
-            loading={add.isPending}
-          >
-            Create token
-          </Button>
-        </div>
+        {form.failure !== null && <ErrorNotice error={form.failure} />}
+        <DialogFooter
+          onCancel={onClose}
+          submitLabel="Create token"
+          disabled={!form.isValid}
+          isPending={form.isPending}
+        />
         <p className={classes.faint}>
           The token is shown once, as a link that opens Swarmdeck and as text for scripts.
         </p>

@@ -1,13 +1,10 @@
 // Opens the dialogs that create or rotate a secret or config.
 import { NumberInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
-import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmObject, ObjectKind } from '../../../shared/model/swarmObject.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
-import { readAction } from '../actions/readAction.ts'
-import { unasked } from '../actions/unasked.ts'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import { CreateObjectDialog, type CreateObjectDialogProps } from './CreateObjectDialog.tsx'
 import { ValueField } from './ValueField.tsx'
 import { emptyValue, readValue, type ValueForm } from './valueForm.ts'
@@ -56,58 +53,51 @@ interface RotateDialogProps {
 
 function RotateDialog({ connectionId, object, versions, to, control }: RotateDialogProps) {
   const { kind, name } = object
-  const [value, setValue] = useState<ValueForm>(
-    to === undefined ? emptyValue : { ...emptyValue, source: 'version', version: to.name },
-  )
-  const [keep, setKeep] = useState<string | number>(
-    // Going to a version that is there takes nothing away, unless that is asked for.
-    to === undefined ? 1 : Math.max(1, versions.length - 1),
-  )
-  const given = useMemo(() => readValue(kind, value), [kind, value])
-  const count = Number(keep)
-  const isKeepWrong = keep === '' || !Number.isInteger(count) || count < 0 || count > 50
-  const read = useMemo(() => {
-    if (!('data' in given) || isKeepWrong) return null
-    const wanted = { kind: `${kind}.rotate`, [kind]: name, keep: count }
-    const whole = readAction({ ...wanted, data: given.data })
-    const kept = readAction({ ...wanted, data: given.keptAs })
-    return 'action' in whole && 'action' in kept ? { action: whole.action, keptAs: kept.action } : null
-  }, [given, kind, name, count, isKeepWrong])
-  const [settled] = useDebouncedValue(read, 250)
-  const good = settled ?? placeholder
-  const actions = useMemo<readonly [ActionInput]>(() => [good.action], [good])
-  const keptAs = useMemo<readonly [ActionInput]>(() => [good.keptAs], [good])
+  const initial: ValueForm & { readonly keep: string | number } = {
+    ...emptyValue,
+    keep: 1,
+    // By default, switching to an existing version removes no other version.
+    ...(to !== undefined && { source: 'version', version: to.name, keep: Math.max(1, versions.length - 1) }),
+  }
+  const form = useFormState({
+    initial,
+    validate: ({ keep, ...value }) => {
+      const given = readValue(kind, value)
+      return validateAction({
+        kind: `${kind}.rotate`,
+        [kind]: name,
+        keep: keep === '' ? null : Number(keep),
+        data: 'data' in given ? given.data : null,
+      })
+    },
+  })
+  const given = readValue(kind, form.values)
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
-      keptAs={keptAs}
+      action={form.data}
+      masked={{ data: 'data' in given && given.keptAs }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={`Rotate ${object.base}`}
       provisional={`Rotate ${object.base}`}
-      asked={read !== null}
-      settling={settled !== read}
     >
       <ValueField
         kind={kind}
-        form={value}
+        form={form.values}
         read={given}
         versions={versions.length > 1 ? versions : []}
-        onChange={(part) => setValue((before) => ({ ...before, ...part }))}
+        onChange={form.set}
       />
       <NumberInput
         label="Old versions to keep"
         description="The newest of them, to go back to. What is older is removed once no service uses it."
-        value={keep}
-        onChange={setKeep}
-        error={isKeepWrong ? 'Between 0 and 50.' : undefined}
+        {...form.field('keep')}
+        error={form.errors['keep'] && 'Between 0 and 50.'}
         min={0}
         max={50}
         clampBehavior="none"
       />
-    </ActionForm>
+    </DraftActionForm>
   )
 }
-
-const placeholder = { action: unasked, keptAs: unasked }

@@ -2,7 +2,8 @@
 import { Button, PasswordInput, Select, TextInput } from '@mantine/core'
 import { useMutation, useQueryClient, useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { registryServer, type RegistryLogin } from '../../../shared/model/registry.ts'
+import { contract } from '../../../shared/contract/index.ts'
+import type { RegistryLogin } from '../../../shared/model/registry.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -10,6 +11,10 @@ import { keys, registriesQuery } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
@@ -188,51 +193,37 @@ interface RegistryLoginFormProps {
 function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const [server, setServer] = useState(known.server)
-  const [username, setUsername] = useState(known.username)
-  const [password, setPassword] = useState('')
-  const [connectionId, setConnectionId] = useState(asked[0]?.id ?? '')
   const kept = useSecretsKept()
-  const read = registryServer.safeParse(server)
-  const logIn = useMutation({
-    mutationFn: () =>
-      client.registries.logIn({ connectionId, server: read.data ?? '', username: username.trim(), password }),
-    onSuccess: () => {
-      void cache.invalidateQueries({ queryKey: keys.registries })
-      control.close()
-    },
+  const form = useFormState({
+    initial: { ...known, password: '', connectionId: asked[0]?.id ?? '' },
+    validate: (values) => validate(contract.registries.logIn.input, values),
+    quietIfEmpty: ['server', 'username', 'password', 'connectionId'],
   })
-  const isWhole = read.success && username.trim() !== '' && password !== '' && connectionId !== ''
   return (
-    <form
-      className={classes.loginForm}
-      onSubmit={(event) => {
-        event.preventDefault()
-        if (isWhole && !logIn.isPending) logIn.mutate()
+    <DialogForm
+      form={form}
+      onSubmit={async (login) => {
+        await client.registries.logIn(login)
+        void cache.invalidateQueries({ queryKey: keys.registries })
+        control.close()
       }}
+      onCancel={control.close}
+      submitLabel="Log in"
+      disabled={!form.isValid}
+      errorTitle="The login is not kept."
     >
       <TextInput
         label="Registry"
         description="As in docker.io, ghcr.io or registry.example.com:5000."
-        value={server}
-        onChange={(event) => setServer(event.currentTarget.value)}
-        error={server === '' || read.success ? undefined : read.error.issues[0]?.message}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('server')}
+        {...plainText}
         data-autofocus
       />
-      <TextInput
-        label="User name"
-        value={username}
-        onChange={(event) => setUsername(event.currentTarget.value)}
-        autoComplete="off"
-        spellCheck={false}
-      />
+      <TextInput label="User name" {...form.text('username')} {...plainText} />
       <PasswordInput
         label="Password or access token"
         description={kept}
-        value={password}
-        onChange={(event) => setPassword(event.currentTarget.value)}
+        {...form.text('password')}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the password' }}
       />
@@ -240,20 +231,9 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
         label="Checked through"
         description="Its engine logs in once: the cluster pulls the images, so its way to the registry counts."
         data={asked.map(({ id, name }) => ({ value: id, label: name }))}
-        value={connectionId}
-        allowDeselect={false}
-        onChange={(id) => setConnectionId(id ?? '')}
+        {...form.select('connectionId')}
       />
-      {logIn.error !== null && <ErrorNotice error={errorData(logIn.error)} title="The login is not kept." />}
-      <div className={classes.loginButtons}>
-        <Button variant="default" size="md" onClick={control.close}>
-          Cancel
-        </Button>
-        <Button type="submit" size="md" disabled={!isWhole} loading={logIn.isPending}>
-          Log in
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }
 

@@ -1,7 +1,6 @@
 // Builds an image on a node and pushes it: what is built from is chosen and held first, then the build is confirmed.
-import { Button, Select, Switch, Textarea, TextInput } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
-import { useMemo, useState, type FormEvent } from 'react'
+import { Select, Switch, Textarea, TextInput } from '@mantine/core'
+import { useMemo, useState } from 'react'
 import type { BuildOrigin, HeldContext } from '../../../shared/contract/builds.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
@@ -9,7 +8,9 @@ import type { Adaptation } from '../../../shared/model/stack.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { plainText, monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { emptySource, isGiven, SourceFields, type SourceForm } from '../standalone/SourceFields.tsx'
@@ -40,7 +41,7 @@ export function useBuildNodes(): readonly { readonly id: string; readonly hostna
   )
 }
 
-interface BuildForm {
+interface BuildForm extends SourceForm {
   readonly image: string
   readonly node: string
   readonly dockerfile: string
@@ -55,51 +56,49 @@ interface BuildForm {
 export function BuildDialog(props: BuildDialogProps) {
   const { control, build, nodes } = props
   const client = useClient()
-  const [source, setSource] = useState<SourceForm>({
-    ...emptySource,
-    kind: 'folder',
-    text: build?.inline ?? '',
+  const form = useFormState<BuildForm>({
+    initial: {
+      ...emptySource,
+      kind: 'folder',
+      text: build?.inline ?? '',
+      image: props.image,
+      node: '',
+      dockerfile: build?.dockerfile ?? '',
+      target: build?.target ?? '',
+      args: Object.entries(build?.args ?? {})
+        .map(([key, value]) => `${key}=${value}`)
+        .join('\n'),
+      secrets: '',
+      push: true,
+    },
   })
-  const [form, setForm] = useState<BuildForm>({
-    image: props.image,
-    node: '',
-    dockerfile: build?.dockerfile ?? '',
-    target: build?.target ?? '',
-    args: Object.entries(build?.args ?? {})
-      .map(([key, value]) => `${key}=${value}`)
-      .join('\n'),
-    secrets: '',
-    push: true,
-  })
+  const { values } = form
   const [held, setHeld] = useState<HeldContext | null>(null)
-  const [trouble, setTrouble] = useState<unknown>(null)
-  const hold = useMutation({
-    mutationFn: () =>
-      client.builds.hold({
-        origin: originOf(source),
-        ...(form.dockerfile.trim() === '' ? {} : { dockerfilePath: form.dockerfile }),
-        ...(build?.inline === undefined ? {} : { dockerfile: { path: build.dockerfile, text: source.text } }),
+  const hold = async () =>
+    setHeld(
+      await client.builds.hold({
+        origin: originOf(values),
+        ...(values.dockerfile.trim() === '' ? {} : { dockerfilePath: values.dockerfile }),
+        ...(build?.inline === undefined ? {} : { dockerfile: { path: build.dockerfile, text: values.text } }),
       }),
-    onSuccess: setHeld,
-    onError: setTrouble,
-  })
-  if (held !== null) return <Confirm {...props} form={form} held={held} />
-  const change = (part: Partial<BuildForm>) => setForm({ ...form, ...part })
+    )
+  if (held !== null) return <Confirm {...props} form={values} held={held} />
   // Main names them, and keeps their values.
-  const hidden = Object.entries(argsOf(form.args)).flatMap(([key, value]) =>
+  const hidden = Object.entries(argsOf(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    setTrouble(null)
-    hold.mutate()
-  }
   return (
-    <form className={classes.form} onSubmit={submit} noValidate>
+    <DialogForm
+      form={form}
+      onSubmit={hold}
+      onCancel={control.close}
+      submitLabel="Look what happens"
+      disabled={!isGiven(values) || values.image.trim() === '' || hidden.length > 0}
+    >
       <SourceFields
-        form={source}
-        onChange={(part) => setSource({ ...source, ...part })}
-        onError={setTrouble}
+        form={values}
+        onChange={form.set}
+        onError={(error) => form.setFailure(errorData(error))}
         kinds={['folder', 'files', 'git', 'text']}
         textLabel="Dockerfile"
         placeholder="FROM nginx:1.27"
@@ -116,11 +115,8 @@ export function BuildDialog(props: BuildDialogProps) {
         label="Image"
         description="With the registry that every node reaches."
         placeholder="registry.example.com/shop/web:1.0"
-        value={form.image}
-        onChange={(event) => change({ image: event.currentTarget.value })}
-        classNames={{ input: classes.mono ?? '' }}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('image')}
+        {...monoText}
       />
       <div className={classes.two}>
         <Select
@@ -129,31 +125,19 @@ export function BuildDialog(props: BuildDialogProps) {
             { value: '', label: 'The connected engine' },
             ...nodes.map(({ id, hostname }) => ({ value: id, label: hostname })),
           ]}
-          value={form.node}
-          onChange={(node) => change({ node: node ?? '' })}
-          allowDeselect={false}
+          {...form.select('node')}
         />
-        <TextInput
-          label="Dockerfile"
-          placeholder="Dockerfile"
-          value={form.dockerfile}
-          onChange={(event) => change({ dockerfile: event.currentTarget.value })}
-          autoComplete="off"
-          spellCheck={false}
-        />
+        <TextInput label="Dockerfile" placeholder="Dockerfile" {...form.text('dockerfile')} {...plainText} />
         <TextInput
           label="Target"
           description="Empty: the last stage."
-          value={form.target}
-          onChange={(event) => change({ target: event.currentTarget.value })}
-          autoComplete="off"
-          spellCheck={false}
+          {...form.text('target')}
+          {...plainText}
         />
         <Textarea
           label="Build arguments"
           description="KEY=value, one per line. They stay in the image’s history."
-          value={form.args}
-          onChange={(event) => change({ args: event.currentTarget.value })}
+          {...form.text('args')}
           error={
             hidden.length > 0 &&
             `Type the value of ${hidden.join(', ')}: it was given for the last deploy, and is not shown.`
@@ -165,33 +149,14 @@ export function BuildDialog(props: BuildDialogProps) {
         <Textarea
           label="Build secrets"
           description="KEY=value, one per line, for RUN --mount=type=secret. Not kept in the image."
-          value={form.secrets}
-          onChange={(event) => change({ secrets: event.currentTarget.value })}
+          {...form.text('secrets')}
           rows={2}
           classNames={{ input: classes.lowArea ?? '' }}
           spellCheck={false}
         />
       </div>
-      <Switch
-        label="Push it to its registry, so that every node can pull it"
-        checked={form.push}
-        onChange={(event) => change({ push: event.currentTarget.checked })}
-      />
-      {trouble !== null && <ErrorNotice error={errorData(trouble)} />}
-      <div className={classes.foot}>
-        <Button variant="default" size="md" onClick={control.close}>
-          Cancel
-        </Button>
-        <Button
-          type="submit"
-          size="md"
-          loading={hold.isPending}
-          disabled={!isGiven(source) || form.image.trim() === '' || hidden.length > 0}
-        >
-          Look what happens
-        </Button>
-      </div>
-    </form>
+      <Switch label="Push it to its registry, so that every node can pull it" {...form.checkbox('push')} />
+    </DialogForm>
   )
 
   function originOf({ kind, text, files, folder, url, ref, path }: SourceForm): BuildOrigin {
@@ -205,7 +170,7 @@ export function BuildDialog(props: BuildDialogProps) {
       case 'text':
         return {
           kind: 'files',
-          files: [{ path: form.dockerfile.trim() || 'Dockerfile', text, encoding: 'utf8' }],
+          files: [{ path: values.dockerfile.trim() || 'Dockerfile', text, encoding: 'utf8' }],
         }
       default:
         return kind

@@ -1,20 +1,22 @@
 // Starts or updates a Compose project: the files are chosen and held first, then what happens is shown and confirmed.
-import { Button, Switch, TextInput } from '@mantine/core'
-import { useMutation } from '@tanstack/react-query'
-import { useMemo, useState, type FormEvent } from 'react'
+import { Switch, TextInput } from '@mantine/core'
+import { useMemo, useState } from 'react'
+import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { stackName, type StackSource } from '../../../shared/model/stack.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../ui/form/DialogForm.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceOfFiles } from '../stacks/editor/readFiles.ts'
 import { VariablesPanel } from '../stacks/editor/VariablesPanel.tsx'
 import { emptySource, isGiven, SourceFields, type SourceForm } from './SourceFields.tsx'
-import classes from './Standalone.module.css'
 
 export interface StartProjectDialogProps {
   readonly connectionId: string
@@ -23,40 +25,41 @@ export interface StartProjectDialogProps {
   readonly project?: string
 }
 
+const nameField = z.object({ name: stackName })
+
 export function StartProjectDialog({ connectionId, control, project }: StartProjectDialogProps) {
   const client = useClient()
-  const [name, setName] = useState(project ?? '')
-  const [form, setForm] = useState<SourceForm>(emptySource)
-  const [wholeFolder, setWholeFolder] = useState(false)
+  const form = useFormState({
+    initial: { ...emptySource, name: project ?? '', wholeFolder: false },
+    validate: (values) => validate(nameField, values),
+    quietIfEmpty: ['name'],
+  })
+  const { values } = form
+  const { name } = values
   /** Where variables have no value: the files as they were read, to give them one. */
   const [asked, setAsked] = useState<Asked | null>(null)
   const [held, setHeld] = useState<string | null>(null)
-  const [trouble, setTrouble] = useState<unknown>(null)
-  const hold = useMutation({
-    mutationFn: async () => {
-      const source = asked?.source ?? (await sourceFrom(client, form))
-      const folder = form.kind === 'folder' && wholeFolder ? { folder: form.folder } : {}
-      const { id } = await client.standalone.hold({ source, ...folder })
-      const unset =
-        asked === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
-      return { id, source, unset }
-    },
-    onSuccess: ({ id, source, unset }) =>
-      unset.length === 0 ? setHeld(id) : setAsked({ source, names: unset }),
-    onError: setTrouble,
-  })
-  const read = stackName.safeParse(name)
+  const hold = async () => {
+    const source = asked?.source ?? (await sourceFrom(client, values))
+    const folder = values.kind === 'folder' && values.wholeFolder ? { folder: values.folder } : {}
+    const { id } = await client.standalone.hold({ source, ...folder })
+    const unset =
+      asked === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
+    if (unset.length === 0) setHeld(id)
+    else setAsked({ source, names: unset })
+  }
   if (held !== null) {
     return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={held} />
   }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    setTrouble(null)
-    hold.mutate()
-  }
   if (asked !== null) {
     return (
-      <form className={classes.form} onSubmit={submit} noValidate>
+      <DialogForm
+        form={form}
+        onSubmit={hold}
+        onCancel={() => setAsked(null)}
+        submitLabel="Look what happens"
+        cancelLabel="Back"
+      >
         <p>
           These have no value, neither in the files nor on that machine. Compose fills in nothing for what
           stays empty. What is given here is not kept: the next update asks again, unless .env has it.
@@ -71,56 +74,40 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
           }))}
           onChange={(source) => setAsked({ ...asked, source })}
         />
-        {trouble !== null && <ErrorNotice error={errorData(trouble)} />}
-        <div className={classes.foot}>
-          <Button variant="default" size="md" onClick={() => setAsked(null)}>
-            Back
-          </Button>
-          <Button type="submit" size="md" loading={hold.isPending}>
-            Look what happens
-          </Button>
-        </div>
-      </form>
+      </DialogForm>
     )
   }
   return (
-    <form className={classes.form} onSubmit={submit} noValidate>
+    <DialogForm
+      form={form}
+      onSubmit={hold}
+      onCancel={control.close}
+      submitLabel="Look what happens"
+      disabled={!form.isValid || !isGiven(values)}
+    >
       <TextInput
         label="Name of the project"
         placeholder="shop"
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
-        error={name === '' || read.success ? undefined : read.error.issues[0]?.message}
+        {...form.text('name')}
         disabled={project !== undefined}
-        autoComplete="off"
-        spellCheck={false}
+        {...plainText}
         data-autofocus={project === undefined || undefined}
       />
       <SourceFields
-        form={form}
-        onChange={(part) => setForm({ ...form, ...part })}
-        onError={setTrouble}
+        form={values}
+        onChange={form.set}
+        onError={(error) => form.setFailure(errorData(error))}
         kinds={['text', 'files', 'folder', 'git']}
         textLabel="compose.yaml"
         placeholder={'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]'}
       />
-      {form.kind === 'folder' && (
+      {values.kind === 'folder' && (
         <Switch
           label="Send the whole folder, for builds and mounts beside the file"
-          checked={wholeFolder}
-          onChange={(event) => setWholeFolder(event.currentTarget.checked)}
+          {...form.checkbox('wholeFolder')}
         />
       )}
-      {trouble !== null && <ErrorNotice error={errorData(trouble)} />}
-      <div className={classes.foot}>
-        <Button variant="default" size="md" onClick={control.close}>
-          Cancel
-        </Button>
-        <Button type="submit" size="md" loading={hold.isPending} disabled={!read.success || !isGiven(form)}>
-          Look what happens
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }
 

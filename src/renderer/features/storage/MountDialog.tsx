@@ -1,16 +1,17 @@
 // One more mount of a service that runs: which volume, of what, where in its containers.
 import { Checkbox, Select, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { containerPath } from '../../../shared/model/serviceSpec.ts'
 import { volumeName } from '../../../shared/actions/storage.ts'
 import { passwordPlace, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { searched } from '../../ui/searched.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
 
@@ -30,54 +31,53 @@ export interface MountDialogProps {
 }
 
 const asItIs = ''
+const requiredFields = z.object({ service: z.string().min(1), name: volumeName, target: containerPath })
 
 export function MountDialog({ connectionId, control, services = [], ...given }: MountDialogProps) {
   const profiles = useQuery(shareProfilesQuery(useClient()))
-  const [typedService, setService] = useState('')
-  const [typedName, setName] = useState('')
-  const [of, setOf] = useState(asItIs)
-  const [target, setTarget] = useState('')
-  const [readOnly, setReadOnly] = useState(false)
-  const service = given.service ?? typedService
-  const name = given.volume?.name ?? typedName.trim()
+  const form = useFormState({
+    initial: {
+      service: given.service ?? '',
+      name: given.volume?.name ?? '',
+      of: asItIs,
+      target: '',
+      readOnly: false,
+    },
+    validate: (values) => validate(requiredFields, values),
+    quietIfEmpty: ['service', 'name', 'target'],
+  })
+  const { service, of, target, readOnly } = form.values
+  const name = form.values.name.trim()
   const profile = profiles.data?.find(({ id }) => id === of) ?? null
-  const parsedName = volumeName.safeParse(name)
-  const path = containerPath.safeParse(target)
-  const action = useMemo<ActionInput>(
-    () => ({
-      kind: 'volume.mount',
-      service,
-      name,
-      target: target.trim(),
-      readOnly,
-      ...(given.volume !== undefined
-        ? {
-            options: given.volume.options,
-            ...(given.volume.profile === undefined ? {} : { profile: given.volume.profile }),
-          }
-        : profile === null
-          ? { options: {} }
-          : {
-              options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace),
-              profile: profile.id,
-            }),
-    }),
-    [service, name, target, readOnly, given.volume, profile],
-  )
-  const [settled] = useDebouncedValue(action, 250)
-  const actions = useMemo<readonly [ActionInput]>(() => [settled], [settled])
+  const action: ActionInput = {
+    kind: 'volume.mount',
+    service,
+    name,
+    target: target.trim(),
+    readOnly,
+    ...(given.volume !== undefined
+      ? {
+          options: given.volume.options,
+          ...(given.volume.profile === undefined ? {} : { profile: given.volume.profile }),
+        }
+      : profile === null
+        ? { options: {} }
+        : {
+            options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace),
+            profile: profile.id,
+          }),
+  }
   const provisional =
     given.volume === undefined ? `Mount a volume in ${service}` : `Mount ${name} in a service`
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
+      action={action}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={name === '' ? 'Mount it' : `Mount ${name}`}
       provisional={provisional}
-      asked={service !== '' && parsedName.success && path.success}
-      settling={settled !== action}
+      isReady={form.isValid}
     >
       <div className={classes.form}>
         {given.service === undefined && (
@@ -85,10 +85,9 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             label="Service"
             placeholder="Choose one"
             data={[...services]}
+            {...form.select('service')}
             value={service === '' ? null : service}
-            onChange={(value) => setService(value ?? '')}
             {...searched}
-            allowDeselect={false}
             data-autofocus
           />
         )}
@@ -97,9 +96,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             <TextInput
               label="Volume"
               placeholder="shop_data"
-              value={typedName}
-              error={typedName === '' || parsedName.success ? undefined : parsedName.error.issues[0]?.message}
-              onChange={(event) => setName(event.currentTarget.value)}
+              {...form.text('name')}
               spellCheck={false}
               data-autofocus
             />
@@ -109,26 +106,13 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
                 { value: asItIs, label: 'As it is, else local' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
-              value={of}
-              onChange={(value) => setOf(value ?? asItIs)}
-              allowDeselect={false}
+              {...form.select('of')}
             />
           </div>
         )}
-        <TextInput
-          label="In the container"
-          placeholder="/data"
-          value={target}
-          error={target === '' || path.success ? undefined : path.error.issues[0]?.message}
-          onChange={(event) => setTarget(event.currentTarget.value)}
-          spellCheck={false}
-        />
-        <Checkbox
-          label="Read only"
-          checked={readOnly}
-          onChange={(event) => setReadOnly(event.currentTarget.checked)}
-        />
+        <TextInput label="In the container" placeholder="/data" {...form.text('target')} spellCheck={false} />
+        <Checkbox label="Read only" {...form.checkbox('readOnly')} />
       </div>
-    </ActionForm>
+    </DraftActionForm>
   )
 }

@@ -4,17 +4,17 @@ import { IconPlayerPlay, IconPlayerStop, IconDeviceFloppy } from '@tabler/icons-
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, useMemo } from 'react'
 import { useSearchParams } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Share, ShareProfile } from '../../../shared/model/share.ts'
 import { passwordPlace, shareAt, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validIf } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
@@ -180,28 +180,22 @@ interface SaveShareDialogProps {
 function SaveShareDialog(props: SaveShareDialogProps) {
   const { share, password, profile, doubt, control, onSaved } = props
   const client = useClient()
-  const [name, setName] = useState(profile?.name ?? '')
+  const form = useFormState({
+    initial: { name: profile?.name ?? '' },
+    validate: ({ name }) => validIf(name.trim() !== '', name),
+  })
   const kept = useSecretsKept()
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const save = async () => {
-    setBusy(true)
-    setError(null)
+  const save = async (name: string) => {
     const isSame = profile !== null && profile.name.toLowerCase() === name.trim().toLowerCase()
-    try {
-      onSaved(
-        await client.volumes.saveProfile({
-          name,
-          share,
-          ...(isSame ? { id: profile.id } : profile === null ? {} : { passwordOf: profile.id }),
-          ...(password === '' ? {} : { password }),
-        }),
-      )
-      control.close()
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
+    onSaved(
+      await client.volumes.saveProfile({
+        name,
+        share,
+        ...(isSame ? { id: profile.id } : profile === null ? {} : { passwordOf: profile.id }),
+        ...(password === '' ? {} : { password }),
+      }),
+    )
+    control.close()
   }
   return (
     <ConfirmForm
@@ -212,19 +206,13 @@ function SaveShareDialog(props: SaveShareDialogProps) {
       }`}
       confirm="Save share"
       onClose={control.close}
-      onConfirm={() => void save()}
-      busy={busy}
-      waiting={name.trim() === ''}
-      error={error}
+      onConfirm={() => form.submit(save)}
+      busy={form.isPending}
+      waiting={!form.isValid}
+      error={form.failure}
       hasField
     >
-      <TextInput
-        label="Name"
-        value={name}
-        onChange={(event) => setName(event.currentTarget.value)}
-        data-autofocus
-        autoComplete="off"
-      />
+      <TextInput label="Name" {...form.text('name')} data-autofocus autoComplete="off" />
     </ConfirmForm>
   )
 }

@@ -1,18 +1,19 @@
 // The fields of an NFS or CIFS share. The exports of a server are asked for on a node that has showmount.
 import { Button, Checkbox, Input, PasswordInput, SegmentedControl, Select, TextInput } from '@mantine/core'
-import { useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import { cifsVersions, nfsVersions, type ExportList } from '../../../shared/model/share.ts'
+import { useMutation } from '@tanstack/react-query'
+import { cifsVersions, nfsVersions } from '../../../shared/model/share.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { plainText } from '../../ui/form/inputProps.ts'
+import type { FieldErrors } from '../../ui/form/validation.ts'
 import { emptyShare, fieldsFromAddress, type ShareForm } from './shareForm.ts'
 import classes from './Storage.module.css'
 
 export interface ShareFieldsProps {
   readonly connectionId: string
   readonly form: ShareForm
-  readonly errors: Readonly<Record<string, string>>
+  readonly errors: FieldErrors
   readonly onChange: (part: Partial<ShareForm>) => void
   /** A password is kept with the chosen profile: leaving the field empty uses it. */
   readonly hasPassword: boolean
@@ -24,8 +25,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
     error: form[name] === '' ? undefined : errors[name],
     onChange: (event: { readonly currentTarget: HTMLInputElement }) =>
       onChange({ [name]: event.currentTarget.value }),
-    autoComplete: 'off',
-    spellCheck: false,
+    ...plainText,
   })
   // A typed address is split only when the field loses focus, because `nas:/` is already a whole address.
   const typedAddress = fieldsFromAddress(form.server)
@@ -60,7 +60,6 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
               data={[...nfsVersions]}
               value={form.nfsVersion}
               onChange={(value) => onChange({ nfsVersion: value ?? emptyShare.nfsVersion })}
-              allowDeselect={false}
             />
             <Input.Wrapper label="When the server is away" labelElement="div">
               <SegmentedControl
@@ -103,7 +102,6 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
               data={[{ value: 'auto', label: 'Newest both speak' }, ...cifsVersions]}
               value={form.cifsVersion}
               onChange={(value) => onChange({ cifsVersion: value ?? 'auto' })}
-              allowDeselect={false}
             />
           </div>
         </>
@@ -132,30 +130,23 @@ interface ExportsProps {
 
 function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
   const client = useClient()
-  const [busy, setBusy] = useState(false)
-  const [found, setFound] = useState<ExportList | null>(null)
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const ask = async () => {
-    setBusy(true)
-    setError(null)
-    setFound(null)
-    try {
-      setFound(await client.volumes.exports({ connectionId, server }))
-    } catch (thrown) {
-      setError(errorData(thrown))
-    }
-    setBusy(false)
-  }
+  const browse = useMutation({ mutationFn: () => client.volumes.exports({ connectionId, server }) })
+  const found = browse.data
   return (
     <>
       <div className={classes.withButton}>
         {children}
-        <Button variant="default" loading={busy} disabled={server.trim() === ''} onClick={() => void ask()}>
+        <Button
+          variant="default"
+          loading={browse.isPending}
+          disabled={server.trim() === ''}
+          onClick={() => browse.mutate()}
+        >
           Browse
         </Button>
       </div>
-      {error !== null && <ErrorNotice error={error} />}
-      {found !== null && (
+      {browse.isError && <ErrorNotice error={errorData(browse.error)} />}
+      {found !== undefined && (
         <div className={classes.exports} role="group" aria-label="Exports of the server">
           <span className={classes.words}>
             {found.exports.length === 0 ? 'It exports nothing' : 'It exports'}, as {found.hostname} sees it:

@@ -1,10 +1,8 @@
 // Shares that were saved, to make volumes of them again.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ShareProfile } from '../../../shared/model/share.ts'
 import { shareAddress, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -145,19 +143,13 @@ interface ForgetShareProps {
 
 function ForgetShare({ profile: { id, name, password }, onClose, onForgotten }: ForgetShareProps) {
   const client = useClient()
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
-  const forget = async () => {
-    setBusy(true)
-    try {
-      await client.volumes.removeProfile({ id })
+  const forget = useMutation({
+    mutationFn: () => client.volumes.removeProfile({ id }),
+    onSuccess: () => {
       onForgotten()
       onClose()
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
-  }
+    },
+  })
   return (
     <ConfirmForm
       consequences={[
@@ -168,9 +160,9 @@ function ForgetShare({ profile: { id, name, password }, onClose, onForgotten }: 
       ]}
       confirm={`Forget ${name}`}
       onClose={onClose}
-      onConfirm={() => void forget()}
-      busy={busy}
-      error={error}
+      onConfirm={() => forget.mutate()}
+      busy={forget.isPending}
+      error={forget.error && errorData(forget.error)}
     />
   )
 }

@@ -1,15 +1,13 @@
 // A volume goes into a stack's file: of which stack, in which of its services; then the editor opens with both put in.
 import { Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
 import { useNavigate } from 'react-router'
-import type { AppErrorData } from '../../../shared/errors.ts'
 import { containerPath } from '../../../shared/model/serviceSpec.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/draftWithVolume.ts'
 import { draftKey, keepDraft } from '../stacks/editor/stackDraft.ts'
@@ -45,41 +43,31 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
   const client = useClient()
   const queries = useQueryClient()
   const navigate = useNavigate()
-  const [stack, setStack] = useState(aNewOne)
-  const [service, setService] = useState<string | null>(null)
-  const [target, setTarget] = useState('/data')
-  const [busy, setBusy] = useState(false)
-  const [error, setError] = useState<AppErrorData | null>(null)
+  const form = useFormState<{ stack: string; service: string | null; target: string }>({
+    initial: { stack: aNewOne, service: null, target: '/data' },
+  })
+  const { stack, service, target } = form.values
   const mounts = stack === aNewOne || service !== null
   const path = containerPath.safeParse(target)
   const open = async () => {
-    setBusy(true)
-    setError(null)
-    try {
-      const mount = path.success && mounts ? { service: service ?? '', target: path.data } : null
-      const draft =
-        stack === aNewOne
-          ? newDraftWithVolume(volume, target)
-          : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
-      keepDraft(draftKey(connectionId, stack === aNewOne ? null : stack), draft)
-      control.close()
-      void navigate(
-        stack === aNewOne ? address.newStack(connectionId) : address.editStack(connectionId, stack),
-      )
-    } catch (thrown) {
-      setError(errorData(thrown))
-      setBusy(false)
-    }
+    const mount = path.success && mounts ? { service: service ?? '', target: path.data } : null
+    const draft =
+      stack === aNewOne
+        ? newDraftWithVolume(volume, target)
+        : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
+    keepDraft(draftKey(connectionId, stack === aNewOne ? null : stack), draft)
+    control.close()
+    void navigate(stack === aNewOne ? address.newStack(connectionId) : address.editStack(connectionId, stack))
   }
   return (
     <ConfirmForm
       onClose={control.close}
-      onConfirm={() => void open()}
+      onConfirm={() => form.submit(open)}
       intro="The editor opens with the volume in the stack’s file. Nothing changes before you deploy it."
       confirm="Open the editor"
-      busy={busy}
+      busy={form.isPending}
       waiting={mounts && !path.success}
-      error={error}
+      error={form.failure}
       errorTitle="The stack’s files could not be read."
       hasField
     >
@@ -91,11 +79,7 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
             ...[...stacks.keys()].sort().map((each) => ({ value: each, label: each })),
           ]}
           value={stack}
-          onChange={(next) => {
-            setStack(next ?? aNewOne)
-            setService(null)
-          }}
-          allowDeselect={false}
+          onChange={(next) => form.set({ stack: next ?? aNewOne, service: null })}
           data-autofocus
         />
         {stack !== aNewOne && (
@@ -103,17 +87,15 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
             label="Mounted by"
             placeholder="No service yet"
             data={(stacks.get(stack) ?? []).toSorted()}
-            value={service}
-            onChange={setService}
+            {...form.field('service')}
             clearable
           />
         )}
         {mounts && (
           <TextInput
             label="In the container"
-            value={target}
+            {...form.text('target')}
             error={path.success ? undefined : path.error.issues[0]?.message}
-            onChange={(event) => setTarget(event.currentTarget.value)}
             spellCheck={false}
           />
         )}

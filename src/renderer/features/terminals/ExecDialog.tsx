@@ -1,9 +1,8 @@
 // Runs a command in a service and shows its result, or creates a rule that runs it.
 import { Button, Checkbox, Group, NumberInput, Select, Textarea, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
 import { useMutation } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
-import { DEFAULT_EXEC_TIMEOUT_SECONDS, execInService } from '../../../shared/actions/exec.ts'
+import { useState } from 'react'
+import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { commandResults, type Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -11,8 +10,11 @@ import { shellWords } from '../../../shared/text/shellWords.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useOperations } from '../../api/cluster.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { monoText } from '../../ui/form/inputProps.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
+import { validateAction } from '../actions/validateAction.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { CommandOutput } from './CommandOutput.tsx'
@@ -20,7 +22,6 @@ import classes from '../../ui/DialogForm.module.css'
 
 type Exec = Extract<ActionInput, { readonly kind: 'service.exec' }>
 
-const TYPING_DELAY_MS = 200
 const MAX_COMMAND_ROWS = 8
 const TASK_CHOICES = [
   { value: 'one', label: 'One task' },
@@ -28,7 +29,7 @@ const TASK_CHOICES = [
 ] as const
 
 interface Fields {
-  readonly line: string
+  readonly command: string
   readonly withoutShell: boolean
   readonly user: string
   readonly workdir: string
@@ -37,7 +38,7 @@ interface Fields {
 }
 
 const fieldsOf = ({ command, user = '', workdir = '', tasks = 'one', timeoutSeconds }: Exec): Fields => ({
-  line: typeof command === 'string' ? command : shellLine(command),
+  command: typeof command === 'string' ? command : shellLine(command),
   withoutShell: typeof command !== 'string',
   user,
   workdir,
@@ -45,8 +46,10 @@ const fieldsOf = ({ command, user = '', workdir = '', tasks = 'one', timeoutSeco
   timeoutSeconds: timeoutSeconds ?? DEFAULT_EXEC_TIMEOUT_SECONDS,
 })
 
-/** @returns the action, and the validation errors by field */
-function readFields(base: Exec, { line, withoutShell, user, workdir, tasks, timeoutSeconds }: Fields) {
+function validateFields(
+  base: Exec,
+  { command: line, withoutShell, user, workdir, tasks, timeoutSeconds }: Fields,
+) {
   const split = withoutShell ? shellWords(line) : null
   const action: Exec = {
     ...base,
@@ -56,10 +59,7 @@ function readFields(base: Exec, { line, withoutShell, user, workdir, tasks, time
     tasks,
     timeoutSeconds: Number(timeoutSeconds),
   }
-  const issues = execInService.schema.safeParse(action).error?.issues ?? []
-  const errors = new Map(issues.map(({ path, message }) => [path[0], message]))
-  if (split !== null && 'problem' in split) errors.set('command', split.problem)
-  return { action, errors }
+  return validateAction(action, { command: split !== null && 'problem' in split && split.problem })
 }
 
 export interface ExecDialogProps {
@@ -71,78 +71,55 @@ export interface ExecDialogProps {
 
 export function ExecDialog({ action: initial, ...common }: ExecDialogProps) {
   const [base] = useState(initial)
-  const [fields, setFields] = useState(() => fieldsOf(base))
+  const form = useFormState({
+    initial: fieldsOf(base),
+    validate: (fields) => validateFields(base, fields),
+    quietIfEmpty: ['command'],
+  })
   const [started, setStarted] = useState<Operation>()
-  const typed = useMemo(() => readFields(base, fields), [base, fields])
-  const [settled] = useDebouncedValue(typed, TYPING_DELAY_MS)
-  const actions = useMemo(() => [settled.action] as const, [settled])
   if (started !== undefined)
     return <ExecResult started={started} onBack={() => setStarted(undefined)} onClose={common.onClose} />
 
-  const { errors } = typed
-  const change = (part: Partial<Fields>): void => setFields({ ...fields, ...part })
-  const plainText = { classNames: { input: classes.mono ?? '' }, autoComplete: 'off', spellCheck: false }
   return (
-    <ActionForm
+    <DraftActionForm
       {...common}
-      actions={actions}
+      action={form.data ?? base}
       confirm={`Run a command in ${base.service}`}
-      asked={errors.size === 0}
-      settling={settled !== typed}
+      isReady={form.isValid}
       onAccepted={([operation]) => setStarted(operation)}
     >
       <Textarea
-        {...plainText}
+        {...monoText}
         label="Command"
-        rows={Math.min(MAX_COMMAND_ROWS, fields.line.split('\n').length + 1)}
+        rows={Math.min(MAX_COMMAND_ROWS, form.values.command.split('\n').length + 1)}
         styles={{ input: { height: 'auto' } }}
-        value={fields.line}
-        onChange={(event) => change({ line: event.currentTarget.value })}
-        error={fields.line === '' ? null : errors.get('command')}
+        {...form.text('command')}
         data-autofocus
       />
       <Checkbox
         label="Run without a shell"
         description="For images that have no sh. Variables, pipes and wildcards are not expanded."
-        checked={fields.withoutShell}
-        onChange={(event) => change({ withoutShell: event.currentTarget.checked })}
+        {...form.checkbox('withoutShell')}
       />
       <Group align="flex-start" grow>
-        <Select
-          label="Run in"
-          data={[...TASK_CHOICES]}
-          value={fields.tasks}
-          allowDeselect={false}
-          onChange={(tasks) => change({ tasks: tasks ?? 'one' })}
-        />
+        <Select label="Run in" data={[...TASK_CHOICES]} {...form.select('tasks')} />
         <NumberInput
           label="Timeout in seconds"
-          value={fields.timeoutSeconds}
-          onChange={(timeoutSeconds) => change({ timeoutSeconds })}
-          error={errors.get('timeoutSeconds')}
+          {...form.field('timeoutSeconds')}
           allowDecimal={false}
           allowNegative={false}
         />
       </Group>
       <Group align="flex-start" grow>
+        <TextInput {...monoText} label="User" placeholder="Container default" {...form.text('user')} />
         <TextInput
-          {...plainText}
-          label="User"
-          placeholder="Container default"
-          value={fields.user}
-          onChange={(event) => change({ user: event.currentTarget.value })}
-          error={errors.get('user')}
-        />
-        <TextInput
-          {...plainText}
+          {...monoText}
           label="Working directory"
           placeholder="Container default"
-          value={fields.workdir}
-          onChange={(event) => change({ workdir: event.currentTarget.value })}
-          error={errors.get('workdir')}
+          {...form.text('workdir')}
         />
       </Group>
-    </ActionForm>
+    </DraftActionForm>
   )
 }
 

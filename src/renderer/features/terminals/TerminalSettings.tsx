@@ -1,10 +1,11 @@
 // How large the letters are; in a container which shell runs, and as whom: changing that starts a new one.
 import { ActionIcon, Autocomplete, Button, Popover, Tooltip, type ComboboxParsedItem } from '@mantine/core'
 import { IconMinus, IconPlus, IconSettings } from '@tabler/icons-react'
-import { useState, type FormEvent } from 'react'
+import { useState } from 'react'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { useLiveValue } from '../../api/cluster.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
@@ -61,43 +62,34 @@ const choices = {
 function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDone: () => void }) {
   const client = useClient()
   const { id, shells, wantedShell, wantedUser, state } = terminal
-  const [shell, setShell] = useState(wantedShell || terminal.shell)
-  const [user, setUser] = useState(wantedUser || terminal.user)
-  const [wrong, setWrong] = useState<{ readonly field: string; readonly message: string } | null>(null)
-  const errorOf = (field: string) => (wrong?.field === field ? wrong.message : null)
-  const restart = async () => {
+  const form = useFormState({
+    initial: { shell: wantedShell || terminal.shell, user: wantedUser || terminal.user },
+  })
+  const submit = form.onSubmit(async ({ shell, user }) => {
     try {
       await client.terminals.restart({ id, shell: shell.trim(), user: user.trim() })
       changeDock({ focus: id })
       onDone()
     } catch (thrown) {
       const { field, message } = errorData(thrown)
-      if (field === 'shell' || field === 'user') setWrong({ field, message })
+      if (field === 'shell' || field === 'user') form.setErrors({ [field]: message })
       else tellFailure(thrown)
     }
-  }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    void restart()
-  }
+  })
   return (
     <form onSubmit={submit} className={classes.settings}>
       <Autocomplete
         label="Shell"
         placeholder="/bin/sh or /busybox sh"
         data={[...shells]}
-        value={shell}
-        onChange={setShell}
-        error={errorOf('shell')}
+        {...form.field('shell')}
         {...choices}
       />
       <Autocomplete
         label="User"
         data={[...new Set(['root', ...(terminal.user === '' ? [] : [terminal.user])])]}
         placeholder="Default of the image"
-        value={user}
-        onChange={setUser}
-        error={errorOf('user')}
+        {...form.field('user')}
         {...choices}
       />
       <p className={classes.hint}>

@@ -98,8 +98,8 @@ export function NewAppPage() {
     // oxlint-disable-next-line react/exhaustive-deps
     [found, plan, edits, name, domain, secretNames, proxyKey, hasCommits, saveDockerfile],
   )
-  const errors = read !== null && 'errors' in read ? read.errors : {}
-  const action = read !== null && 'action' in read ? read.action : null
+  const errors = read?.errors ?? {}
+  const action = read?.data ?? null
   const missing =
     plan === null
       ? null

@@ -5,7 +5,8 @@ import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/loc
 import type { AppPlan, AppSource, AppType, AppWishes, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
-import { readAction, type FieldErrors, type ReadAction } from '../../actions/readAction.ts'
+import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
+import { validateAction } from '../../actions/validateAction.ts'
 
 /** Where a variable has its value from. `newSecret`: made when the app is created. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'
@@ -191,7 +192,7 @@ export const withoutDockerfile = (edits: Edits): Edits => ({
 })
 
 /** The deploy of all that, or what is wrong at which field. */
-export function deployOf(wanted: Wanted): ReadAction {
+export function deployOf(wanted: Wanted): Validated<ActionInput> {
   const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = wanted
   const dockerfile = edits.dockerfile ?? plan.dockerfile
   const buildSecrets = secretsUsed(dockerfile)
@@ -200,7 +201,7 @@ export function deployOf(wanted: Wanted): ReadAction {
     kind === 'secret' ? value : (secretNames[name] ?? '')
   const secrets = variables.filter(({ kind, value }) => kind !== 'value' && value !== '')
   const { memory = '', path = '', publishedPort = '' } = edits
-  return readAction({
+  return validateAction({
     kind: 'app.deploy',
     app: name,
     source: found.source,
@@ -309,7 +310,7 @@ export function missingIn({
   if (secret !== undefined) return one(`The build secret ${secret} has no value`)
   if (proxy?.email === '') return one('Let’s Encrypt needs an e-mail address')
   if (edits.registry === '') return one('The registry has no address')
-  const [error] = Object.entries(errors)
+  const error = Object.entries(errors).findLast(([path]) => !path.includes('.'))
   if (error === undefined) return null
   const [field, reason] = error
   return one(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)

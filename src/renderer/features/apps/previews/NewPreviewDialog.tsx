@@ -75,10 +75,8 @@ function NewPreviewDialog({
     <ActionForm
       connectionId={connectionId}
       actions={actions}
-      onTitle={() => {}}
       onClose={control.close}
       confirm="Create preview"
-      provisional="Preview a branch"
       asked={actions[0] !== unasked}
       onLookAgain={retry}
     >
@@ -98,7 +96,6 @@ function NewPreviewDialog({
         }))}
         value={chosen}
         onChange={setChosen}
-        allowDeselect={false}
         selectFirstOptionOnChange
         nothingFoundMessage={offers.data === undefined ? undefined : 'No such branch or open pull request'}
         limit={200}

@@ -1,9 +1,6 @@
 // Which previews of an app are made by themselves, and what they get of it.
 import { Checkbox, Input, MultiSelect, NumberInput, TagsInput, TextInput } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
-import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { networkOfProxy } from '../../../../shared/apps/appAddress.ts'
 import { dataVariables, previewSettingsIn, sharedVariables } from '../../../../shared/apps/appPreviews.ts'
 import type { App } from '../../../../shared/model/app.ts'
@@ -13,11 +10,12 @@ import { pairsIn } from '../../../../shared/services/serviceSettings.ts'
 import { recordOf } from '../../../../shared/util/json.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { objectNamesQuery, serviceInspectQuery } from '../../../api/queries.ts'
+import { plainText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
-import { ActionForm } from '../../actions/ActionForm.tsx'
-import { readAction } from '../../actions/readAction.ts'
-import { unasked } from '../../actions/unasked.ts'
+import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
+import { validateAction } from '../../actions/validateAction.ts'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './Previews.module.css'
 
@@ -50,67 +48,47 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const client = useClient()
   const { data: names } = useQuery(objectNamesQuery(client, connectionId))
   const { data: raw } = useQuery(serviceInspectQuery(client, connectionId, app.serviceId))
-  const [first] = useState(() => formOf(service))
-  const [form, setForm] = useState(first)
-  const change = (part: Partial<typeof form>): void => setForm((last) => ({ ...last, ...part }))
+  const form = useFormState({
+    initial: formOf(service),
+    validate: ({ pairs, ...settings }) =>
+      validateAction({
+        kind: 'app.previews',
+        app: app.name,
+        ...settings,
+        env: Object.fromEntries(pairs.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
+      }),
+  })
+  const { values, errors } = form
 
   const env = Object.fromEntries(
     pairsIn(recordOf(recordOf(raw)['Spec']), 'env').filter(([name]) => name !== 'PORT'),
   )
   const variables = Object.keys(env)
   const data = dataVariables(app.name, env, services)
-  const given = variables.filter((name) => form.shared.includes(name))
+  const given = variables.filter((name) => values.shared.includes(name))
 
-  const read = useMemo(() => {
-    const { pairs, ...rest } = form
-    const own = Object.fromEntries(
-      pairs.filter(({ key }) => key !== '').map(({ key, value }) => [key, value]),
-    )
-    return readAction({ kind: 'app.previews', app: app.name, ...rest, env: own })
-  }, [app.name, form])
-  const [settled] = useDebouncedValue(read, 250)
-  const actions = useMemo<readonly [ActionInput]>(
-    () => ['action' in settled ? settled.action : unasked],
-    [settled],
-  )
-  const errors = 'errors' in read ? read.errors : {}
-  const isWhole = 'action' in read && JSON.stringify(form) !== JSON.stringify(first)
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connectionId}
-      actions={actions}
-      onTitle={() => {}}
+      action={form.data}
       onClose={control.close}
       confirm="Change previews"
-      provisional="Change previews"
-      asked={isWhole}
-      settling={isWhole && settled !== read}
+      isReady={form.isDirty}
     >
       <div className={classes.settings}>
         <TagsInput
           label="Preview these branches automatically"
-          placeholder={form.branches.length === 0 ? 'feature/*' : ''}
-          value={form.branches}
-          onChange={(branches) => change({ branches })}
+          placeholder={values.branches.length === 0 ? 'feature/*' : ''}
+          {...form.field('branches')}
           splitChars={[',', ' ']}
-          error={errors['branches']}
           spellCheck={false}
           data-autofocus
         />
-        <NumberInput
-          label="At most"
-          value={form.most}
-          onChange={(most) => change({ most })}
-          error={errors['most']}
-          min={1}
-          max={50}
-          allowDecimal={false}
-        />
+        <NumberInput label="At most" {...form.field('most')} min={1} max={50} allowDecimal={false} />
       </div>
       <Checkbox
         label="Preview open pull requests automatically, except those from forks"
-        checked={form.pullRequests}
-        onChange={(event) => change({ pullRequests: event.currentTarget.checked })}
+        {...form.checkbox('pullRequests')}
       />
       <h3 className={classes.head}>What previews get</h3>
       <MultiSelect
@@ -122,7 +100,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           label: data.includes(name) ? `${name} (database)` : name,
         }))}
         value={given}
-        onChange={(shared) => change({ shared })}
+        onChange={(shared) => form.set({ shared })}
         nothingFoundMessage={`${app.name} has no such variable`}
         searchable
       />
@@ -133,8 +111,8 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       >
         <KeyValueEditor
           noun="variable"
-          pairs={form.pairs}
-          onChange={(pairs) => change({ pairs })}
+          pairs={values.pairs}
+          onChange={(pairs) => form.set({ pairs })}
           keyPlaceholder="PUBLIC_URL"
           valuePlaceholder="https://{domain}"
         />
@@ -142,17 +120,16 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       <div className={classes.three}>
         <MultiSelect
           label="Secrets"
-          placeholder={form.secrets.length === 0 ? 'none' : ''}
-          data={[...new Set([...(names?.secrets ?? []), ...first.secrets])]}
-          value={form.secrets}
-          onChange={(secrets) => change({ secrets })}
+          placeholder={values.secrets.length === 0 ? 'none' : ''}
+          data={[...new Set([...(names?.secrets ?? []), ...form.initial.secrets])]}
+          {...form.field('secrets')}
           nothingFoundMessage="No such secret: create it on the Secrets page"
           searchable
         />
         <NetworksField
           app={app.name}
-          value={form.networks}
-          onChange={(chosen) => change({ networks: [...chosen] })}
+          value={values.networks}
+          onChange={(chosen) => form.set({ networks: [...chosen] })}
           networks={networks}
           services={services}
           proxys={networkOfProxy(service.labels)}
@@ -166,13 +143,10 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
               : `${app.name} runs “${app.before}”. Previews run only what you enter here.`
           }
           placeholder="none"
-          value={form.before}
-          onChange={(event) => change({ before: event.currentTarget.value })}
-          error={errors['before']}
-          autoComplete="off"
-          spellCheck={false}
+          {...form.text('before')}
+          {...plainText}
         />
       </div>
-    </ActionForm>
+    </DraftActionForm>
   )
 }

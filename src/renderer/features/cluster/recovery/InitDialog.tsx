@@ -1,14 +1,16 @@
 // Creates a swarm on the connected engine: the address it tells the others, and what cannot be changed later.
 import { Autocomplete, Button, Collapse, NumberInput, Switch, TextInput } from '@mantine/core'
-import { useDebouncedValue, useDisclosure } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
+import { useDisclosure } from '@mantine/hooks'
+import { useState } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { Availability } from '../../../../shared/model/node.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { Validated } from '../../../ui/form/validation.ts'
 import type { DialogControl } from '../../../ui/openDialog.tsx'
-import { ActionForm } from '../../actions/ActionForm.tsx'
-import { readAction, type ReadAction } from '../../actions/readAction.ts'
+import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
+import { validateAction } from '../../actions/validateAction.ts'
 import { NewKey } from '../UnlockKeyDialog.tsx'
 import { AvailabilitySelect } from './AvailabilitySelect.tsx'
 import classes from './Recovery.module.css'
@@ -21,74 +23,43 @@ export interface InitDialogProps {
 
 export function InitDialog({ connection, control }: InitDialogProps) {
   const { own, offered } = useAddresses(connection)
-  const [typed, setTyped] = useState<Partial<InitForm>>({})
+  const [isOpen, { toggle }] = useDisclosure(false)
   const [operation, setOperation] = useState<Operation | null>(null)
-  const form = useMemo(() => ({ ...emptyInit, advertiseAddr: offered, ...typed }), [offered, typed])
+  const form = useFormState({
+    initial: emptyInit,
+    suggested: { advertiseAddr: offered },
+    validate: readInit,
+    quietIfEmpty: ['advertiseAddr'],
+  })
   if (operation !== null) {
     return <NewKey connectionId={connection.id} operation={operation} control={control} />
   }
   return (
-    <Ask
+    <DraftActionForm
       connectionId={connection.id}
-      addresses={own}
-      form={form}
-      onChange={(part) => setTyped({ ...typed, ...part })}
-      control={control}
-      // With autolock there is a key that nobody has seen yet.
-      onAccepted={([accepted]) =>
-        form.autolock && accepted !== undefined ? setOperation(accepted) : control.close()
-      }
-    />
-  )
-}
-
-interface AskProps extends Pick<InitDialogProps, 'control'> {
-  readonly connectionId: string
-  readonly addresses: readonly string[]
-  readonly form: InitForm
-  readonly onChange: (part: Partial<InitForm>) => void
-  readonly onAccepted: (operations: readonly Operation[]) => void
-}
-
-function Ask({ connectionId, addresses, form, onChange, control, onAccepted }: AskProps) {
-  const [isOpen, { toggle }] = useDisclosure(false)
-  const read = useMemo(() => readInit(form), [form])
-  const errors = 'errors' in read ? read.errors : {}
-  const [settled] = useDebouncedValue(read, 250)
-  const lastGood = 'action' in settled ? settled.action : placeholder
-  const actions = useMemo<readonly [ActionInput]>(() => [lastGood], [lastGood])
-  // An empty field is not marked before something was typed.
-  const addressError = form.advertiseAddr === '' ? undefined : errors['advertiseAddr']
-  return (
-    <ActionForm
-      connectionId={connectionId}
-      actions={actions}
+      action={form.data ?? placeholder}
       onTitle={control.setTitle}
       onClose={control.close}
-      onAccepted={onAccepted}
+      // With autolock, the new unlock key must be shown first.
+      onAccepted={([accepted]) =>
+        form.values.autolock && accepted !== undefined ? setOperation(accepted) : control.close()
+      }
       confirm="Create swarm"
       provisional="Create a swarm"
-      asked={'action' in read}
-      settling={'action' in read && settled !== read}
+      isReady={form.isValid}
     >
       <Autocomplete
         label="Address that the other nodes reach it at"
         description="Every node must reach it there: one of its own addresses, or the name of an interface."
         placeholder="10.0.0.11"
-        data={[...addresses]}
+        data={[...own]}
         // It has the focus first, with an address in it: a list would cover what stands below.
         openOnFocus={false}
-        value={form.advertiseAddr}
-        onChange={(advertiseAddr) => onChange({ advertiseAddr })}
-        error={addressError}
+        {...form.field('advertiseAddr')}
         classNames={{ input: classes.mono ?? '' }}
         data-autofocus
       />
-      <Switch
-        label="Autolock: managers wait for a key after a restart"
-        checked={form.autolock}
-        onChange={(event) => onChange({ autolock: event.currentTarget.checked })}
-      />
+      <Switch label="Autolock: managers wait for a key after a restart" {...form.checkbox('autolock')} />
       <div>
         <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={toggle}>
           {isOpen ? 'Fewer options' : 'More options'}
@@ -101,53 +72,41 @@ function Ask({ connectionId, addresses, form, onChange, control, onAccepted }: A
               label="Default address pools"
               description="Fixed from then on. Overlay networks are cut from them."
               placeholder="10.0.0.0/8"
-              value={form.pools}
-              onChange={(event) => onChange({ pools: event.currentTarget.value })}
-              error={errors['defaultAddrPool']}
+              {...form.text('pools')}
+              error={form.errors['defaultAddrPool']}
               classNames={{ input: classes.mono ?? '' }}
             />
             <NumberInput
               label="Bits of each subnet"
               description="Fixed from then on. 24 leaves 254 addresses."
               placeholder="24"
-              value={form.subnetSize}
-              onChange={(subnetSize) => onChange({ subnetSize })}
-              error={errors['subnetSize']}
+              {...form.field('subnetSize')}
               clampBehavior="none"
             />
             <NumberInput
               label="Data path port"
               description="UDP, fixed from then on."
               placeholder="4789"
-              value={form.dataPathPort}
-              onChange={(dataPathPort) => onChange({ dataPathPort })}
-              error={errors['dataPathPort']}
+              {...form.field('dataPathPort')}
               clampBehavior="none"
             />
             <TextInput
               label="Address for the data path"
               description="Empty: the same as above."
-              value={form.dataPathAddr}
-              onChange={(event) => onChange({ dataPathAddr: event.currentTarget.value })}
-              error={errors['dataPathAddr']}
+              {...form.text('dataPathAddr')}
               classNames={{ input: classes.mono ?? '' }}
             />
             <TextInput
               label="Listens on"
               description="Where this manager waits for the others."
-              value={form.listenAddr}
-              onChange={(event) => onChange({ listenAddr: event.currentTarget.value })}
-              error={errors['listenAddr']}
+              {...form.text('listenAddr')}
               classNames={{ input: classes.mono ?? '' }}
             />
-            <AvailabilitySelect
-              value={form.availability}
-              onChange={(availability) => onChange({ availability })}
-            />
+            <AvailabilitySelect {...form.field('availability')} />
           </div>
         </div>
       </Collapse>
-    </ActionForm>
+    </DraftActionForm>
   )
 }
 
@@ -180,7 +139,7 @@ export const emptyInit: InitForm = {
 }
 
 /** Fields left empty are left to the engine. */
-export function readInit(form: InitForm): ReadAction {
+export function readInit(form: InitForm): Validated<ActionInput> {
   const pools = form.pools.split(/[\s,]+/).filter((each) => each !== '')
   const odd = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
   const wanted = {
@@ -194,8 +153,5 @@ export function readInit(form: InitForm): ReadAction {
     ...(pools.length === 0 ? {} : { defaultAddrPool: pools }),
     ...(form.subnetSize === '' ? {} : { subnetSize: Number(form.subnetSize) }),
   }
-  const read = readAction(wanted)
-  if (odd === undefined) return read
-  const errors = 'errors' in read ? read.errors : {}
-  return { errors: { ...errors, defaultAddrPool: `${odd} is no pool: it reads like 10.0.0.0/8.` } }
+  return validateAction(wanted, { defaultAddrPool: odd && `${odd} is no pool: it reads like 10.0.0.0/8.` })
 }

@@ -1,14 +1,13 @@
 // The manager waits for the unlock key since its engine started: enter it, use the kept one, or give the node up.
 import { Button, PasswordInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
-import type { AppErrorData } from '../../../../shared/errors.ts'
+import { useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
 import { keys } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { LeaveButton } from './LeaveButton.tsx'
@@ -58,36 +57,34 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
     queryKey: [...keys.swarm(connectionId), 'keptKey'],
     queryFn: ({ signal }) => client.swarm.hasKeptUnlockKey({ connectionId }, { signal }),
   })
-  const [key, setKey] = useState('')
-  const [busy, setBusy] = useState<'kept' | 'typed' | null>(null)
-  const [refused, setRefused] = useState<AppErrorData | null>(null)
-
-  const unlock = async (typed: string | null) => {
-    setBusy(typed === null ? 'kept' : 'typed')
-    setRefused(null)
-    try {
-      await client.actions.run({
-        connectionId,
-        action: { kind: 'swarm.unlock', ...(typed === null ? {} : { key: typed }) },
-      })
-      setKey('')
-      onAccepted()
-    } catch (error) {
-      setRefused(errorData(error))
-    }
-    setBusy(null)
+  const form = useFormState({
+    initial: { key: '' },
+    toFieldErrors: ({ code, field, message }) =>
+      code === 'input.invalid' && field?.endsWith('key') === true ? { key: message } : null,
+  })
+  const key = form.values.key.trim()
+  const [source, setSource] = useState<'kept' | 'typed'>('typed')
+  const busy = form.isPending ? source : null
+  const unlock = async (from: typeof source) => {
+    setSource(from)
+    await client.actions.run({
+      connectionId,
+      action: { kind: 'swarm.unlock', ...(from === 'typed' && { key }) },
+    })
+    form.set({ key: '' })
+    onAccepted()
   }
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (key.trim() !== '' && blocked === null) void unlock(key.trim())
-  }
-  const isTypedWrong = refused?.code === 'input.invalid' && refused.field?.endsWith('key') === true
+  const submit = form.onSubmit(() => key !== '' && blocked === null && unlock('typed'))
   return (
     <form onSubmit={submit} className={classes.form} noValidate>
       {kept.data === true && (
         <div className={classes.row}>
           <DisabledReason reason={blocked}>
-            <Button loading={busy === 'kept'} disabled={busy === 'typed'} onClick={() => void unlock(null)}>
+            <Button
+              loading={busy === 'kept'}
+              disabled={busy === 'typed'}
+              onClick={() => form.submit(() => unlock('kept'))}
+            >
               Unlock with the kept key
             </Button>
           </DisabledReason>
@@ -97,21 +94,19 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
       <PasswordInput
         label={kept.data === true ? 'Another unlock key' : 'Unlock key'}
         placeholder="SWMKEY-1-…"
-        value={key}
-        onChange={(event) => setKey(event.currentTarget.value)}
-        error={isTypedWrong ? refused.message : undefined}
+        {...form.text('key')}
         disabled={blocked !== null}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the key' }}
       />
-      {refused !== null && !isTypedWrong && <ErrorNotice error={refused} title="The manager stays locked." />}
+      {form.failure !== null && <ErrorNotice error={form.failure} title="The manager stays locked." />}
       <CommandLine commands="docker swarm unlock" />
       <div className={classes.row}>
         <DisabledReason reason={blocked}>
           <Button
             type="submit"
             {...(kept.data === true ? { variant: 'default' } : {})}
-            disabled={key.trim() === '' || busy === 'kept'}
+            disabled={key === '' || busy === 'kept'}
             loading={busy === 'typed'}
           >
             Unlock swarm

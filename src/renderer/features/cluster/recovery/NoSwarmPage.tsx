@@ -1,17 +1,19 @@
 // The engine is in no swarm: create one, join one, set up several machines, or bring one back from a backup.
 import { PasswordInput, TextInput, Button } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState, type ClipboardEvent, type ReactNode } from 'react'
+import type { ClipboardEvent, ReactNode } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { Availability } from '../../../../shared/model/node.ts'
 import { useClusterSelect } from '../../../api/cluster.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
+import { monoText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { Validated } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { type DialogControl, openDialog } from '../../../ui/openDialog.tsx'
-import { ActionForm } from '../../actions/ActionForm.tsx'
-import { readAction, type FieldErrors } from '../../actions/readAction.ts'
+import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
+import { validateAction } from '../../actions/validateAction.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
 import { ProjectsPanel } from '../../standalone/ProjectsPanel.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
@@ -127,54 +129,45 @@ export interface JoinDialogProps {
 
 export function JoinDialog({ connection, control }: JoinDialogProps) {
   const { offered } = useAddresses(connection)
-  const [typed, setTyped] = useState<Partial<JoinForm>>({})
-  const form = useMemo(() => ({ ...emptyJoin, advertiseAddr: offered, ...typed }), [offered, typed])
-  const change = (part: Partial<JoinForm>) => setTyped({ ...typed, ...part })
-  const read = useMemo(() => readJoin(form), [form])
-  const errors = 'errors' in read ? read.errors : {}
-  const [settled] = useDebouncedValue(read, 250)
-  const good = 'action' in settled ? settled : placeholder
-  const actions = useMemo<readonly [ActionInput]>(() => [good.action], [good])
-  const keptAs = useMemo<readonly [ActionInput]>(() => [good.keptAs], [good])
+  const form = useFormState({
+    initial: emptyJoin,
+    suggested: { advertiseAddr: offered },
+    validate: readJoin,
+    quietIfEmpty: ['joinToken'],
+  })
   const paste = (event: ClipboardEvent) => {
     const line = joinLineOf(event.clipboardData.getData('text'))
     if (line === null) return
     event.preventDefault()
-    change(line)
+    form.set(line)
   }
   return (
-    <ActionForm
+    <DraftActionForm
       connectionId={connection.id}
-      actions={actions}
-      keptAs={keptAs}
+      action={form.data ?? placeholder}
+      masked={{ joinToken: 'SWMTKN-1-…' }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm="Join swarm"
       provisional="Join a swarm"
-      asked={'action' in read}
-      settling={'action' in read && settled !== read}
+      isReady={form.isValid}
     >
       <TextInput
         label="Address of a manager"
         description="Or paste the whole docker swarm join line here."
         placeholder="10.0.0.11:2377"
-        value={form.managers}
-        onChange={(event) => change({ managers: event.currentTarget.value })}
+        {...form.text('managers')}
         onPaste={paste}
-        error={form.managers === '' ? undefined : errors['remoteAddrs']}
-        classNames={{ input: classes.mono ?? '' }}
-        autoComplete="off"
-        spellCheck={false}
+        error={form.values.managers !== '' && form.errors['remoteAddrs']}
+        {...monoText}
         data-autofocus
       />
       <PasswordInput
         label="Join token"
         description="It decides whether this machine becomes a worker or a manager."
         placeholder="SWMTKN-1-…"
-        value={form.joinToken}
-        onChange={(event) => change({ joinToken: event.currentTarget.value })}
+        {...form.text('joinToken')}
         onPaste={paste}
-        error={form.joinToken === '' ? undefined : errors['joinToken']}
         autoComplete="off"
         visibilityToggleButtonProps={{ 'aria-label': 'Show the token' }}
       />
@@ -182,22 +175,17 @@ export function JoinDialog({ connection, control }: JoinDialogProps) {
         <TextInput
           label="Its own address"
           description="Empty: the engine chooses."
-          value={form.advertiseAddr}
-          onChange={(event) => change({ advertiseAddr: event.currentTarget.value })}
-          error={errors['advertiseAddr']}
-          classNames={{ input: classes.mono ?? '' }}
-          autoComplete="off"
-          spellCheck={false}
+          {...form.text('advertiseAddr')}
+          {...monoText}
         />
-        <AvailabilitySelect value={form.availability} onChange={(availability) => change({ availability })} />
+        <AvailabilitySelect {...form.field('availability')} />
       </div>
-    </ActionForm>
+    </DraftActionForm>
   )
 }
 
 /** Never asked about nor run: the form waits while a field is wrong. */
-const nothing: ActionInput = { kind: 'swarm.leave' }
-const placeholder = { action: nothing, keptAs: nothing }
+const placeholder: ActionInput = { kind: 'swarm.leave' }
 
 // The form that joins a swarm. The line that docker swarm join-token prints may be pasted whole. Pure.
 
@@ -223,10 +211,7 @@ export function joinLineOf(pasted: string): { readonly joinToken: string; readon
   return joinToken === undefined || managers === undefined ? null : { joinToken, managers }
 }
 
-/** The action, and the same without its token: what may be kept of it. */
-export function readJoin(
-  form: JoinForm,
-): { readonly action: ActionInput; readonly keptAs: ActionInput } | { readonly errors: FieldErrors } {
+export function readJoin(form: JoinForm): Validated<ActionInput> {
   const wanted = {
     kind: 'swarm.join',
     remoteAddrs: form.managers.split(/[\s,]+/).filter((each) => each !== ''),
@@ -238,8 +223,5 @@ export function readJoin(
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is shortened: copy the whole one.' } }
   }
-  const read = readAction(wanted)
-  if ('errors' in read) return read
-  const keptAs = readAction({ ...wanted, joinToken: 'SWMTKN-1-…' })
-  return 'errors' in keptAs ? keptAs : { action: read.action, keptAs: keptAs.action }
+  return validateAction(wanted)
 }

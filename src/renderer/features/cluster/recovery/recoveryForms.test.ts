@@ -37,7 +37,7 @@ describe('creating a swarm', () => {
 
   it('leaves to the engine what was left empty', () => {
     expect(readInit({ ...emptyInit, advertiseAddr: '10.0.0.1' })).toEqual({
-      action: {
+      data: {
         kind: 'swarm.init',
         advertiseAddr: '10.0.0.1',
         listenAddr: '0.0.0.0:2377',
@@ -55,7 +55,7 @@ describe('creating a swarm', () => {
       subnetSize: '26',
     })
     expect(read).toMatchObject({
-      action: { defaultAddrPool: ['10.10.0.0/16', '10.11.0.0/16'], subnetSize: 26 },
+      data: { defaultAddrPool: ['10.10.0.0/16', '10.11.0.0/16'], subnetSize: 26 },
     })
   })
 
@@ -67,9 +67,7 @@ describe('creating a swarm', () => {
     [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
   ])('refuses %o at its field', (part, field, reason) => {
     const read = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...part })
-    expect('errors' in read && read.errors[field]).toEqual(
-      typeof reason === 'string' ? reason : expect.stringMatching(reason),
-    )
+    expect(read.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
   })
 })
 
@@ -87,10 +85,9 @@ describe('joining a swarm', () => {
     expect(joinLineOf(token)).toBeNull()
   })
 
-  it('has a form without its token, to be kept', () => {
+  it('trims the token', () => {
     const read = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
-    expect(read).toMatchObject({ action: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
-    expect('keptAs' in read && read.keptAs).toMatchObject({ joinToken: 'SWMTKN-1-…' })
+    expect(read).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
   })
 
   it.each([
@@ -99,7 +96,7 @@ describe('joining a swarm', () => {
     [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'A join token reads SWMTKN-1-… with two parts after it.'],
   ])('refuses %o at its field', (part, field, reason) => {
     const read = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...part })
-    expect('errors' in read && read.errors[field]).toBe(reason)
+    expect(read.errors?.[field]).toBe(reason)
   })
 })
 

@@ -3,15 +3,9 @@ import type { AppErrorData, ErrorCode } from '../../../../shared/errors.ts'
 import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeLink.ts'
+import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { StatusAndWord } from '../../../ui/status.ts'
-import {
-  emptyForm,
-  emptyHop,
-  formOf,
-  readForm,
-  type FieldErrors,
-  type HopForm,
-} from '../../connections/connectionForm.ts'
+import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../connections/connectionForm.ts'
 import { asksUser, hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
 import { linkStatus } from '../linkWords.ts'
 

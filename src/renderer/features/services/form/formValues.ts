@@ -12,6 +12,7 @@ import {
 } from '../../../../shared/services/settings.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { parseBytes } from '../../../../shared/text/units.ts'
+import type { FieldErrors } from '../../../ui/form/validation.ts'
 
 /** Settings with one value, as text, each at the path of its name: `user`, `limits.nanoCpus`. */
 type TypedSettings = {
@@ -122,9 +123,6 @@ export const emptyForm = withTyped(
   },
   () => null,
 )
-
-/** Errors by the path of the field, as @mantine/form wants them. */
-export type FieldErrors = Readonly<Record<string, string>>
 
 const fieldWords: Readonly<Record<string, string>> = {
   'ports.target': 'container port',

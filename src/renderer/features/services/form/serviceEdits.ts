@@ -9,9 +9,10 @@ import {
   withSetting,
   type SpecNames,
 } from '../../../../shared/services/serviceSettings.ts'
+import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { imageParts } from '../../../ui/format.ts'
 import { itemWords } from './itemWords.ts'
-import { reader, toDraft, type FieldErrors, type FormValues, type PairValues } from './formValues.ts'
+import { reader, toDraft, type FormValues, type PairValues } from './formValues.ts'
 import { formFields, isExtra, formOf, isTouched, textAt, type FormField } from './specForm.ts'
 
 export interface ServiceEdits {

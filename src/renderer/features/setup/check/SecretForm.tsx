@@ -1,11 +1,12 @@
 // A password, passphrase or code that a machine waits for, asked for in its own block; Enter hands it in and goes on.
 import { Button, Checkbox, PasswordInput, UnstyledButton } from '@mantine/core'
-import { useEffect, useRef, useState, type FormEvent } from 'react'
+import { useEffect, useRef, useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import { validIf } from '../../../ui/form/validation.ts'
 import { useSecretsKept } from '../../connections/secretsKept.ts'
 import { useSetup } from '../setupContext.ts'
-import { useDeed } from '../useDeed.ts'
 import { alike, answerOf, type SecretAsk } from './secretAsks.ts'
 import classes from '../Setup.module.css'
 
@@ -48,9 +49,10 @@ function Field({ ask, others }: FieldProps) {
   const { setup, names, change, saved } = useSetup()
   const client = useClient()
   const kept = useSecretsKept()
-  const give = useDeed()
-  const [secret, setSecret] = useState('')
-  const [isForAll, setForAll] = useState(true)
+  const form = useFormState({
+    initial: { secret: '', isForAll: true },
+    validate: (values) => validIf(values.secret !== '', values),
+  })
   const field = useRef<HTMLInputElement>(null)
   // Whoever is not busy elsewhere can type at once.
   useEffect(() => {
@@ -58,19 +60,15 @@ function Field({ ask, others }: FieldProps) {
     if (activeElement === document.body || activeElement?.tagName === 'H1')
       field.current?.focus({ preventScroll: true })
   }, [])
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (secret === '') return
+  const submit = form.onSubmit(async ({ secret, isForAll }) => {
     const answered = isForAll ? others : [ask]
-    void give.run(async () => {
-      const { choices, secrets } = answerOf(setup.choices, answered, secret)
-      if (choices !== null) change(choices)
-      await saved()
-      for (const each of secrets) await client.setup.provideSecret({ id: setup.id, ...each, secret })
-      setSecret('')
-      await client.setup.check({ id: setup.id, machineIds: answered.map((each) => each.machineId) })
-    })
-  }
+    const { choices, secrets } = answerOf(setup.choices, answered, secret)
+    if (choices !== null) change(choices)
+    await saved()
+    for (const each of secrets) await client.setup.provideSecret({ id: setup.id, ...each, secret })
+    form.set({ secret: '' })
+    await client.setup.check({ id: setup.id, machineIds: answered.map((each) => each.machineId) })
+  })
   return (
     <form className={classes.secret} onSubmit={submit} noValidate>
       <div className={classes.secretRow}>
@@ -78,14 +76,13 @@ function Field({ ask, others }: FieldProps) {
           ref={field}
           label={`${labels[ask.what]} ${ask.of}`}
           description={ask.what === 'code' ? ask.question : kept}
-          error={secret === '' ? ask.refused : null}
-          value={secret}
-          onChange={(event) => setSecret(event.currentTarget.value)}
+          {...form.text('secret')}
+          error={form.isValid ? null : ask.refused}
           autoComplete="off"
           visibilityToggleButtonProps={{ 'aria-label': 'Show it' }}
           className={classes.secretField ?? ''}
         />
-        <Button type="submit" variant="default" disabled={secret === ''} loading={give.busy}>
+        <Button type="submit" variant="default" disabled={!form.isValid} loading={form.isPending}>
           Log in
         </Button>
       </div>
@@ -93,11 +90,10 @@ function Field({ ask, others }: FieldProps) {
         <Checkbox
           label={`Use it for all ${others.length} machines that ask`}
           description={others.map((each) => names.get(each.machineId) ?? each.of).join(', ')}
-          checked={isForAll}
-          onChange={(event) => setForAll(event.currentTarget.checked)}
+          {...form.checkbox('isForAll')}
         />
       )}
-      {give.error !== null && <ErrorNotice error={give.error} title="It was not handed in." />}
+      {form.failure !== null && <ErrorNotice error={form.failure} title="It was not handed in." />}
     </form>
   )
 }

@@ -5,18 +5,12 @@ import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup.ts
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { HopFields } from '../../connections/HopFields.tsx'
 import { JumpFields } from '../../connections/JumpFields.tsx'
-import {
-  fieldOf,
-  readForm,
-  emptyForm,
-  formOf,
-  type FieldErrors,
-  type HopForm,
-} from '../../connections/connectionForm.ts'
+import { fieldOf, readForm, emptyForm, formOf, type HopForm } from '../../connections/connectionForm.ts'
 import { secretsKept } from '../../connections/secretsKept.ts'
 import { useDeed } from '../useDeed.ts'
 import { Folded } from '../Folded.tsx'

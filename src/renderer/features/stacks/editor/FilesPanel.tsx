@@ -1,8 +1,11 @@
 // The files of the stack: compose files in the order in which they are merged, then all others.
 import { ActionIcon, Button, FileButton, Menu, TextInput } from '@mantine/core'
 import { IconDots, IconFilePlus, IconUpload } from '@tabler/icons-react'
-import { useState, type FormEvent } from 'react'
 import type { ComposeProblem, StackCheck, StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import { DialogForm } from '../../../ui/form/DialogForm.tsx'
+import { plainText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { Validated } from '../../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { tellFailure } from '../../connections/tellFailure.ts'
@@ -193,36 +196,27 @@ interface PathFormProps {
 }
 
 function PathForm({ control, begin, verb, problemOf, onPath }: PathFormProps) {
-  const [path, setPath] = useState(begin)
-  const [isAsked, setAsked] = useState(false)
-  const problem = problemOf(path.trim())
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    setAsked(true)
-    if (problem !== null) return
-    onPath(path.trim())
+  const form = useFormState({
+    initial: { path: begin },
+    validate: ({ path }): Validated<string> => {
+      const problem = problemOf(path.trim())
+      return problem === null ? { data: path.trim() } : { errors: { path: problem } }
+    },
+    showErrors: 'afterSubmit',
+  })
+  const submit = (path: string) => {
+    onPath(path)
     control.close()
   }
   return (
-    <form onSubmit={submit} className={classes.form} noValidate>
+    <DialogForm form={form} onSubmit={submit} onCancel={control.close} submitLabel={verb}>
       <TextInput
         label="Path in the stack’s folder"
         placeholder="config/nginx.conf"
-        value={path}
-        onChange={(event) => setPath(event.currentTarget.value)}
-        error={isAsked ? problem : null}
-        autoComplete="off"
-        spellCheck={false}
+        {...form.text('path')}
+        {...plainText}
         data-autofocus
       />
-      <div className={classes.formFoot}>
-        <Button variant="default" size="md" onClick={control.close}>
-          Cancel
-        </Button>
-        <Button type="submit" size="md">
-          {verb}
-        </Button>
-      </div>
-    </form>
+    </DialogForm>
   )
 }

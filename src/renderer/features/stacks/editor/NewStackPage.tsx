@@ -1,7 +1,7 @@
 // A new stack: from nothing, a template, files of this computer, a folder of Swarmdeck's machine, or Git; then the editor.
 import { Button, FileButton } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
-import { useState, type DragEvent, type FormEvent, type ReactNode } from 'react'
+import { useState, type DragEvent, type ReactNode } from 'react'
 import { Link, useSearchParams } from 'react-router'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
@@ -13,6 +13,8 @@ import { errorData } from '../../../api/followStream.ts'
 import { templatesQuery } from '../../../api/queries.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState, type Send, type FormState } from '../../../ui/form/useFormState.ts'
+import { validIf } from '../../../ui/form/validation.ts'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { PathInput, usePathChooser } from '../../../ui/PathInput.tsx'
@@ -180,24 +182,22 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
 function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
   const client = useClient()
   const isLocal = usePathChooser() !== null
-  const [path, setPath] = useState('')
-  const read = useMutation({
-    mutationFn: () => client.stacks.readFolder({ path }),
-    onSuccess: (source) => onBegin(source, suggestName(path)),
+  const form = useFormState({
+    initial: { path: '' },
+    validate: ({ path }) => validIf(path.trim() !== '', path),
   })
   return (
     <Beginning
       title={isLocal ? 'From a folder on this computer' : 'From a folder of Swarmdeck’s machine'}
       verb="Read folder"
-      read={read}
-      ready={path.trim() !== ''}
+      form={form}
+      onSubmit={async (path) => onBegin(await client.stacks.readFolder({ path }), suggestName(path))}
     >
       <PathInput
         kind="folder"
         label="Folder or compose file"
         placeholder="/srv/stacks/shop"
-        value={path}
-        onChange={setPath}
+        {...form.field('path')}
       />
     </Beginning>
   )
@@ -229,29 +229,22 @@ interface RepositoryFormProps {
 
 export function RepositoryForm(props: RepositoryFormProps) {
   const { title, verb, initial, onRead, children } = props
-  const [form, setForm] = useState(initial)
-  const set = (part: Partial<GitLocation>) => setForm({ ...form, ...part })
-  const read = useMutation({
-    mutationFn: async (path?: string) => {
-      const location = { ...form, path: path ?? form.path }
-      return { source: await props.readFiles(location), location }
-    },
-    onSuccess: ({ source, location }) => onRead(source, location),
-  })
+  const form = useFormState({ initial, validate: (values) => validIf(values.url.trim() !== '', values) })
+  const read = async (location: GitLocation) => onRead(await props.readFiles(location), location)
   return (
     <Beginning
       title={title}
       verb={verb}
-      read={read}
-      ready={form.url.trim() !== ''}
+      form={form}
+      onSubmit={read}
       onChoice={(path) => {
-        set({ path })
-        read.mutate(path)
+        form.set({ path })
+        form.submit(read)
       }}
-      login={<RepositoryLogin url={form.url} onSaved={() => read.mutate()} />}
+      login={<RepositoryLogin url={form.values.url} onSaved={() => form.submit(read)} />}
     >
       {children}
-      <GitFields value={form} onChange={set} />
+      <GitFields value={form.values} onChange={form.set} />
     </Beginning>
   )
 }
@@ -271,15 +264,11 @@ function suggestGitName({ url, path }: GitLocation): string {
   return suggestName(folders.join('/')) || suggestName(url)
 }
 
-interface BeginningProps {
+interface BeginningProps<Values, Data> {
   readonly title: string
   readonly verb: string
-  readonly read: {
-    readonly mutate: () => void
-    readonly isPending: boolean
-    readonly error: Error | null
-  }
-  readonly ready: boolean
+  readonly form: FormState<Values, Data>
+  readonly onSubmit: Send<Data>
   /** Asked for where a repository is private. */
   readonly login?: ReactNode
   /** Takes one of the Compose files that were found instead. */
@@ -287,16 +276,13 @@ interface BeginningProps {
   readonly children: ReactNode
 }
 
-function Beginning({ title, verb, read, ready, login, onChoice, children }: BeginningProps) {
-  const submit = (event: FormEvent) => {
-    event.preventDefault()
-    if (ready) read.mutate()
-  }
-  const error = read.error === null ? null : errorData(read.error)
+function Beginning<Values, Data>(props: BeginningProps<Values, Data>) {
+  const { title, verb, form, onSubmit, login, onChoice, children } = props
+  const error = form.failure
   const choices = z.array(z.string()).safeParse(error?.details?.['choices']).data ?? []
   return (
     <Panel title={title}>
-      <form onSubmit={submit} className={classes.form} noValidate aria-label={title}>
+      <form onSubmit={form.onSubmit(onSubmit)} className={classes.form} noValidate aria-label={title}>
         {children}
         {error !== null && (
           <ErrorNotice
@@ -309,7 +295,7 @@ function Beginning({ title, verb, read, ready, login, onChoice, children }: Begi
           />
         )}
         <div>
-          <Button type="submit" variant="default" size="sm" loading={read.isPending} disabled={!ready}>
+          <Button type="submit" variant="default" size="sm" loading={form.isPending} disabled={!form.isValid}>
             {verb}
           </Button>
         </div>

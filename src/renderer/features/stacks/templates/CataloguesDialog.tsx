@@ -2,13 +2,13 @@
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconRefresh, IconTrash } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState, type FormEvent } from 'react'
 import type { Catalogue } from '../../../../shared/model/template.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
 import { keys, templatesQuery } from '../../../api/queries.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import { validIf } from '../../../ui/form/validation.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
@@ -36,16 +36,17 @@ function CataloguesDialog() {
   const cache = useQueryClient()
   const blocked = useProgramBlock()
   const { data } = useQuery(templatesQuery(client))
-  const [form, setForm] = useState(nothing)
-  const add = useMutation({
-    mutationFn: () => client.templates.addCatalogue(form),
-    onSuccess: async () => {
-      setForm(nothing)
-      await cache.invalidateQueries({ queryKey: keys.templates })
-    },
+  const form = useFormState({
+    initial: nothing,
+    validate: (location) => validIf(location.url.trim() !== '' && blocked === null, location),
   })
+  const add = async (location: typeof nothing) => {
+    await client.templates.addCatalogue(location)
+    form.set(nothing)
+    await cache.invalidateQueries({ queryKey: keys.templates })
+  }
   const catalogues = data?.catalogues ?? []
-  const error = add.error === null ? null : errorData(add.error)
+  const error = form.failure
   return (
     <div className={classes.catalogues}>
       {catalogues.length > 0 && (
@@ -55,26 +56,21 @@ function CataloguesDialog() {
           ))}
         </ul>
       )}
-      <form
-        noValidate
-        aria-label="Add a catalogue"
-        onSubmit={(event: FormEvent) => {
-          event.preventDefault()
-          if (form.url.trim() !== '' && blocked === null) add.mutate()
-        }}
-      >
+      <form noValidate aria-label="Add a catalogue" onSubmit={form.onSubmit(add)}>
         <p>
           A Git repository with templates in the form of Dokploy (a folder for each program) or Portainer
           (templates.json). Its authors decide what their templates run: read the plan before you deploy one.
         </p>
-        <GitFields value={form} onChange={(part) => setForm({ ...form, ...part })} />
+        <GitFields value={form.values} onChange={form.set} />
         {error !== null && <ErrorNotice error={error} />}
-        {error?.code === 'git.loginNeeded' && <RepositoryLogin url={form.url} onSaved={() => add.mutate()} />}
+        {error?.code === 'git.loginNeeded' && (
+          <RepositoryLogin url={form.values.url} onSaved={() => form.submit(add)} />
+        )}
         <div className={classes.end}>
           <DisabledReason
-            reason={blocked ?? (form.url.trim() === '' ? 'Enter the repository’s address' : null)}
+            reason={blocked ?? (form.values.url.trim() === '' ? 'Enter the repository’s address' : null)}
           >
-            <Button type="submit" loading={add.isPending}>
+            <Button type="submit" loading={form.isPending}>
               Add catalogue
             </Button>
           </DisabledReason>

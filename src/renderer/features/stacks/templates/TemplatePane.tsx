@@ -14,6 +14,7 @@ import { errorData } from '../../../api/followStream.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { plainText } from '../../../ui/form/inputProps.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
@@ -40,8 +41,6 @@ export interface TemplatePaneProps {
   readonly onForm: (form: TemplateForm) => void
   readonly onClose: () => void
 }
-
-const plain = { autoComplete: 'off', spellCheck: false } as const
 
 export function TemplatePane({ template, form: typed, onForm, onClose }: TemplatePaneProps) {
   const { connection, nodes, services } = useCluster()
@@ -111,7 +110,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
         <div className={classes.fields}>
           <FirstVisitNote firstVisit={template.firstVisit} />
           <TextInput
-            {...plain}
+            {...plainText}
             label="Name"
             value={form.stack}
             onChange={(event) => set({ stack: event.currentTarget.value })}
@@ -120,7 +119,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
           {template.site !== null && (
             <div>
               <TextInput
-                {...plain}
+                {...plainText}
                 label="Domain"
                 placeholder={template.site.domain === 'needed' ? 'cloud.example.com' : 'none: a port only'}
                 description={
@@ -232,20 +231,13 @@ interface FieldInputProps {
 function FieldInput({ field, value, error, onChange }: FieldInputProps) {
   const shared = { label: field.label, description: field.description || undefined, value, error }
   if (field.of === 'choice')
-    return (
-      <Select
-        {...shared}
-        data={field.choices}
-        onChange={(next) => onChange(next ?? '')}
-        allowDeselect={false}
-      />
-    )
+    return <Select {...shared} data={field.choices} onChange={(next) => onChange(next ?? '')} />
   if (field.of === 'port')
     return <NumberInput {...shared} onChange={(port) => onChange(String(port))} allowDecimal={false} />
   if (field.of !== 'password')
     return (
       <TextInput
-        {...plain}
+        {...plainText}
         {...shared}
         placeholder={field.required ? undefined : 'optional'}
         onChange={(event) => onChange(event.currentTarget.value)}
@@ -253,7 +245,7 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
     )
   return (
     <TextInput
-      {...plain}
+      {...plainText}
       {...shared}
       classNames={{ input: classes.mono ?? '' }}
       inputWrapperOrder={['label', 'input', 'description', 'error']}

@@ -1,0 +1,46 @@
+// An ActionForm whose action is built from fields. The preview is requested after a pause in typing.
+import { useDebouncedValue } from '@mantine/hooks'
+import { useMemo } from 'react'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
+import { unasked } from './unasked.ts'
+
+const TYPING_DELAY_MS = 250
+
+export interface DraftActionFormProps extends Omit<
+  ActionFormProps,
+  'actions' | 'keptAs' | 'asked' | 'settling'
+> {
+  /**
+   * Compared by value, and undefined while the fields are invalid. An action that can become a rule must always be
+   * passed, with `isReady`, because its kind determines which triggers are offered.
+   */
+  readonly action: ActionInput | undefined
+  /** If false, there is no preview and the button is disabled. */
+  readonly isReady?: boolean
+  /** Replacements for the action's secret fields, which must not end up in the key of the cached preview. */
+  readonly masked?: Readonly<Record<string, unknown>>
+}
+
+export function DraftActionForm({
+  action = unasked,
+  isReady = true,
+  masked,
+  ...props
+}: DraftActionFormProps) {
+  const serialized = JSON.stringify([action, masked])
+  const current = useMemo(
+    () => ({ actions: [action], keptAs: [Object.assign({}, action, masked)] }) as const,
+    // oxlint-disable-next-line react/exhaustive-deps
+    [serialized],
+  )
+  const [settled] = useDebouncedValue(current, TYPING_DELAY_MS)
+  return (
+    <ActionForm
+      {...props}
+      {...settled}
+      asked={isReady && action !== unasked}
+      settling={settled !== current}
+    />
+  )
+}

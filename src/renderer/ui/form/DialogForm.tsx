@@ -1,0 +1,61 @@
+// The layout of a dialog that calls a contract method: fields, the error of the request, and buttons.
+import { Button } from '@mantine/core'
+import type { ReactNode } from 'react'
+import { ErrorNotice } from '../ErrorNotice.tsx'
+import type { FormState, Send } from './useFormState.ts'
+import classes from '../DialogForm.module.css'
+
+interface DialogFormProps<Data> extends Omit<DialogFooterProps, 'isPending'> {
+  readonly form: Pick<FormState<object, Data>, 'onSubmit' | 'failure' | 'isPending'>
+  readonly onSubmit: Send<Data>
+  readonly intro?: ReactNode
+  readonly errorTitle?: string
+  readonly children: ReactNode
+}
+
+export function DialogForm<Data>({
+  form,
+  onSubmit,
+  intro,
+  errorTitle,
+  children,
+  ...footer
+}: DialogFormProps<Data>) {
+  return (
+    <form className={classes.form} onSubmit={form.onSubmit(onSubmit)} noValidate>
+      {intro !== undefined && <p className={classes.intro}>{intro}</p>}
+      {children}
+      {form.failure !== null && (
+        <ErrorNotice error={form.failure} {...(errorTitle !== undefined && { title: errorTitle })} />
+      )}
+      <DialogFooter {...footer} isPending={form.isPending} />
+    </form>
+  )
+}
+
+interface DialogFooterProps {
+  readonly submitLabel: string
+  readonly cancelLabel?: string
+  readonly onCancel: () => void
+  readonly disabled?: boolean
+  readonly isPending?: boolean
+  readonly note?: ReactNode
+  /** Shown before the Cancel button. */
+  readonly extraButton?: ReactNode
+}
+
+export function DialogFooter(props: DialogFooterProps) {
+  const { cancelLabel = 'Cancel', disabled = false, isPending = false } = props
+  return (
+    <div className={classes.foot}>
+      <div className={classes.note}>{props.note}</div>
+      {props.extraButton}
+      <Button variant="default" size="md" onClick={props.onCancel}>
+        {cancelLabel}
+      </Button>
+      <Button type="submit" size="md" disabled={disabled} loading={isPending}>
+        {props.submitLabel}
+      </Button>
+    </div>
+  )
+}

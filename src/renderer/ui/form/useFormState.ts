@@ -1,0 +1,180 @@
+// The state of a form: Mantine's useForm with typed input props, validation and the request that submits it.
+import { useForm } from '@mantine/form'
+import { useEffect, useRef, useState, type SyntheticEvent } from 'react'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { errorData } from '../../api/followStream.ts'
+import { onlyMessages, type FieldErrors, type Validated } from './validation.ts'
+
+type Name<Values> = keyof Values & string
+type NameOfType<Values, Type> = {
+  [Key in keyof Values]: Type extends Values[Key] ? Key : never
+}[keyof Values] &
+  Name<Values>
+type Validator<Values, Data> = (values: Values) => Validated<Data>
+
+interface FormOptions<Values> {
+  /** Read only on the first render. */
+  readonly initial: Values
+  /** Defaults that may arrive later. Each applies until the user changes its field. */
+  readonly suggested?: NoInfer<Partial<Values>>
+  /**
+   * - `always` (default): while the user types.
+   * - `afterSubmit`: the same, starting with the first submit.
+   * - `onSubmit`: only a submit marks fields. An edit unmarks corrected fields and clears `failure`.
+   */
+  readonly showErrors?: 'always' | 'afterSubmit' | 'onSubmit'
+  /** Fields that show no validation error while they are empty. */
+  readonly quietIfEmpty?: readonly NoInfer<Name<Values>>[]
+  /** Tidies the values on submit, because Enter does not blur the field. */
+  readonly normalize?: NoInfer<(values: Values) => Values>
+  /** Assigns a failed request to fields. If it returns null, the error becomes `failure`. */
+  readonly toFieldErrors?: (error: AppErrorData, values: NoInfer<Values>) => FieldErrors | null
+}
+
+/** The signal aborts when the form unmounts. */
+export type Send<Data> = (data: Data, signal: AbortSignal) => unknown
+
+interface InputProps<Value, Change> {
+  readonly value: Value
+  readonly error: string | undefined
+  readonly onChange: (change: Change) => void
+}
+
+export interface FormState<Values, Data = Values> {
+  readonly values: Values
+  readonly initial: Values
+  /** Undefined while the values are invalid. */
+  readonly data: Data | undefined
+  readonly isValid: boolean
+  readonly isDirty: boolean
+  readonly isPending: boolean
+  /** The errors to show now. */
+  readonly errors: FieldErrors
+  /** The error of the last request, unless it belongs to a field. */
+  readonly failure: AppErrorData | null
+  readonly set: (changes: Partial<Values>) => void
+  readonly setErrors: (errors: FieldErrors) => void
+  readonly setFailure: (failure: AppErrorData | null) => void
+  /** Calls `send` if the values are valid. If `send` fails, the values are kept. */
+  readonly submit: (send: Send<Data>) => void
+  readonly onSubmit: (send: Send<Data>) => (event: SyntheticEvent) => void
+  /** For TextInput, PasswordInput and Textarea. */
+  readonly text: <Key extends NameOfType<Values, string>>(
+    name: Key,
+  ) => InputProps<Values[Key], { readonly currentTarget: { readonly value: string } }>
+  /** For Checkbox and Switch. */
+  readonly checkbox: (name: NameOfType<Values, boolean>) => {
+    readonly checked: boolean
+    readonly onChange: (event: { readonly currentTarget: { readonly checked: boolean } }) => void
+  }
+  /** For a Select that cannot be cleared. */
+  readonly select: <Key extends Name<Values>>(name: Key) => InputProps<Values[Key], Values[Key] | null>
+  /** For any input that passes its value to `onChange`. */
+  readonly field: <Key extends Name<Values>>(name: Key) => InputProps<Values[Key], Values[Key]>
+}
+
+/** `validate` turns the values into the data to send. Without it, the values are sent as they are. */
+export function useFormState<Values extends object, Data>(
+  options: FormOptions<Values> & { readonly validate: Validator<NoInfer<Values>, Data> },
+): FormState<Values, Data>
+export function useFormState<Values extends object>(options: FormOptions<Values>): FormState<Values>
+export function useFormState<Values extends object>(
+  options: FormOptions<Values> & { readonly validate?: Validator<Values, unknown> },
+): FormState<Values, unknown> {
+  const {
+    initial,
+    suggested = {},
+    showErrors = 'always',
+    quietIfEmpty = [],
+    normalize,
+    toFieldErrors,
+  } = options
+  const validate: Validator<Values, unknown> = options.validate ?? ((data) => ({ data }))
+  const form = useForm<Values>({ initialValues: initial, clearInputErrorOnChange: false })
+  const [failure, setFailure] = useState<AppErrorData | null>(null)
+  const [wasSubmitted, setSubmitted] = useState(false)
+  const request = useRef<AbortController | null>(null)
+  useEffect(() => () => request.current?.abort(), [])
+
+  const getValues = (): Values => ({
+    ...form.getValues(),
+    ...Object.fromEntries(Object.entries(suggested).filter(([name]) => !form.isTouched(name))),
+  })
+  const values = getValues()
+  // Mantine validates only on events, but buttons and previews need the result in every render.
+  const result = validate(values)
+  const isLive = showErrors === 'always' || (showErrors === 'afterSubmit' && wasSubmitted)
+  const errors = {
+    ...filterErrors(
+      result.errors,
+      (path) => isLive && !quietIfEmpty.some((name) => name === path && values[name] === ''),
+    ),
+    ...onlyMessages(form.errors),
+  }
+
+  // Mantine's setFieldValue and getInputProps clone all values on each keystroke, which defeats memoization.
+  const set = (changes: Partial<Values>) => {
+    form.setValues(changes)
+    form.setTouched({
+      ...form.getTouched(),
+      ...Object.fromEntries(Object.keys(changes).map((name) => [name, true])),
+    })
+    if (showErrors !== 'onSubmit') return form.clearErrors()
+    const remaining = validate(getValues()).errors
+    form.setErrors((marked) => filterErrors(remaining, (path) => path in marked))
+    setFailure(null)
+  }
+  const setField = (name: string, value: unknown) =>
+    set(Object.assign<Partial<Values>, object>({}, { [name]: value }))
+  const getProps = <Key extends Name<Values>>(name: Key) => ({ value: values[name], error: errors[name] })
+
+  const submit = async (send: Send<unknown>) => {
+    if (normalize !== undefined) form.setValues(normalize(getValues()))
+    const submitted = getValues()
+    const checked = validate(submitted)
+    setSubmitted(true)
+    setFailure(null)
+    form.setErrors(showErrors === 'onSubmit' ? (checked.errors ?? {}) : {})
+    if (checked.errors !== undefined) return
+    request.current = new AbortController()
+    form.setSubmitting(true)
+    try {
+      await send(checked.data, request.current.signal)
+    } catch (thrown) {
+      const error = errorData(thrown)
+      const fieldErrors = toFieldErrors?.(error, submitted) ?? null
+      if (fieldErrors === null) setFailure(error)
+      else form.setErrors(fieldErrors)
+    }
+    form.setSubmitting(false)
+  }
+
+  return {
+    values,
+    initial: form.getInitialValues(),
+    data: result.data,
+    isValid: result.errors === undefined,
+    isDirty: form.isDirty(),
+    isPending: form.submitting,
+    errors,
+    failure,
+    set,
+    setErrors: form.setErrors,
+    setFailure,
+    submit: (send) => void submit(send),
+    onSubmit: (send) => (event) => {
+      event.preventDefault()
+      void submit(send)
+    },
+    text: (name) => ({ ...getProps(name), onChange: (event) => setField(name, event.currentTarget.value) }),
+    checkbox: (name) => ({
+      checked: values[name] === true,
+      onChange: (event) => setField(name, event.currentTarget.checked),
+    }),
+    select: (name) => ({ ...getProps(name), onChange: (value) => setField(name, value ?? values[name]) }),
+    field: (name) => ({ ...getProps(name), onChange: (value) => setField(name, value) }),
+  }
+}
+
+const filterErrors = (errors: FieldErrors | undefined, isShown: (path: string) => boolean): FieldErrors =>
+  Object.fromEntries(Object.entries(errors ?? {}).filter(([path]) => isShown(path)))

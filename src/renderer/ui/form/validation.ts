@@ -1,0 +1,45 @@
+import type { z } from 'zod'
+import type { AppErrorData } from '../../../shared/errors.ts'
+
+/** Messages by field path, such as `name` or `jump.0.port`. */
+export type FieldErrors = Readonly<Record<string, string>>
+
+export type Validated<Data> =
+  | { readonly data: Data; readonly errors?: undefined }
+  | { readonly data?: undefined; readonly errors: FieldErrors }
+
+/** Results of checks that a schema cannot express. Only a string is an error. */
+export type Checks = Readonly<Record<string, string | false | null | undefined>>
+
+/**
+ * Each field gets its first error, and `checks` take precedence over the schema.
+ * An error at `domains.2` is also reported at `domains`, because one input may edit the whole list.
+ */
+export function validate<Data>(
+  schema: z.ZodType<Data>,
+  input: unknown,
+  checks: Checks = {},
+): Validated<Data> {
+  const parsed = schema.safeParse(input)
+  const errors = onlyMessages(checks)
+  for (const { path, message } of parsed.error?.issues ?? [])
+    for (let length = 1; length <= path.length; length += 1)
+      errors[path.slice(0, length).join('.')] ??= message
+  return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
+}
+
+/** Blocks submission without a message, for example while a required field is empty. */
+export const validIf = <Data>(isValid: boolean, data: Data): Validated<Data> =>
+  isValid ? { data } : { errors: {} }
+
+/** Shows a failed request at the field that `AppError.field` names, if it is one of `fields`. */
+export const atFields =
+  (...fields: readonly string[]) =>
+  ({ field, message }: AppErrorData): FieldErrors | null =>
+    field !== undefined && fields.includes(field) ? { [field]: message } : null
+
+export function onlyMessages(errors: Readonly<Record<string, unknown>>): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(errors).filter((entry): entry is [string, string] => typeof entry[1] === 'string'),
+  )
+}
