@@ -1,6 +1,7 @@
 import { Checkbox, MantineProvider, TextInput } from '@mantine/core'
 import { act, cleanup, render, renderHook, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
+import { createPortal } from 'react-dom'
 import { afterEach, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -83,6 +84,14 @@ it('shows a request error at its field or in a notice, and keeps the input', asy
   expect((await screen.findByRole('alert')).textContent).toContain('Unknown cluster.')
   expect(isMarked()).toBe(false)
   expect(nameField().value).toBe('web2')
+})
+
+it('does not submit the form that opened its dialog', async () => {
+  const [outer, send] = [vi.fn(), vi.fn()]
+  render(<form onSubmit={outer}>{createPortal(<Example send={send} />, document.body)}</form>)
+  await userEvent.type(nameField(), 'web{Enter}')
+  expect(send).toHaveBeenCalledOnce()
+  expect(outer).not.toHaveBeenCalled()
 })
 
 it('follows a suggestion until the user changes that field', () => {

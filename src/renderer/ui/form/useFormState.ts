@@ -164,6 +164,8 @@ export function useFormState<Values extends object>(
     submit: (send) => void submit(send),
     onSubmit: (send) => (event) => {
       event.preventDefault()
+      // React events bubble through portals, so a dialog would also submit the form that opened it.
+      event.stopPropagation()
       void submit(send)
     },
     text: (name) => ({ ...getProps(name), onChange: (event) => setField(name, event.currentTarget.value) }),
