@@ -1,6 +1,7 @@
 // Asks for the login of a Git server that wants one, and keeps it sealed.
 import { Button, PasswordInput, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
+import type { KeyboardEvent } from 'react'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { keys } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -24,27 +25,35 @@ export function RepositoryLogin({ url, onSaved }: RepositoryLoginProps) {
     validate: (login) => validIf(login.username.trim() !== '' && login.token !== '', login),
   })
   const kept = useSecretsKept()
-  const save = form.onSubmit(async (login) => {
-    await client.apps.saveLogin({ url, ...login })
-    onSaved()
-    await cache.invalidateQueries({ queryKey: keys.gitLogins })
-  })
+  const save = () =>
+    form.submit(async (login) => {
+      await client.apps.saveLogin({ url, ...login })
+      onSaved()
+      await cache.invalidateQueries({ queryKey: keys.gitLogins })
+    })
+  const saveOnEnter = (event: KeyboardEvent) => {
+    if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return
+    event.preventDefault()
+    event.stopPropagation()
+    if (!form.isPending) save()
+  }
   const server = URL.parse(url)?.host ?? 'the Git server'
   return (
-    <form className={classes.login} aria-label={`Login for ${server}`} onSubmit={save} noValidate>
+    // Not a form element, because it appears inside other forms and forms cannot be nested.
+    <div role="form" className={classes.login} aria-label={`Login for ${server}`} onKeyDown={saveOnEnter}>
       <div className={classes.pair}>
         <TextInput label={`User name at ${server}`} {...form.text('username')} {...plainText} />
         <PasswordInput label="Access token" {...form.text('token')} autoComplete="new-password" />
       </div>
       {form.failure !== null && <ErrorNotice error={form.failure} />}
       <div>
-        <Button variant="default" loading={form.isPending} disabled={!form.isValid} type="submit">
+        <Button variant="default" loading={form.isPending} disabled={!form.isValid} onClick={save}>
           Save login and read
         </Button>
         <p className={classes.faint}>
           Used for all repositories of {server}, never sent to the swarm. {kept}
         </p>
       </div>
-    </form>
+    </div>
   )
 }
