@@ -35,7 +35,7 @@ export function KeyedAction(props: KeyedActionProps) {
   return (
     <DraftActionForm
       connectionId={connectionId}
-      action={form.data ?? { kind: 'swarm.leave' }}
+      action={form.data ?? validateAction(base).data}
       masked={form.values.key.trim() === '' ? {} : { key: 'SWMKEY-1-…' }}
       onTitle={control.setTitle}
       onClose={control.close}

@@ -1,0 +1,26 @@
+import { act, fireEvent, screen, waitFor } from '@testing-library/react'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { preview } from '../../../testing/renderer/previewFixture.ts'
+import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { KeyedAction } from './KeyedAction.tsx'
+
+it('keeps naming its own action in the title while a field is invalid', async () => {
+  const control = { close: vi.fn(), hold: vi.fn(), setTitle: vi.fn() }
+  drawCluster(
+    <KeyedAction
+      connectionId="c1"
+      base={{ kind: 'swarm.forceNew' }}
+      control={control}
+      confirm="Force new cluster"
+      usualAddress=""
+      keyNote={null}
+    />,
+    { answers: { 'actions.preview': () => preview({ title: 'Previewed' }) } },
+  )
+  await waitFor(() => expect(control.setTitle).toHaveBeenLastCalledWith('Previewed'))
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  fireEvent.change(screen.getByLabelText(/Address that/), { target: { value: 'not an address' } })
+  await act(() => vi.advanceTimersByTimeAsync(1000))
+  expect(control.setTitle.mock.lastCall).toEqual(control.setTitle.mock.calls[0])
+})
