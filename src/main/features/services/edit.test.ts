@@ -109,9 +109,9 @@ const requests = z.record(
   z.string(),
   z.object({ requests: z.array(z.object({ path: z.string(), body: z.unknown().optional() })) }),
 )
-it('a service of a public stack file is the same again after each change and its way back', () => {
-  const specs = corpusFiles('public').flatMap((name) =>
-    Object.values(requests.parse(golden('public', name)))
+it('a service of an example stack is the same again after each change and its way back', () => {
+  const specs = corpusFiles('stacks').flatMap((name) =>
+    Object.values(requests.parse(golden('stacks', name)))
       .flatMap((recording) => recording.requests)
       .filter(({ path }) => path === '/services/create')
       .map(({ body }) => recordOf(body)),

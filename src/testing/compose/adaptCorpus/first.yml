@@ -1,14 +1,14 @@
-# From before there were versions
+# The version 1 format has no version or services key
+spellcheck:
+  image: spellcheck
 web:
-  build: .
-  ports:
-    - '5000:5000'
-  volumes:
-    - .:/code
-  links:
-    - redis
   log_driver: syslog
   log_opt:
     syslog-address: tcp://logs:514
-redis:
-  image: redis
+  links:
+    - spellcheck
+  build: .
+  volumes:
+    - .:/srv/editor
+  ports:
+    - '7950:7000'

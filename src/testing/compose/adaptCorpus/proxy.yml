@@ -1,20 +1,20 @@
 version: '3.3'
 services:
+  wiki:
+    image: team/wiki
+    labels:
+      - 'traefik.enable=true'
+      - 'traefik.http.routers.wiki.rule=Host(`wiki.localhost`)'
+      - 'com.example.team=ops'
+  other:
+    image: team/wiki
+    labels:
+      traefik.enable: 'true'
   traefik:
     image: traefik:v2.10
     container_name: traefik
-    command: ['--providers.docker=true']
-    ports: ['80:80', '443:443']
     volumes:
-      - /var/run/docker.sock:/var/run/docker.sock:ro
       - ./acme:/acme
-  whoami:
-    image: traefik/whoami
-    labels:
-      - 'traefik.enable=true'
-      - 'traefik.http.routers.whoami.rule=Host(`whoami.localhost`)'
-      - 'com.example.team=ops'
-  other:
-    image: traefik/whoami
-    labels:
-      traefik.enable: 'true'
+      - /var/run/docker.sock:/var/run/docker.sock:ro
+    ports: ['7080:80', '7443:443']
+    command: ['--providers.docker=true']

@@ -8,7 +8,7 @@ import { cliAt, type DockerCli } from './dockerCli.ts'
 import { record, type Recording, type Recordings } from './recording.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
-export const folders = ['good', 'public'] as const
+export const folders = ['good', 'stacks'] as const
 export const corpusPath = (folder: string, file = ''): string => join(here, folder, file)
 
 /** Names of the corpus's files without `.yml`, by folder. */

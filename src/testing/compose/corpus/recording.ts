@@ -20,8 +20,8 @@ export type Recordings = Readonly<Record<string, Recording>>
 export const corpusEnv = { GIVEN: 'given value', EMPTY: '', HOME: '/home/reader' }
 /** What the corpus names as made by others. */
 export const corpusExisting = {
-  networks: ['outside', 'host', 'none', 'proxy', 'traefik-public'],
-  secrets: ['outside', 'outside2', 'db_password'],
+  networks: ['outside', 'host', 'none', 'proxy'],
+  secrets: ['outside', 'outside2'],
   configs: ['outside'],
 } satisfies RecordingOptions['existing']
 /** Stands for the folder of the file, which is another one on every machine. */

@@ -108,7 +108,7 @@ describe('what stays', () => {
 
 describe('a switch that is off', () => {
   it('leaves the key as it is, and the change in the list', () => {
-    const adapted = adapt(corpus('nextcloud'), { 'services.db.restart': { on: false } })
+    const adapted = adapt(corpus('namedVolumes'), { 'services.db.restart': { on: false } })
     expect(dataOf(adapted).services.db.restart).toBe('always')
     expect(adapted.adaptations.find(({ id }) => id === 'services.db.restart')).toMatchObject({
       on: false,

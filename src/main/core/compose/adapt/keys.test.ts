@@ -238,36 +238,36 @@ describe('files, secrets and configs', () => {
   })
 
   it('a named volume is local, or lies on the share that is named', () => {
-    const cifs = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'cifs', text: '//nas/db' } })
+    const cifs = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//nas/db' } })
     expect(dataOf(cifs).volumes).toEqual({
-      nextcloud: { driver: 'local' },
+      photos: { driver: 'local' },
       db: {
         driver: 'local',
         driver_opts: { type: 'cifs', o: 'addr=nas,username=guest,rw', device: '//nas/db' },
       },
     })
-    const own = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
+    const own = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
     expect(dataOf(own).volumes.db.driver_opts).toEqual({
       type: 'cifs',
       o: 'addr=nas,username=ann,password=${SHARE_PASSWORD},rw',
       device: '//nas/db',
     })
-    const without = adapt(corpus('nextcloud'), { 'volumes.db.driver': { way: 'nfs' } })
+    const without = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'nfs' } })
     expect(without.problems).toMatchObject([{ code: 'adapt.shareMissing', severity: 'error' }])
-    expect(without.adaptations.find(({ id }) => id === 'volumes.nextcloud.driver')?.text).toBeNull()
+    expect(without.adaptations.find(({ id }) => id === 'volumes.photos.driver')?.text).toBeNull()
   })
 })
 
 describe('what talks to the engine or to the proxy', () => {
   it('goes to managers, and its labels to the service', () => {
-    const { traefik, whoami, other } = dataOf(adapt(corpus('proxy'))).services
+    const { traefik, wiki, other } = dataOf(adapt(corpus('proxy'))).services
     expect(traefik.deploy.placement.constraints).toEqual(['node.role == manager'])
-    expect(whoami.labels).toEqual(['com.example.team=ops'])
-    expect(whoami.deploy.labels).toEqual([
+    expect(wiki.labels).toEqual(['com.example.team=ops'])
+    expect(wiki.deploy.labels).toEqual([
       'traefik.enable=true',
-      'traefik.http.routers.whoami.rule=Host(`whoami.localhost`)',
+      'traefik.http.routers.wiki.rule=Host(`wiki.localhost`)',
     ])
-    expect(other).toEqual({ image: 'traefik/whoami', deploy: { labels: { 'traefik.enable': 'true' } } })
+    expect(other).toEqual({ image: 'team/wiki', deploy: { labels: { 'traefik.enable': 'true' } } })
   })
 })
 

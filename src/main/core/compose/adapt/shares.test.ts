@@ -22,7 +22,7 @@ const adapt = (name: string, choices: AdaptChoices) =>
   adaptStack(besideCorpus(corpus(name)), 'shop', choices, {}, [site, team])
 
 it('they are offered by name beside those that are typed, and need no text', () => {
-  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:id of Site' } })
+  const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Site' } })
   expect(adapted.adaptations.find(({ id }) => id === 'volumes.db.driver')).toMatchObject({
     title: 'The volume db lies on the share Site',
     text: null,
@@ -39,7 +39,7 @@ it('they are offered by name beside those that are typed, and need no text', () 
 })
 
 it('a kept password is not written, and the user is told where to give it', () => {
-  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:id of Team files' } })
+  const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Team files' } })
   expect(dataOf(adapted).volumes.db.driver_opts).toEqual(
     shareOptions(team.share, '${SHARE_PASSWORD_TEAM_FILES}'),
   )
@@ -59,6 +59,6 @@ it('a folder beside the file may go there, too', () => {
 })
 
 it('one that was forgotten meanwhile is no way any more', () => {
-  const adapted = adapt('nextcloud', { 'volumes.db.driver': { way: 'share:gone' } })
+  const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:gone' } })
   expect(dataOf(adapted).volumes.db).toEqual({ driver: 'local' })
 })

@@ -1,0 +1,21 @@
+// Every file of the corpus, loaded and converted here, comes to the requests that the docker CLI of each release sent.
+import { describe, expect, it } from 'vitest'
+import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
+import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'
+import { asSentBy, cliOfRelease } from '../../../testing/compose/corpus/wireForm.ts'
+
+describe.each(folders)('the corpus %s', (folder) => {
+  describe.each(corpusFiles(folder))('%s', (name) => {
+    it.each(releases)(
+      'is sent as the docker CLI sends it to an engine of API $apiVersion',
+      ({ apiVersion }) => {
+        const recorded = golden(folder, name)[apiVersion]
+        expect(recorded?.refused).toBeNull()
+        const ours = outcomeOf(corpusSource(folder, name), apiVersion)
+        expect(ours.refused).toBeNull()
+        const native = recorded?.cli.startsWith(cliOfRelease[apiVersion]) ?? false
+        expect(asSentBy(native, ours.requests)).toEqual(asSentBy(native, recorded?.requests ?? []))
+      },
+    )
+  })
+})

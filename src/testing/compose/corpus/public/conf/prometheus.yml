@@ -1,1 +1,0 @@
-global: {scrape_interval: 15s}
