@@ -9,7 +9,7 @@ import { AppError } from '../../shared/errors.ts'
 import { personDraft, type PersonDraft } from '../../shared/model/person.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../testing/appFixture.ts'
-import { routes } from './rest/rest.ts'
+import { routes } from './rest/routes.ts'
 import type { WebHost } from './webHost.ts'
 import { askHost, startTestHost } from '../../testing/server/webHostFixture.ts'
 
@@ -535,7 +535,7 @@ const bodies: Readonly<Record<string, unknown>> = {
     schedule: 'daily at 3',
     actions: [{ kind: 'service.restart', service: 'shop_web' }],
   },
-  'PATCH /api/automation/:rule': { on: false },
+  'PATCH /api/automation/:id': { on: false },
   'POST /api/backups/destinations': { name: 'nas', place: { kind: 'folder', path: '/none' } },
   'POST /api/connections': { name: 'mine', endpoint: { kind: 'local', socket: '/none.sock' } },
   'POST /api/people': { name: 'me', role: 'admin' },
@@ -551,11 +551,11 @@ const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/swarm/services/:service/image': { image: 'nginx' },
   'POST /api/swarm/deploy-stack': { name: 'x', compose: 'services: {}' },
   'POST /api/swarm/secrets': { name: 'x', text: 'x' },
-  'PUT /api/swarm/secrets/:object/labels': { labels: {} },
-  'POST /api/swarm/secrets/:object/rotate': { text: 'x' },
+  'PUT /api/swarm/secrets/:secret/labels': { labels: {} },
+  'POST /api/swarm/secrets/:secret/rotate': { text: 'x' },
   'POST /api/swarm/configs': { name: 'x', text: 'x' },
-  'PUT /api/swarm/configs/:object/labels': { labels: {} },
-  'POST /api/swarm/configs/:object/rotate': { text: 'x' },
+  'PUT /api/swarm/configs/:config/labels': { labels: {} },
+  'POST /api/swarm/configs/:config/rotate': { text: 'x' },
   'POST /api/swarm/networks': { name: 'x' },
   'POST /api/swarm/volumes': { name: 'files' },
   'POST /api/swarm/volumes/test-nfs': { server: '127.0.0.1', path: '/srv', image: 'alpine' },

@@ -5,7 +5,7 @@ import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../../testing/state/samples.ts'
 import { atOnce } from '../../testing/inPortionsFixture.ts'
 import { metricsText } from './metrics.ts'
-import type { NamedFigures } from './rest/metrics.ts'
+import type { NamedFigures } from './clusterMetrics.ts'
 
 const textOf = (all: Parameters<typeof metricsText>[0]): string => atOnce(metricsText(all))
 

@@ -12,7 +12,7 @@ import {
   type AutomationSnapshot,
   type Sample,
 } from './automationMetrics.ts'
-import { membersOf, namedFigures, type Members, type NamedFigures } from './rest/metrics.ts'
+import { membersOf, namedFigures, type Members, type NamedFigures } from './clusterMetrics.ts'
 
 /** What is known of one connection at this scrape; null where it could not be reached in time. */
 export interface Scraped {

@@ -3,8 +3,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AppError } from '../../shared/errors.ts'
 import type { ReceiveWebhook } from '../features/apps/webhooks/index.ts'
-import { sendData, sendError } from './rest/answer.ts'
-import { readBytes } from './rest/route.ts'
+import { sendData, sendError } from './rest/response.ts'
+import { readBytes } from './rest/request.ts'
 
 /** The id of the cluster; null where it is another path. */
 export const webhookAt = (path: string | null): string | null =>

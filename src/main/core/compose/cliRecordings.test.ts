@@ -4,7 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { cliAt } from '../../../testing/compose/corpus/dockerCli.ts'
-import { corpusFiles, corpusPath, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
+import {
+  corpusFiles,
+  corpusPath,
+  folders,
+  golden,
+  releases,
+} from '../../../testing/compose/corpus/goldens.ts'
 import { record } from '../../../testing/compose/corpus/recording.ts'
 import { asSentBy } from '../../../testing/compose/corpus/wireForm.ts'
 import { refusedFiles } from '../../../testing/compose/corpus/refusedFiles.ts'

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import { clientOver } from '../../../shared/rpc/dispatch.ts'
-import { firstOf } from '../../server/rest/route.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
 import { withDeadline } from './farHost.ts'
 
 const hang = (signal?: AbortSignal) =>

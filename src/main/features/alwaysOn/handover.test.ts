@@ -11,7 +11,7 @@ import {
   waitForEnd,
   type Instance,
 } from '../../../testing/alwaysOn/hostFixture.ts'
-import { firstOf } from '../../server/rest/route.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
 
 const WEBHOOK = 'https://chat.invalid/hook-secret'
 const HEARTBEAT = 'https://monitor.invalid/ping-secret'

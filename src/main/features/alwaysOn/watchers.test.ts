@@ -6,7 +6,7 @@ import { contract } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { firstOf } from '../../server/rest/route.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
 import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import {

@@ -3,7 +3,7 @@ import { afterEach, expect, it } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { appRoutes } from './apps.ts'
+import { routes } from './routes.ts'
 
 const shop = {
   name: 'shop',
@@ -58,7 +58,7 @@ async function actionOf(
       get: async () => operation,
     },
   } as unknown as Client
-  const route = appRoutes.find((each) => each.method === method && each.path === path)
+  const route = routes.find((each) => each.method === method && each.path === path)
   if (route === undefined) throw new Error(`no route ${method} ${path}`)
   const signal = new AbortController().signal
   await route.run({ client, body, query: new URLSearchParams(), param: () => 'shop', signal })

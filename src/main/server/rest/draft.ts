@@ -1,7 +1,7 @@
 // REST: a service as scripts write it down, shorter than the form's: `{"name":"web","image":"nginx","replicas":2}`.
 import { z } from 'zod'
 import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
-import { checked } from './route.ts'
+import { parseInput } from './request.ts'
 
 const short = z.looseObject({
   replicas: replicaCount.optional(),
@@ -10,14 +10,17 @@ const short = z.looseObject({
   ports: z.array(z.unknown()).optional(),
 })
 
+/** Describes the bodies that `draftOf` accepts. */
+export const serviceBody = z.object({ ...serviceDraft.shape, ...short.shape })
+
 /**
  * The draft that a body means. Besides the whole form of a draft: `replicas` beside or instead of `mode` (1 where neither
  * is given), `mode` as a word, `env` as `{"NAME":"value"}` or `["NAME=value"]`, `published` left out of a port.
  * Throws `input.invalid` at the field.
  */
 export function draftOf(body: Readonly<Record<string, unknown>>): ServiceDraft {
-  const { replicas, mode, env, ports, ...rest } = checked(short, body)
-  return checked(serviceDraft, {
+  const { replicas, mode, env, ports, ...rest } = parseInput(short, body)
+  return parseInput(serviceDraft, {
     ...rest,
     mode: modeOf(mode, replicas ?? 1),
     ...(env === undefined ? {} : { env: Array.isArray(env) ? env.map(variable) : pairs(env) }),

@@ -1,13 +1,13 @@
 // A part of a list, for scripts that read a long one page by page: `?limit=N`, then `?limit=N&after=NEXT`.
 import { AppError } from '../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
-import type { RestAnswer } from './route.ts'
+import type { RestResponse } from './response.ts'
 
 /**
  * The answer as it is where it is no list, or where neither is asked for.
  * @throws AppError `input.invalid`
  */
-export function pageOf(answer: RestAnswer, query: URLSearchParams): RestAnswer {
+export function pageOf(answer: RestResponse, query: URLSearchParams): RestResponse {
   const [limit, after] = [query.get('limit'), query.get('after')]
   if (answer.kind !== 'data' || !Array.isArray(answer.data) || (limit === null && after === null))
     return answer
@@ -23,7 +23,7 @@ export function pageOf(answer: RestAnswer, query: URLSearchParams): RestAnswer {
     })
   const data = all.slice(from, from + most)
   if (from + most >= all.length) return { ...answer, data }
-  return { ...answer, data, beside: { ...answer.beside, next: keyOf(data.at(-1), from + most - 1) } }
+  return { ...answer, data, extra: { ...answer.extra, next: keyOf(data.at(-1), from + most - 1) } }
 }
 
 /** Its id, its name where it has none, and its number in the list where it has neither. */

@@ -1,54 +1,16 @@
-// The REST API of the browser host: finds the route, hands it the request, sends its answer. The token, Host and Origin
-// were checked before.
+// Finds the route for a request, runs it and sends the response. The token, Host and Origin are already checked.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import type { Log } from '../../core/deps.ts'
-import { sendData, sendError, sendText } from './answer.ts'
-import { actionRoutes } from './actions.ts'
-import { alertRoutes } from './alerts.ts'
-import { appRoutes } from './apps.ts'
-import { automationRoutes } from './automation.ts'
-import { backupRoutes } from './backups.ts'
-import { clusterRoutes } from './cluster.ts'
-import { connectionRoutes } from './connections.ts'
-import { heartbeatRoutes } from './heartbeat.ts'
-import { machineRoutes } from './machines.ts'
-import { metricsRoutes } from './metrics.ts'
-import { networkTestRoutes } from './networkTest.ts'
 import { pageOf } from './page.ts'
-import { readBody, type RestRequest, type Route } from './route.ts'
-import { peopleRoutes } from './people.ts'
-import { objectRoutes } from './objects.ts'
-import { serviceRoutes } from './services.ts'
-import { stackRoutes } from './stacks.ts'
-import { swarmRoutes } from './swarm.ts'
-import { imageRoutes } from './images.ts'
-import { volumeRoutes } from './volumes.ts'
+import { readBody } from './request.ts'
+import { sendData, sendError, sendText } from './response.ts'
+import type { Route } from './route.ts'
+import { routes } from './routes.ts'
 
-export const routes: readonly Route[] = [
-  ...actionRoutes,
-  ...alertRoutes,
-  ...automationRoutes,
-  ...backupRoutes,
-  ...connectionRoutes,
-  ...peopleRoutes,
-  ...heartbeatRoutes,
-  ...clusterRoutes,
-  ...machineRoutes,
-  ...swarmRoutes,
-  ...networkTestRoutes,
-  ...serviceRoutes,
-  ...metricsRoutes,
-  ...stackRoutes,
-  ...objectRoutes,
-  ...volumeRoutes,
-  ...imageRoutes,
-  ...appRoutes,
-]
-
-/** Answers one request under /api. Never rejects. */
+/** Never rejects. */
 export async function answerRest(
   client: Client,
   log: Log,
@@ -63,31 +25,30 @@ export async function answerRest(
       request.method === 'HEAD' ? 'GET' : (request.method ?? ''),
       url.pathname,
     )
-    const asked: RestRequest = {
+    const result = await route.run({
       client,
       query: url.searchParams,
       param: (name) => params[name] ?? '',
-      body: route.method === 'GET' ? {} : await readBody(request, route.longestBody),
+      body: route.method === 'GET' ? {} : await readBody(request, route.maxBodyBytes),
       signal: gone.signal,
-    }
-    const whole = await route.run(asked)
-    const answer = route.method === 'GET' ? pageOf(whole, url.searchParams) : whole
-    if (answer.kind === 'text') await sendText(response, answer.pieces)
-    else await sendData(response, answer.status ?? 200, answer.data, answer.beside)
+    })
+    const page = route.method === 'GET' ? pageOf(result, url.searchParams) : result
+    if (page.kind === 'text') await sendText(response, page.pieces)
+    else await sendData(response, route.status ?? 200, page.data, page.extra)
   } catch (error) {
     if (gone.signal.aborted) return
     const shown = asAppError(error, `${request.method} ${url.pathname}`)
-    // A handler's fault was logged where it was turned into an AppError; this one is of the routes themselves.
+    // The client has already logged unexpected errors of contract methods. This logs those of the routes.
     if (shown !== error) log('error', shown.message, { error })
     if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
-    // What is left of a refused body must not be taken for the next request.
+    // The unread part of the body must not be parsed as the next request.
     if (!request.complete) response.setHeader('connection', 'close')
     if (!response.headersSent) return sendError(response, shown)
     response.end(`# ${shown.message} ${shown.hint}\n`, () => response.destroy())
   }
 }
 
-/** 405 with the methods that there are. */
+/** Carries the methods for the Allow header. */
 class MethodNotAllowed extends AppError {
   readonly allowed: readonly string[]
   constructor(method: string, path: string, allowed: readonly string[]) {

@@ -5,9 +5,8 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { statusOf } from './answer.ts'
-import type { RestAnswer } from './route.ts'
-import { stackRoutes } from './stacks.ts'
+import { statusOf, type RestResponse } from './response.ts'
+import { routes } from './routes.ts'
 
 const begun = sampleOperation({
   id: 'op1',
@@ -30,7 +29,7 @@ async function ask(
   body: Readonly<Record<string, unknown>>,
   ended: Partial<Operation> = { state: 'converged' },
   plan: () => unknown = () => ({ id: 'plan1' }),
-): Promise<{ readonly answer: RestAnswer; readonly calls: readonly Call[] }> {
+): Promise<{ readonly answer: RestResponse; readonly calls: readonly Call[] }> {
   const calls: Call[] = []
   const note =
     <T>(name: string, value: () => T) =>
@@ -48,7 +47,7 @@ async function ask(
       get: note('actions.get', () => (looks++ === 0 ? begun : { ...begun, ...ended })),
     },
   } as unknown as Client
-  const route = stackRoutes.find((each) => each.method === method && each.path === path)
+  const route = routes.find((each) => each.method === method && each.path === path)
   if (route === undefined) throw new Error(`no route ${method} ${path}`)
   const answer = await route.run({
     client,

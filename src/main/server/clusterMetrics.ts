@@ -1,12 +1,9 @@
-// REST: measured figures, now and over time. Those of now are in /metrics, too.
-import { z } from 'zod'
-import type { Client } from '../../../shared/contract/index.ts'
-import { metricsRange } from '../../../shared/model/metrics.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import { checked, chosenConnection, data, type Route } from './route.ts'
+// The current metrics of a cluster, for both REST and Prometheus.
+import type { Client } from '../../shared/contract/index.ts'
+import type { SwarmNode } from '../../shared/model/node.ts'
+import type { Service } from '../../shared/model/service.ts'
 
-/** What cannot be told is null. */
+/** Unavailable values are null. */
 export interface NamedFigures {
   readonly nodes: ReadonlyArray<{
     readonly id: string
@@ -18,7 +15,7 @@ export interface NamedFigures {
     readonly memoryTotal: number
     readonly diskUsed: number | null
     readonly diskTotal: number | null
-    /** When it was read; null where it never was. */
+    /** When it was read; null if it never was. */
     readonly at: string | null
   }>
   readonly services: ReadonlyArray<{
@@ -28,11 +25,11 @@ export interface NamedFigures {
     readonly memoryUsed: number | null
     readonly restarts: number
   }>
-  /** Nodes that tell less than they should, and why. */
+  /** Nodes with missing metrics, and the reason. */
   readonly unreached: readonly object[]
 }
 
-/** What a cluster consists of, whether it can be measured or not. */
+/** All nodes and services, including those without metrics. */
 export interface Members {
   readonly nodes: readonly SwarmNode[]
   readonly services: readonly Service[]
@@ -43,7 +40,7 @@ export async function membersOf(client: Client, connectionId: string, signal: Ab
   return { nodes, services }
 }
 
-/** The figures of a cluster, read now, under the names that people know. */
+/** Reads the current metrics and adds the names of nodes and services. */
 export async function namedFigures(
   client: Client,
   connectionId: string,
@@ -84,46 +81,3 @@ export async function namedFigures(
     })),
   }
 }
-
-const past = z.object({ range: metricsRange.default('1h') })
-
-/** @param idOf what the path names */
-const history = (
-  kind: 'node' | 'service',
-  path: string,
-  idOf: (client: Client, connectionId: string, name: string, signal: AbortSignal) => Promise<string>,
-): Route => ({
-  method: 'GET',
-  path: `/api/swarm/${path}/:name/metrics`,
-  run: async (request) => {
-    const { client, param, query, signal } = request
-    const { range } = checked(past, { range: query.get('range') ?? undefined })
-    const connectionId = await chosenConnection(request)
-    const id = await idOf(client, connectionId, param('name'), signal)
-    return data(await client.metrics.history({ connectionId, subject: { kind, id }, range }, { signal }))
-  },
-})
-
-export const metricsRoutes: readonly Route[] = [
-  {
-    method: 'GET',
-    path: '/api/swarm/metrics',
-    run: async (request) => {
-      const connectionId = await chosenConnection(request)
-      const { unreached, ...figures } = await namedFigures(request.client, connectionId, request.signal)
-      return { kind: 'data', data: figures, beside: { unreached } }
-    },
-  },
-  history(
-    'node',
-    'nodes',
-    async (client, connectionId, node, signal) =>
-      (await client.nodes.get({ connectionId, node }, { signal })).id,
-  ),
-  history(
-    'service',
-    'services',
-    async (client, connectionId, service, signal) =>
-      (await client.services.get({ connectionId, service }, { signal })).id,
-  ),
-]

@@ -1,12 +1,13 @@
-// REST: automation rules and their runs.
+// REST describes the trigger of a rule with flat fields, which these handlers convert to the contract's `when`.
 import { z } from 'zod'
-import { action, type Action } from '../../../shared/actions/index.ts'
-import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { byLoad, type AutomationRule, type AutomationRun } from '../../../shared/model/automation.ts'
-import { atField, patienceOf } from './ended.ts'
-import { checked, chosenConnection, created, data, firstOf, type RestRequest, type Route } from './route.ts'
+import { action, type Action } from '../../../../shared/actions/index.ts'
+import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
+import { byLoad, type AutomationRule, type AutomationRun } from '../../../../shared/model/automation.ts'
+import { atField, waitFromQuery, waitQuery } from '../operation.ts'
+import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
 
-const path = '/api/automation'
 const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
 const trigger = z
@@ -44,93 +45,64 @@ const change = fields.refine((given) => Object.keys(given).length > 0, {
   message: 'Give at least one field to change.',
 })
 
-export const automationRoutes: readonly Route[] = [
-  {
-    method: 'GET',
-    path,
-    run: async (request) => {
-      const connectionId = await chosenConnection(request)
-      const { client, signal } = request
-      return data((await firstOf(client.automation.watch({ connectionId }, { signal }))).rules)
-    },
+export const add: Handler = {
+  query: connectionQuery,
+  body: draft,
+  status: 201,
+  async run(request) {
+    const body = parseInput(draft, request.body)
+    const { name, on = true, overlap = 'skip' } = body
+    const connectionId = await resolveConnection(request)
+    const when = await readTrigger(request, body)
+    if (when === undefined) throw invalid('schedule', 'Give one of schedule, alert, commits and load.')
+    const actions = readActions(body, when)
+    if (actions === undefined)
+      throw when.kind === 'load'
+        ? invalid('load.service', 'Give the service to scale.')
+        : invalid('actions', 'Give at least one action.')
+    const rule = { connectionId, name, on, when, actions, overlap }
+    return data(await request.client.automation.add(rule).catch(rethrowAtRestField))
   },
-  {
-    method: 'POST',
-    path,
-    run: async (request) => {
-      const body = checked(draft, request.body)
-      const { name, on = true, overlap = 'skip' } = body
-      const connectionId = await chosenConnection(request)
-      const when = await readTrigger(request, body)
-      if (when === undefined) throw invalid('schedule', 'Give one of schedule, alert, commits and load.')
-      const actions = readActions(body, when)
-      if (actions === undefined)
-        throw when.kind === 'load'
-          ? invalid('load.service', 'Give the service to scale.')
-          : invalid('actions', 'Give at least one action.')
-      const rule = { connectionId, name, on, when, actions, overlap }
-      return created(await request.client.automation.add(rule).catch(rethrowAtRestField))
-    },
+}
+
+export const update: Handler = {
+  body: change,
+  async run(request) {
+    const body = parseInput(change, request.body)
+    const { name, on, overlap } = body
+    const hasTrigger = Object.keys(trigger.shape).some((key) => key in body)
+    const when = hasTrigger ? await changeTrigger(request, body) : undefined
+    const actions = readActions(body, when)
+    const to = {
+      ...(name !== undefined && { name }),
+      ...(on !== undefined && { on }),
+      ...(overlap !== undefined && { overlap }),
+      ...(when !== undefined && { when }),
+      ...(actions !== undefined && { actions }),
+    }
+    await request.client.automation.change({ id: request.param('id'), to }).catch(rethrowAtRestField)
+    return data(await getRule(request))
   },
-  {
-    method: 'GET',
-    path: `${path}/runs`,
-    run: async (request) => {
-      const connectionId = await chosenConnection(request)
-      return data((await request.client.automation.runs({ connectionId }, { signal: request.signal })).runs)
-    },
+}
+
+export const listRuns: Handler = {
+  async run(request) {
+    const { id: ruleId, connectionId } = await getRule(request)
+    const { client, signal } = request
+    return data((await client.automation.runs({ connectionId, ruleId }, { signal })).runs)
   },
-  {
-    method: 'GET',
-    path: `${path}/:rule`,
-    run: async (request) => data(await getRule(request)),
+}
+
+export const start: Handler = {
+  query: waitQuery,
+  async run(request) {
+    const { client, param, signal } = request
+    const { seconds: waitSeconds } = waitFromQuery(request)
+    const run = await client.automation.run({ id: param('id'), waitSeconds }, { signal })
+    if (run.outcome === 'done' || (run.outcome === 'running' && waitSeconds === 0)) return data(run)
+    throw new RunError(run, waitSeconds)
   },
-  {
-    method: 'GET',
-    path: `${path}/:rule/runs`,
-    run: async (request) => {
-      const { id: ruleId, connectionId } = await getRule(request)
-      const { client, signal } = request
-      return data((await client.automation.runs({ connectionId, ruleId }, { signal })).runs)
-    },
-  },
-  {
-    method: 'PATCH',
-    path: `${path}/:rule`,
-    run: async (request) => {
-      const body = checked(change, request.body)
-      const { name, on, overlap } = body
-      const hasTrigger = Object.keys(trigger.shape).some((key) => key in body)
-      const when = hasTrigger ? await changeTrigger(request, body) : undefined
-      const actions = readActions(body, when)
-      const to = {
-        ...(name !== undefined && { name }),
-        ...(on !== undefined && { on }),
-        ...(overlap !== undefined && { overlap }),
-        ...(when !== undefined && { when }),
-        ...(actions !== undefined && { actions }),
-      }
-      await request.client.automation.change({ id: request.param('rule'), to }).catch(rethrowAtRestField)
-      return data(await getRule(request))
-    },
-  },
-  {
-    method: 'DELETE',
-    path: `${path}/:rule`,
-    run: async ({ client, param }) => data(await client.automation.remove({ id: param('rule') })),
-  },
-  {
-    method: 'POST',
-    path: `${path}/:rule/run`,
-    run: async (request) => {
-      const { client, param, signal } = request
-      const { seconds: waitSeconds } = patienceOf(request)
-      const run = await client.automation.run({ id: param('rule'), waitSeconds }, { signal })
-      if (run.outcome === 'done' || (run.outcome === 'running' && waitSeconds === 0)) return data(run)
-      throw new RunError(run, waitSeconds)
-    },
-  },
-]
+}
 
 /** A run that did not succeed. The response includes the run as `data`. */
 class RunError extends AppError {
@@ -143,7 +115,7 @@ class RunError extends AppError {
         ? `is still running after ${waitSeconds} s.`
         : `${outcome === 'failed' ? 'failed' : 'was skipped'}: ${detail}`
     super(errorCodeOf(run), `The rule “${ruleName}” ${result}`, {
-      hint: `GET ${path}/${ruleId}/runs lists its runs with their logs.`,
+      hint: `GET /api/automation/${ruleId}/runs lists its runs with their logs.`,
       details: { run: id },
     })
     this.data = run
@@ -160,7 +132,7 @@ const invalid = (field: string, message: string): AppError =>
   new AppError('input.invalid', message, { field })
 
 const getRule = ({ client, param, signal }: RestRequest) =>
-  client.automation.get({ id: param('rule') }, { signal })
+  client.automation.get({ id: param('id') }, { signal })
 
 function rethrowAtRestField(error: unknown): never {
   throw error instanceof AppError && error.field === 'when.rule' ? atField(error, 'alert') : error
@@ -181,7 +153,7 @@ async function readTrigger(
   if (body.load !== undefined) {
     const { service: _, ...limits } = body.load
     const base = current?.kind === 'load' ? current : { kind: 'load', figure: 'cpu' }
-    return checked(z.object({ load: byLoad }), { load: { ...base, ...limits } }).load
+    return parseInput(z.object({ load: byLoad }), { load: { ...base, ...limits } }).load
   }
   const before = current?.kind === 'schedule' ? current : undefined
   const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body

@@ -2,6 +2,18 @@
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
+import type { Json } from '../../../shared/util/json.ts'
+
+export type RestResponse =
+  | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
+  | { readonly kind: 'text'; readonly pieces: AsyncIterable<string> }
+
+/** @param extra fields to add at the top level of the response, next to `data` */
+export const data = (value: unknown, extra?: Json): RestResponse => ({
+  kind: 'data',
+  data: value,
+  ...(extra && { extra }),
+})
 
 /** What keeps a machine or its engine from being reached is never the caller's: 502. */
 type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
@@ -93,18 +105,18 @@ export async function sendData(
   response: ServerResponse,
   status: number,
   data: unknown,
-  beside: Readonly<Record<string, unknown>> = {},
+  extra: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
-  if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...beside })
+  if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...extra })
   else if (data.length <= portion)
-    sendJson(response, status, { success: true, data, count: data.length, ...beside })
-  else await sendPieces(response, status, json, listPieces(data, beside))
+    sendJson(response, status, { success: true, data, count: data.length, ...extra })
+  else await sendPieces(response, status, json, listPieces(data, extra))
 }
 
 /** Items of a list that are written at once: ten thousand services are 10 MB, which are never held as a whole. */
 const portion = 100
 
-async function* listPieces(items: readonly unknown[], beside: object): AsyncGenerator<string> {
+async function* listPieces(items: readonly unknown[], extra: object): AsyncGenerator<string> {
   for (let from = 0; from < items.length; from += portion) {
     yield (
       (from === 0 ? '{"success":true,"data":[' : ',') +
@@ -112,7 +124,7 @@ async function* listPieces(items: readonly unknown[], beside: object): AsyncGene
     )
     await setImmediate()
   }
-  yield `],${JSON.stringify({ count: items.length, ...beside }).slice(1)}\n`
+  yield `],${JSON.stringify({ count: items.length, ...extra }).slice(1)}\n`
 }
 
 /** `{"success":false,"error":"…","code":"…","hint":"…"}`, with `field`, `details` and `data` where the error has them. */

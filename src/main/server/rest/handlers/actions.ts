@@ -1,0 +1,22 @@
+import { z } from 'zod'
+import { action } from '../../../../shared/actions/index.ts'
+import { operationQuery, runAction } from '../operation.ts'
+import { parseInput, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+const options = z.object({ dryRun: z.boolean().default(false) })
+
+export const run: Handler = {
+  query: operationQuery,
+  body: action.and(options),
+  async run(request) {
+    const { client, signal } = request
+    const { dryRun, ...fields } = request.body
+    const isPreview = parseInput(options, { dryRun }).dryRun
+    const input = parseInput(action, fields)
+    if (!isPreview) return data(await runAction(request, input))
+    const connectionId = await resolveConnection(request)
+    return data(await client.actions.preview({ connectionId, action: input }, { signal }))
+  },
+}

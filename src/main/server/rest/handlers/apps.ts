@@ -1,0 +1,265 @@
+// Apps built from Git repositories. Unlike the actions, these routes use snake_case fields.
+import { z } from 'zod'
+import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.ts'
+import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
+import { action } from '../../../../shared/actions/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { appSource, appWishes, type App } from '../../../../shared/model/app.ts'
+import { actionFields } from '../mappings.ts'
+import {
+  atField,
+  LONG_WAIT_SECONDS,
+  operationQuery,
+  runAction,
+  waitForOperation,
+  waitFromBody,
+} from '../operation.ts'
+import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+const fields = deployApp.schema.shape
+/** The action validates these in more detail. */
+const runtimeFields = {
+  /** Host name of the node that builds. */
+  build_on: fields.buildOn,
+  registry: z.string().optional(),
+  build_secrets: fields.buildSecrets,
+  volumes: z.array(z.object({ name: z.string(), path: z.string() })).optional(),
+  /** Names of overlay networks. */
+  networks: z.array(z.string()).optional(),
+  /** Bytes. */
+  memory_limit: fields.memoryLimit,
+  health_check: fields.healthCheck,
+  address: z.looseObject({}).optional(),
+}
+
+const deployBody = z.object({
+  app_name: appName,
+  /** Detected if omitted: `nodejs`, `python`, … */
+  app_type: appWishes.shape.type,
+  github_url: appSource.shape.url,
+  branch: appSource.shape.ref,
+  folder: appSource.shape.path,
+  port: appWishes.shape.port,
+  version: appWishes.shape.version,
+  build: appWishes.shape.build,
+  start: appWishes.shape.start,
+  /** The stage of the Dockerfile that becomes the image. */
+  target: fields.target,
+  domain: z.string().optional(),
+  /** Only for a new app. */
+  published_port: fields.publishedPort,
+  replicas: z.number().int().optional(),
+  env: z.record(z.string(), z.string()).optional(),
+  /** Names of secrets of the swarm. */
+  secrets: z.array(z.string()).optional(),
+  /** Runs once with each new version's image before it takes over. */
+  before: z.string().optional(),
+  /** Whether new commits are deployed automatically. */
+  auto_deploy: z.boolean().optional(),
+  /** Whether new versions start as a canary. */
+  blue_green: z.boolean().optional(),
+  ...runtimeFields,
+  /** Commits the Dockerfile on the branch first. */
+  save_dockerfile: z.boolean().optional(),
+  /** Builds this commit instead of the newest; a `POST /api/apps/:app/deploy` keeps the branch. */
+  commit: z
+    .string()
+    .regex(/^[0-9a-f]{7,40}$/, 'A commit is 7 to 40 hexadecimal digits.')
+    .optional(),
+  /** Timeout in seconds. If omitted, the response is sent after 300 s at the latest. */
+  wait: z.number().min(0).max(3600).optional(),
+  acceptDataLoss,
+})
+
+/** `auto_deploy` becomes `autoDeploy`. */
+const camelCaseKeys = (fields: Readonly<Record<string, unknown>>): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [
+      name.replaceAll(/_([a-z])/g, (_, letter: string) => letter.toUpperCase()),
+      value,
+    ]),
+  )
+
+/** `autoDeploy` becomes `auto_deploy`. */
+const toSnakeCase = (field: string): string =>
+  field.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+const snakeCaseKeys = <T>(values: Readonly<Record<string, T>>): Record<string, T> =>
+  Object.fromEntries(Object.entries(values).map(([name, value]) => [toSnakeCase(name), value]))
+
+const settings = z.object(snakeCaseKeys(changeApp.schema.shape))
+
+/** Reports errors at the REST field. `names` lists the fields that differ by more than their case. */
+async function withRestFields<T>(
+  work: () => Promise<T>,
+  names: Readonly<Record<string, string>> = {},
+): Promise<T> {
+  try {
+    return await work()
+  } catch (error) {
+    if (!(error instanceof AppError) || error.field === undefined) throw error
+    const [first = '', ...rest] = error.field.split('.')
+    throw atField(error, [names[first] ?? toSnakeCase(first), ...rest].join('.'))
+  }
+}
+
+export async function findApp(request: RestRequest, name = request.param('app')): Promise<App> {
+  const connectionId = await resolveConnection(request)
+  const apps = await request.client.apps.list({ connectionId }, { signal: request.signal })
+  const found = apps.find((each) => each.name === name)
+  if (found === undefined) throw new AppError('engine.notFound', `There is no app ${name}.`)
+  return found
+}
+
+const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, edited?: string) =>
+  withRestFields(() => buildAndDeploy(request, body, edited), {
+    app: 'app_name',
+    type: 'app_type',
+    url: 'github_url',
+    ref: body['commit'] === undefined ? 'branch' : 'commit',
+    path: 'folder',
+  })
+
+async function buildAndDeploy(
+  request: RestRequest,
+  body: Readonly<Record<string, unknown>>,
+  edited?: string,
+) {
+  const { client, signal } = request
+  const { app_name, app_type, github_url, branch, folder, wait, commit, ...more } = parseInput(
+    deployBody,
+    body,
+  )
+  const { port, version, build, start, ...rest } = more
+  const connectionId = await resolveConnection(request)
+  const source = { url: github_url, ref: branch, path: folder }
+  const place = { ...source, ref: commit ?? branch }
+  const found = await client.apps.look({ ...place, type: app_type, port, version, build, start }, { signal })
+  const input = parseInput(action, {
+    kind: 'app.deploy',
+    app: app_name,
+    source,
+    context: found.context,
+    commit: found.commit,
+    subject: found.subject.slice(0, 500),
+    type: found.plan.type,
+    dockerfile: edited ?? found.plan.dockerfile,
+    // A generated Dockerfile is generated again for each version.
+    keepsDockerfile: [edited, version, build, start].some((each) => each !== undefined),
+    port: found.plan.port,
+    ...camelCaseKeys(rest),
+  })
+  const started = await client.actions.run({ connectionId, action: input }, { signal })
+  const operation = await waitForOperation(request, started, waitFromBody(wait, 300), (ended) => ({
+    operation: ended,
+  }))
+  const apps = await client.apps.list({ connectionId }, { signal })
+  return data({ operation, url: apps.find(({ name }) => name === app_name)?.url ?? null })
+}
+
+export const create: Handler = {
+  query: connectionQuery,
+  body: deployBody,
+  status: 201,
+  run: (request) => deploy(request, request.body),
+}
+
+export const redeploy: Handler = {
+  query: connectionQuery,
+  body: deployBody.partial(),
+  status: 201,
+  async run(request) {
+    const { name, source, type, port, dockerfile } = await findApp(request)
+    // Auto-deploy must know which newest commit is not wanted.
+    if (request.body['commit'] !== undefined) {
+      const connectionId = await resolveConnection(request)
+      await request.client.apps.lookUp({ connectionId, app: name }, { signal: request.signal })
+    }
+    const saved = {
+      app_name: name,
+      app_type: type,
+      port,
+      github_url: source.url,
+      branch: source.ref,
+      folder: source.path,
+    }
+    return deploy(request, { ...saved, ...request.body }, dockerfile)
+  },
+}
+
+export const get: Handler = {
+  query: connectionQuery,
+  async run(request) {
+    const { client, signal } = request
+    const found = await findApp(request)
+    const connectionId = await resolveConnection(request)
+    const [commits, builds] = await Promise.all([
+      client.apps.commits({ connectionId }, { signal }),
+      client.apps.builds({ connectionId, app: found.name }, { signal }),
+    ])
+    return data({ ...found, commits: commits.find(({ app }) => app === found.name) ?? null, builds })
+  },
+}
+
+export const update: Handler = {
+  query: operationQuery,
+  body: z.object(snakeCaseKeys(actionFields('app.settings', 'app'))),
+  async run(request) {
+    const { name } = await findApp(request)
+    const body = { ...request.body, kind: 'app.settings', app: name }
+    parseInput(settings, snakeCaseKeys(body))
+    const input = parseInput(action, camelCaseKeys(body))
+    return data(await withRestFields(() => runAction(request, input, LONG_WAIT_SECONDS)))
+  },
+}
+
+const removeBody = z.object({ app_name: z.string() })
+
+export const removeByName: Handler = {
+  query: operationQuery,
+  body: removeBody,
+  async run(request) {
+    const { name } = await findApp(request, parseInput(removeBody, request.body).app_name)
+    return data({ operation: await runAction(request, { kind: 'app.remove', app: name }, LONG_WAIT_SECONDS) })
+  },
+}
+
+const buildParams = z.object({ build: z.coerce.number().int() })
+
+export const getBuildLog: Handler = {
+  params: buildParams,
+  query: connectionQuery,
+  async run(request) {
+    const connectionId = await resolveConnection(request)
+    const { build } = parseInput(buildParams, { build: request.param('build') })
+    return data(await request.client.apps.buildLog({ connectionId, build }, { signal: request.signal }))
+  },
+}
+
+const versionBody = z.object({ commit: z.string().min(4), acceptDataLoss })
+
+/** Selects the version by a prefix of its commit hash. */
+export const runVersion = (kind: 'app.switch' | 'app.beside'): Handler => ({
+  query: operationQuery,
+  body: versionBody,
+  async run(request) {
+    const { commit, ...consent } = parseInput(versionBody, request.body)
+    const { name, versions } = await findApp(request)
+    const version = versions.find((each) => each.commit.startsWith(commit.slice(0, 12)))
+    if (version === undefined)
+      throw new AppError('input.invalid', `${name} has no version of commit ${commit}.`, { field: 'commit' })
+    const input = { kind, app: name, image: version.image, ...consent }
+    return data(await runAction(request, input, LONG_WAIT_SECONDS))
+  },
+})
+
+const gitServerBody = z.object({ server: z.string() })
+
+export const removeGitCredentials: Handler = {
+  body: gitServerBody,
+  async run({ client, body, signal }) {
+    await client.apps.forgetLogin(parseInput(gitServerBody, body), { signal })
+    return data({ servers: await client.apps.logins(undefined, { signal }) })
+  },
+}

@@ -1,0 +1,89 @@
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { ImagesReading, NodeSpace } from '../../../../shared/model/image.ts'
+import { planNodes, usualSpaceWish, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
+import { parseDuration } from '../../../../shared/text/units.ts'
+import { lastOf } from '../../../../shared/util/streams.ts'
+import { operationQuery, runAction } from '../operation.ts'
+import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+import { listUnreached, resolveNodeIds } from './nodes.ts'
+
+const pruneBody = z.object({
+  /** IDs or hostnames. Defaults to all ready nodes. */
+  nodes: z.array(z.string()).min(1).optional(),
+  /** False removes only untagged images. True also removes images unused for an hour; a duration sets another age. */
+  unused: z.union([z.boolean(), z.string()]).default(false),
+  /** Also images that no task was ever seen to use, or that are in no registry. */
+  unknown: z.boolean().default(false),
+  dryRun: z.boolean().default(false),
+})
+/** Removing thousands of layers takes a long time on a slow disk. */
+const PRUNE_WAIT_SECONDS = 15 * 60
+
+export const list: Handler = {
+  query: connectionQuery,
+  async run(request) {
+    const { images, nodes, spaces } = await readAll(request)
+    return data(images, { nodes: spaces.map(describeSpace), unreached: listUnreached(nodes) })
+  },
+}
+
+export const prune: Handler = {
+  query: operationQuery,
+  body: pruneBody,
+  async run(request) {
+    const { nodes: named, unused, unknown, dryRun } = parseInput(pruneBody, request.body)
+    const nodes = await resolveNodeIds(request, named)
+    const keepHours = typeof unused === 'string' ? parseHours(unused) : 1
+    const input = {
+      ...usualSpaceWish,
+      images: unused === false ? 'untagged' : 'unused',
+      uncertain: unknown,
+      // Swarm keeps the latest stopped tasks of a service, and their containers hold their images.
+      containers: unused !== false,
+      buildCache: false,
+      networks: false,
+      keepHours,
+    } as const
+    if (!dryRun)
+      return data(await runAction(request, { kind: 'image.prune', nodes, ...input }, PRUNE_WAIT_SECONDS))
+    const reading = await readAll(request)
+    const plans = planNodes(reading, input, Date.now())
+      .filter(({ nodeId }) => nodes.includes(nodeId))
+      .map(({ hostname, bytes, goes, stays }) => ({
+        node: hostname,
+        bytes,
+        removes: goes.map(describeItem),
+        keeps: stays.filter(({ kind }) => kind === 'image').map(describeItem),
+      }))
+    const missing = reading.nodes.filter(({ nodeId }) => nodes.includes(nodeId))
+    return data(plans, { unreached: listUnreached(missing) })
+  },
+}
+
+const describeItem = ({ kind, name, bytes, why }: SpaceItem): object => ({ kind, name, bytes, why })
+
+const describeSpace = ({ hostname, imageBytes, buildCache, containers }: NodeSpace): object => ({
+  node: hostname,
+  imageBytes,
+  buildCacheBytes: buildCache.idle.sizeBytes + buildCache.recent.sizeBytes,
+  endedContainerBytes: containers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+})
+
+/** `24h`, `90m`, `7d`. */
+function parseHours(text: string): number {
+  const days = /^(\d+)d$/.exec(text)?.[1]
+  const nanoseconds = days === undefined ? parseDuration(text) : Number(days) * 86_400e9
+  if (nanoseconds !== null) return nanoseconds / 3600e9
+  throw new AppError('input.invalid', 'unused is true, false, or a time such as 24h or 7d.', {
+    field: 'unused',
+  })
+}
+
+async function readAll(request: RestRequest): Promise<ImagesReading> {
+  const { client, signal } = request
+  const connectionId = await resolveConnection(request)
+  return lastOf(client.images.read({ connectionId }, { signal }))
+}

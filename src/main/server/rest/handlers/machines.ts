@@ -1,0 +1,88 @@
+// Runs the steps of the setup wizard in one request.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Setup, SetupMachine } from '../../../../shared/model/setup.ts'
+import { parseTarget } from '../../../../shared/network/sshAddress.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { operationQuery, waitForOperation, waitFromQuery } from '../operation.ts'
+import { parseInput, resolveConnection, type RestRequest } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+const POLL_INTERVAL_MS = 500
+const DEFAULT_WAIT_SECONDS = 600
+
+const address = z
+  .string()
+  .transform(parseTarget)
+  .superRefine((read, context) => {
+    if (typeof read === 'string') context.addIssue({ code: 'custom', message: read })
+  })
+const body = z.object({
+  /** Such as `root@10.0.0.4`. The user and port default to those of the connection. */
+  machines: z.array(address).min(1, 'Name a machine.').max(200),
+  role: z.enum(['worker', 'manager']).default('worker'),
+  /** Runs the repairs that `dryRun` lists, such as installing Docker. */
+  repair: z.boolean().default(false),
+  dryRun: z.boolean().default(false),
+})
+
+/** Resolves when every machine has been checked. */
+async function checkMachines({ client, signal }: RestRequest, id: string): Promise<Setup> {
+  await client.setup.check({ id }, { signal })
+  return waitUntil({
+    read: () => client.setup.get({ id }, { signal }),
+    isDone: ({ notReady }) => notReady?.details?.['isChecking'] !== true,
+    intervalMs: POLL_INTERVAL_MS,
+    signal,
+  })
+}
+
+async function addMachines(request: RestRequest): Promise<unknown> {
+  const { client, signal } = request
+  const { machines, role, repair, dryRun } = parseInput(body, request.body)
+  const wait = waitFromQuery(request, DEFAULT_WAIT_SECONDS)
+  const { id, choices } = await client.setup.create(
+    { connectionId: await resolveConnection(request) },
+    { signal },
+  )
+  let isRunning = false
+  try {
+    const { shared } = choices
+    const list = machines.flatMap((read, index): SetupMachine[] => {
+      if (typeof read === 'string') return []
+      const { host, user, port } = read
+      const socket = '/var/run/docker.sock'
+      const endpoint = {
+        kind: 'ssh',
+        ...shared,
+        host,
+        user: user ?? shared.user,
+        port: port ?? shared.port,
+        socket,
+      } as const
+      return [{ id: `m${index + 1}`, way: { kind: 'own', endpoint } }]
+    })
+    const plans = Object.fromEntries(list.map((machine) => [machine.id, { role, advertise: null }]))
+    await client.setup.change({ id, choices: { machines: list, plans } }, { signal })
+    let setup = await checkMachines(request, id)
+    if (!repair) {
+      const repairs = Object.fromEntries(setup.repairs.map((each) => [each.id, false]))
+      setup = await client.setup.change({ id, choices: { repairs } }, { signal })
+    }
+    const { steps, repairs, notReady } = setup
+    if (dryRun) return { steps, repairs, notReady }
+    if (notReady !== null) throw AppError.fromData(notReady)
+    const started = await client.setup.run({ id }, { signal })
+    isRunning = true
+    return await waitForOperation(request, started, wait)
+  } finally {
+    if (!isRunning) await client.setup.remove({ id }).catch(() => {})
+  }
+}
+
+export const add: Handler = {
+  query: operationQuery,
+  body,
+  run: async (request) => data(await addMachines(request)),
+}

@@ -1,0 +1,30 @@
+import { metricsRange } from '../../../../shared/model/metrics.ts'
+import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+import { namedFigures } from '../../clusterMetrics.ts'
+
+export const current: Handler = {
+  query: connectionQuery,
+  async run(request) {
+    const connectionId = await resolveConnection(request)
+    const { unreached, ...metrics } = await namedFigures(request.client, connectionId, request.signal)
+    return data(metrics, { unreached })
+  },
+}
+
+const historyQuery = connectionQuery.extend({ range: metricsRange.default('1h') })
+
+export const history = (kind: 'node' | 'service'): Handler => ({
+  query: historyQuery,
+  async run(request) {
+    const { client, param, signal } = request
+    const { range } = parseQuery(historyQuery, request)
+    const connectionId = await resolveConnection(request)
+    const { id } =
+      kind === 'node'
+        ? await client.nodes.get({ connectionId, node: param(kind) }, { signal })
+        : await client.services.get({ connectionId, service: param(kind) }, { signal })
+    return data(await client.metrics.history({ connectionId, subject: { kind, id }, range }, { signal }))
+  },
+})

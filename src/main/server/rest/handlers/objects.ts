@@ -1,0 +1,131 @@
+// Secrets and configs. Responses never include the value of a secret.
+import { z } from 'zod'
+import { action } from '../../../../shared/actions/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { ObjectKind } from '../../../../shared/model/swarmObject.ts'
+import type { Json } from '../../../../shared/util/json.ts'
+import { actionFields } from '../mappings.ts'
+import { atField, operationQuery, runAction } from '../operation.ts'
+import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+/** A config holds up to 1000 KiB, and base64 or JSON escapes make it longer. */
+const MAX_BODY_BYTES = 4 * MIB
+/** Services switch to a new version one at a time. */
+const ROTATION_WAIT_SECONDS = 15 * 60
+
+/** These become the action's `data`, and the action validates them. */
+const valueFields = {
+  text: z.string().optional(),
+  base64: z.string().optional(),
+  generate: z
+    .union([z.literal(true), z.number(), z.looseObject({ length: z.number().optional() })])
+    .optional(),
+}
+
+export const create = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  body: z.object({ ...actionFields(`${kind}.create`, 'data'), ...valueFields }),
+  maxBodyBytes: MAX_BODY_BYTES,
+  status: 201,
+  async run(request) {
+    const { body } = request
+    try {
+      const value = hasDriver(kind, body) ? { from: 'hidden' } : readValue(body)
+      const rest = without(body, 'text', 'base64', 'generate')
+      return data(
+        await runAction(request, parseInput(action, { ...rest, kind: `${kind}.create`, data: value })),
+      )
+    } catch (error) {
+      throw toRestError(body, error)
+    }
+  },
+})
+
+export const rotate = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  body: z.object({
+    ...actionFields(`${kind}.rotate`, kind, 'data'),
+    ...valueFields,
+    version: z.string().optional(),
+  }),
+  maxBodyBytes: MAX_BODY_BYTES,
+  async run(request) {
+    const { body, param } = request
+    try {
+      const value =
+        body['version'] === undefined ? readValue(body) : { from: 'version', name: readVersion(body) }
+      const rest = without(body, 'text', 'base64', 'generate', 'version')
+      const input = { ...rest, kind: `${kind}.rotate`, [kind]: param(kind), data: value }
+      return data(await runAction(request, parseInput(action, input), ROTATION_WAIT_SECONDS))
+    } catch (error) {
+      throw toRestError(body, error)
+    }
+  },
+})
+
+export const remove = (kind: ObjectKind): Handler => ({
+  query: operationQuery,
+  async run(request) {
+    const input = parseInput(action, { kind: `${kind}.remove`, [`${kind}s`]: [request.param(kind)] })
+    return data(await runAction(request, input))
+  },
+})
+
+export const getConfig: Handler = {
+  query: connectionQuery,
+  async run(request) {
+    const { client, signal, param } = request
+    const input = { connectionId: await resolveConnection(request), config: param('config') }
+    const [config, { base64 }] = await Promise.all([
+      client.configs.get(input, { signal }),
+      client.configs.read(input, { signal }),
+    ])
+    return data({ ...config, base64 })
+  },
+}
+
+/** Requires exactly one of `text`, `base64` and `generate`. */
+function readValue({ text, base64, generate }: Json): unknown {
+  const given = [text, base64, generate].filter((each) => each !== undefined)
+  if (given.length > 1) {
+    throw new AppError('input.invalid', 'Give one of text, base64 and generate.', { field: 'text' })
+  }
+  if (text !== undefined) return { from: 'text', text }
+  if (base64 !== undefined) return { from: 'base64', text: base64 }
+  if (generate === undefined) {
+    throw new AppError('input.invalid', 'Give what it is to hold: text, base64 or generate.', {
+      field: 'text',
+    })
+  }
+  const how = typeof generate === 'number' ? { length: generate } : generate
+  return { ...(typeof how === 'object' ? how : {}), from: 'generated' }
+}
+
+/** An existing version already has a value. */
+function readVersion({ version, text, base64, generate }: Json): unknown {
+  if ([text, base64, generate].every((each) => each === undefined)) return version
+  throw new AppError('input.invalid', 'Give a version that is there, or a new value, not both.', {
+    field: 'version',
+  })
+}
+
+/** A secret driver supplies the value. Configs have no driver. */
+function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): boolean {
+  if (driver === undefined) return false
+  if (kind === 'config')
+    throw new AppError('input.invalid', 'Only secrets have a driver.', { field: 'driver' })
+  if ([text, base64, generate].every((each) => each === undefined)) return true
+  throw new AppError('input.invalid', 'The driver knows the value: give either of them.', { field: 'driver' })
+}
+
+/** Reports an invalid value at the field that the request used. */
+function toRestError(body: Json, error: unknown): unknown {
+  if (!(error instanceof AppError) || error.field === undefined) return error
+  const field = body['base64'] !== undefined ? 'base64' : body['generate'] !== undefined ? 'generate' : 'text'
+  return atField(error, error.field.replace(/^(?:action\.)?data(?:\.text)?/, field))
+}
+
+const without = (body: Json, ...names: readonly string[]): Json =>
+  Object.fromEntries(Object.entries(body).filter(([name]) => !names.includes(name)))

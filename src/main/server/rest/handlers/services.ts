@@ -1,0 +1,75 @@
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { cutMark, type LogItem } from '../../../../shared/model/logLine.ts'
+import { draftOf, serviceBody } from '../draft.ts'
+import { atField, operationQuery, runAction } from '../operation.ts'
+import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+export const create: Handler = {
+  query: operationQuery,
+  body: serviceBody,
+  status: 201,
+  async run(request) {
+    const draft = draftOf(request.body)
+    try {
+      return data(await runAction(request, { kind: 'service.create', draft }))
+    } catch (error) {
+      throw toRestError(error)
+    }
+  },
+}
+
+/** The body is the draft, so an error at `draft.name` is reported at `name`. */
+function toRestError(error: unknown): unknown {
+  if (!(error instanceof AppError) || error.field === undefined) return error
+  return atField(error, error.field.replace(/^(?:action\.)?draft\./, ''))
+}
+
+const flag = z
+  .string()
+  .default('false')
+  .transform((text) => !/^(?:0|false|no)$/i.test(text))
+const logsQuery = connectionQuery.extend({
+  tail: z.string().optional(),
+  since: z.string().default(''),
+  follow: flag,
+  timestamps: flag,
+})
+
+export const logs: Handler = {
+  query: logsQuery,
+  async run(request) {
+    const { client, param, signal } = request
+    const { tail, since, follow, timestamps } = parseQuery(logsQuery, request)
+    const connectionId = await resolveConnection(request)
+    // The stream needs an ID. The lookup also rejects an unknown name before any text is sent.
+    const { id } = await client.services.get({ connectionId, service: param('service') }, { signal })
+    const range = { ...(tail !== undefined && { tail: parseTail(tail) }), ...(since !== '' && { since }) }
+    const items = client.logs.read(
+      { connectionId, target: { kind: 'service', id }, follow, ...range },
+      { signal },
+    )
+    return { kind: 'text', pieces: formatLogs(items, timestamps) }
+  },
+}
+
+/** The contract checks the range. */
+function parseTail(text: string): 'all' | number {
+  if (text === 'all') return text
+  if (/^-?\d+$/.test(text)) return Number(text)
+  throw new AppError('input.invalid', 'Enter a whole number, or all.', { field: 'tail' })
+}
+
+/** Notes from Swarmdeck become lines that start with #. */
+async function* formatLogs(items: AsyncIterable<LogItem>, timestamps: boolean): AsyncGenerator<string> {
+  for await (const item of items) {
+    if (item.kind === 'lines') {
+      yield item.lines
+        .map((line) => `${timestamps ? `${line.at} ` : ''}${line.text}${line.cut ? cutMark : ''}\n`)
+        .join('')
+    } else if (item.kind === 'note') yield `# ${item.text}\n`
+    else if (item.kind === 'unreadable') yield `# ${item.text}\n# ${item.command}\n`
+  }
+}

@@ -1,0 +1,111 @@
+// Deploys a stack file with the same result as `docker stack deploy`.
+import { homedir } from 'node:os'
+import { z } from 'zod'
+import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Operation } from '../../../../shared/model/operation.ts'
+import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/stack.ts'
+import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+import { waitForOperation, waitFromBody } from '../operation.ts'
+import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'
+import { data } from '../response.ts'
+import type { Handler } from '../route.ts'
+
+/** The name of the stack file in errors and in the revision. */
+const COMPOSE_PATH = 'docker-compose.yml'
+
+const variable = z.union([z.string(), z.number(), z.boolean(), z.null()])
+/** `{TAG: "2"}`, or `["TAG=2"]` as `env` prints them; null values are ignored. */
+const variables = z
+  .union(
+    [z.record(z.string(), variable), z.array(z.string().regex(/^[^=]+=/s))],
+    'Give variables as {"NAME": "value"} or ["NAME=value"].',
+  )
+  .transform((given) =>
+    Object.fromEntries(
+      Array.isArray(given)
+        ? given.map((line) => [line.slice(0, line.indexOf('=')), line.slice(line.indexOf('=') + 1)])
+        : Object.entries(given).flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
+    ),
+  )
+/** A stack file as text, or as the JSON that a tool made of it, which is YAML as well. */
+const composeText = z.union([
+  z.string(),
+  z.record(z.string(), z.unknown()).transform((file) => JSON.stringify(file)),
+])
+const deployBody = z.object({
+  name: stackName,
+  /** The stack file's text; several are merged in their order. */
+  compose: z.union([composeText, z.array(composeText).min(1).max(20)], 'Give the stack file’s text.'),
+  env: variables.default({}),
+  /** Referenced files: a map from path to text, or a list of {path, text, encoding}. */
+  files: z.union([z.record(z.string(), z.string()), z.array(stackFile)]).default({}),
+  /** As for `docker compose --profile`. If omitted, profiles are unsupported, as in `docker stack deploy`. */
+  profiles: z.array(z.string()).optional(),
+  /** The base for relative bind mounts. Defaults to Swarmdeck's working directory. */
+  folder: z
+    .string()
+    .max(4096)
+    .refine((path) => isAbsoluteLocalPath(path), 'Give the whole path of the folder.')
+    .optional(),
+  prune: z.boolean().default(false),
+  resolveImage: resolveImage.default('always'),
+  dryRun: z.boolean().default(false),
+  acceptDataLoss,
+  /** Timeout in seconds. If omitted, the response is sent after 30 s at the latest. */
+  wait: z.number().min(0).max(3600).optional(),
+})
+
+export const deploy: Handler = {
+  query: connectionQuery,
+  body: deployBody,
+  // The body includes the files of secrets and configs.
+  maxBodyBytes: 16 * MIB,
+  async run(request) {
+    const { client, signal } = request
+    // Some tools send null for omitted fields.
+    const given = Object.entries(request.body).filter(([, value]) => value !== null)
+    const input = parseInput(deployBody, Object.fromEntries(given))
+    const { name: stack, prune, resolveImage: resolve } = input
+    const connectionId = await resolveConnection(request)
+    const plan = await client.stacks.plan(
+      { connectionId, stack, source: toStackSource(input), prune, resolveImage: resolve },
+      { signal },
+    )
+    if (input.dryRun) return data(plan)
+    const started = await client.actions.run(
+      {
+        connectionId,
+        action: { kind: 'stack.deploy', stack, plan: plan.id, acceptDataLoss: input.acceptDataLoss },
+      },
+      { signal },
+    )
+    const shown = (operation: Operation) => ({ ...operation, plan })
+    return data(shown(await waitForOperation(request, started, waitFromBody(input.wait, 30), shown)))
+  },
+}
+
+function toStackSource({ compose, env, files, profiles, folder }: z.output<typeof deployBody>): StackSource {
+  const texts = typeof compose === 'string' ? [compose] : compose
+  const paths = texts.map((_, index) => (index === 0 ? COMPOSE_PATH : `docker-compose.${index + 1}.yml`))
+  const beside = Array.isArray(files)
+    ? files
+    : Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const }))
+  const twice = beside.find(({ path }) => paths.includes(path))
+  if (twice !== undefined) {
+    throw new AppError('input.invalid', `${twice.path} is the stack file itself; give it as compose.`, {
+      field: 'files',
+    })
+  }
+  return {
+    files: [
+      ...texts.map((text, index) => ({ path: paths[index] ?? '', text, encoding: 'utf8' as const })),
+      ...beside,
+    ],
+    compose: paths,
+    env,
+    readsDotEnv: false,
+    ...(profiles === undefined ? { profiles: [] } : { profiles, choosesProfiles: true }),
+    origin: { folder: folder ?? process.cwd(), home: homedir() },
+  }
+}

@@ -1,0 +1,111 @@
+// Maps a route to a contract method or an action. Each path parameter fills the input field of the same name.
+import { z } from 'zod'
+import { action, type ActionKind } from '../../../shared/actions/index.ts'
+import type { Contract, Method, OutputOf } from '../../../shared/contract/define.ts'
+import { contract, type AppContract } from '../../../shared/contract/index.ts'
+import { at, isRecord, type Json } from '../../../shared/util/json.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
+import { operationQuery, runAction } from './operation.ts'
+import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
+import { data } from './response.ts'
+import type { Handler, Mapping } from './route.ts'
+
+type ResultField<M> = M extends Method ? keyof OutputOf<M> & string : never
+
+interface CallOptions<M> extends Pick<Handler, 'status'> {
+  /** Without a schema, the body is ignored. */
+  readonly body?: z.ZodType<Json>
+  /** Constant input fields. */
+  readonly fixed?: Json
+  /** Responds with this field of the result. */
+  readonly pick?: ResultField<M>
+  /** Cancels a command if the caller disconnects. Queries are always canceled. */
+  readonly cancelable?: true
+}
+
+/** Calls a contract method, with the `connectionId` if it takes one. For a stream, responds with the first value. */
+export function call<D extends keyof AppContract, N extends keyof AppContract[D] & string>(
+  domain: D,
+  name: N,
+  { fixed, pick, cancelable, ...options }: CallOptions<AppContract[D][N]> = {},
+): Mapping {
+  const { kind, input: schema } = getMethod(contract, domain, name)
+  const needsConnection = schema instanceof z.ZodObject && 'connectionId' in schema.shape
+  return (params) => {
+    if (schema instanceof z.ZodObject) assertFields(`${domain}.${name}`, schema.shape, params)
+    return {
+      ...options,
+      ...(needsConnection && { query: connectionQuery }),
+      async run(request) {
+        const input = {
+          ...(options.body && parseInput(options.body, request.body)),
+          ...fixed,
+          ...readParams(request, params),
+          ...(needsConnection && { connectionId: await resolveConnection(request) }),
+        }
+        const method = at(request.client, domain, name)
+        if (typeof method !== 'function') throw new Error(`The client has no method ${domain}.${name}.`)
+        const pending: unknown = Reflect.apply(method, undefined, [
+          schema instanceof z.ZodVoid ? undefined : input,
+          kind !== 'command' || cancelable ? { signal: request.signal } : {},
+        ])
+        const result = await (isStream(pending) ? firstOf(pending) : pending)
+        return data(pick === undefined ? result : at(result, pick))
+      },
+    }
+  }
+}
+
+interface ActOptions extends Pick<Handler, 'status'> {
+  /** The default for `?wait`. */
+  readonly waitSeconds?: number
+  readonly ignoreBody?: true
+  /** Runs before the input is validated. */
+  readonly precondition?: (request: RestRequest) => Promise<unknown>
+}
+
+/** Runs an action and responds with its operation. The body holds the fields that are not in the path. */
+export function act(
+  kind: ActionKind,
+  { waitSeconds, ignoreBody, precondition, ...options }: ActOptions = {},
+): Mapping {
+  return (params) => {
+    const fields = actionFields(kind, ...params)
+    return {
+      ...options,
+      query: operationQuery,
+      ...(!ignoreBody && { body: z.object(fields) }),
+      async run(request) {
+        await precondition?.(request)
+        const input = { ...(!ignoreBody && request.body), kind, ...readParams(request, params) }
+        return data(await runAction(request, parseInput(action, input), waitSeconds))
+      },
+    }
+  }
+}
+
+/** The field schemas of an action, except for `kind` and the omitted fields. */
+export function actionFields(kind: ActionKind, ...omitted: readonly string[]): z.ZodRawShape {
+  const fields: z.ZodRawShape = action.options.find(({ shape }) => shape.kind.value === kind)?.shape ?? {}
+  assertFields(kind, fields, omitted)
+  return Object.fromEntries(
+    Object.entries(fields).filter(([name]) => name !== 'kind' && !omitted.includes(name)),
+  )
+}
+
+function assertFields(owner: string, fields: object, names: readonly string[]): void {
+  const missing = names.find((name) => !(name in fields))
+  if (missing !== undefined) throw new Error(`${owner} has no input field "${missing}".`)
+}
+
+function getMethod(methods: Contract, domain: string, name: string): Method {
+  const method = methods[domain]?.[name]
+  if (method === undefined) throw new Error(`The contract has no method ${domain}.${name}.`)
+  return method
+}
+
+const readParams = ({ param }: RestRequest, names: readonly string[]): Json =>
+  Object.fromEntries(names.map((name) => [name, param(name)]))
+
+const isStream = (value: unknown): value is AsyncIterable<unknown> =>
+  isRecord(value) && Symbol.asyncIterator in value

@@ -1,0 +1,109 @@
+// Runs an action and waits for its operation. An operation that does not succeed becomes an error response.
+import { z } from 'zod'
+import type { ActionInput } from '../../../shared/actions/index.ts'
+import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import type { Operation, OperationState } from '../../../shared/model/operation.ts'
+import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from './request.ts'
+
+const POLL_INTERVAL_MS = 250
+/** The default `wait` of most routes that respond only when their operation has finished. */
+export const LONG_WAIT_SECONDS = 120
+
+/** An operation that did not succeed. */
+export class OperationError extends AppError {
+  readonly operation: Operation
+  /** Included in the error response. */
+  readonly data: unknown
+
+  constructor(reason: AppError, operation: Operation, data: unknown) {
+    const { code, message, hint, field, details } = reason
+    super(code, message, {
+      hint,
+      details: { ...details, operation: operation.id },
+      ...(field === undefined ? {} : { field }),
+    })
+    this.operation = operation
+    this.data = data
+  }
+}
+
+/** Copies the error with another field name. */
+export function atField(error: AppError, field: string): AppError {
+  const there = AppError.fromData({ ...error.toData(), field })
+  return error instanceof OperationError ? new OperationError(there, error.operation, error.data) : there
+}
+
+export interface Wait {
+  readonly seconds: number
+  /** Whether taking longer is an error. Otherwise the response has the state `running`. */
+  readonly isDeadline: boolean
+}
+
+export const waitQuery = z.object({
+  wait: z.coerce.number('Give a number of seconds.').min(0).max(3600).optional(),
+})
+export const operationQuery = connectionQuery.extend(waitQuery.shape)
+
+/** With 0 seconds, the response is sent as soon as the engine has accepted the change. */
+export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
+  const seconds = parseQuery(waitQuery, request).wait ?? defaultSeconds
+  return { seconds, isDeadline: seconds > 0 }
+}
+
+/** Only an explicit `wait` is a deadline. */
+export const waitFromBody = (wait: number | undefined, usual: number): Wait => ({
+  seconds: wait ?? usual,
+  isDeadline: wait !== undefined && wait > 0,
+})
+
+/** Waits for `?wait`, which defaults to `seconds`. */
+export async function runAction(request: RestRequest, action: ActionInput, seconds = 0): Promise<Operation> {
+  const wait = waitFromQuery(request, seconds)
+  const connectionId = await resolveConnection(request)
+  const started = await request.client.actions.run({ connectionId, action }, { signal: request.signal })
+  return waitForOperation(request, started, wait)
+}
+
+/**
+ * Returns the operation when it has finished or the wait is over. Throws `OperationError` if it did not succeed.
+ * @param shown builds the `data` of the error response
+ */
+export async function waitForOperation(
+  { client, signal }: Pick<RestRequest, 'client' | 'signal'>,
+  started: Operation,
+  { seconds, isDeadline }: Wait,
+  shown: (operation: Operation) => unknown = (operation) => operation,
+): Promise<Operation> {
+  const operation = await waitUntil({
+    read: (attempt) =>
+      attempt === 1 ? started : client.actions.get({ operationId: started.id }, { signal }),
+    isDone: ({ state }) => state !== 'running' || seconds === 0,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: seconds * 1000,
+    signal,
+  })
+  const { state, error, title, detail, exitCode } = operation
+  if (error !== null) throw new OperationError(AppError.fromData(error), operation, shown(operation))
+  if (state === 'converged' || (state === 'running' && !isDeadline)) return operation
+  const { code, became } = ends[state]
+  const message = `${title} ${became}${detail === '' ? '' : `: ${detail}`}.`
+  throw new OperationError(
+    new AppError(code, message, exitCode === undefined ? {} : { details: { exitCode } }),
+    operation,
+    shown(operation),
+  )
+}
+
+/** The error for each state other than success. */
+const ends: Readonly<
+  Record<Exclude<OperationState, 'converged'>, { readonly code: ErrorCode; readonly became: string }>
+> = {
+  running: { code: 'timeout', became: 'goes on, but has not ended in time' },
+  failed: { code: 'operation.failed', became: 'failed' },
+  paused: { code: 'operation.failed', became: 'stopped half-way' },
+  rolledBack: { code: 'operation.failed', became: 'was rolled back' },
+  stopped: { code: 'engine.conflict', became: 'was stopped by hand' },
+  superseded: { code: 'engine.conflict', became: 'was overtaken by another change' },
+  detached: { code: 'engine.conflict', became: 'has not ended' },
+}

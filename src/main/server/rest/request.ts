@@ -1,0 +1,83 @@
+// Reads and validates the input of a REST request.
+import type { IncomingMessage } from 'node:http'
+import { z } from 'zod'
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { isRecord, type Json } from '../../../shared/util/json.ts'
+import { refuseUnknown } from './unknownField.ts'
+
+export const MIB = 1024 * 1024
+
+export interface RestRequest {
+  /** Calls the contract with the permissions of the request's token. */
+  readonly client: Client
+  /** Returns the decoded path parameter `:name`. */
+  readonly param: (name: string) => string
+  readonly query: URLSearchParams
+  /** `{}` if the request has no body. */
+  readonly body: Json
+  /** Aborts when the caller disconnects. */
+  readonly signal: AbortSignal
+}
+
+/** Throws `input.invalid` at the first unknown or invalid field. */
+export function parseInput<S extends z.ZodType>(schema: S, input: unknown): z.output<S> {
+  refuseUnknown(schema, input)
+  const parsed = schema.safeParse(input)
+  if (parsed.success) return parsed.data
+  const error = AppError.fromZod(parsed.error).toData()
+  throw AppError.fromData({ ...error, hint: error.field ? `Correct the field ${error.field}.` : error.hint })
+}
+
+/** Ignores unknown parameters. If a parameter is repeated, the first value is used. */
+export function parseQuery<S extends z.ZodObject>(schema: S, { query }: RestRequest): z.output<S> {
+  const names = Object.keys(schema.shape).filter((name) => query.has(name))
+  return parseInput(schema, Object.fromEntries(names.map((name) => [name, query.get(name)])))
+}
+
+export const connectionQuery = z.object({ connection: z.string().optional() })
+
+/** Returns `?connection=ID`, or the ID of the only saved connection. */
+export async function resolveConnection({ query, client, signal }: RestRequest): Promise<string> {
+  const named = query.get('connection')
+  if (named !== null && named !== '') return named
+  const [first, second] = await client.connections.list(undefined, { signal })
+  if (first === undefined) throw new AppError('connection.notFound', 'There is no saved connection.')
+  if (second !== undefined) {
+    throw new AppError('connection.ambiguous', 'There is more than one saved connection.')
+  }
+  return first.id
+}
+
+/** Reads a body as a JSON object. Throws `input.invalid` for anything else, or for more than `maxBytes` bytes. */
+export async function readBody(
+  request: IncomingMessage,
+  maxBytes = MIB,
+): Promise<Readonly<Record<string, unknown>>> {
+  const bytes = await readBytes(request, maxBytes)
+  if (bytes === null) throw new AppError('input.invalid', `The body is larger than ${maxBytes / MIB} MiB.`)
+  const text = bytes.toString('utf8').trim()
+  if (text === '') return {}
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch (cause) {
+    throw new AppError('input.invalid', 'The body is not JSON.', { cause })
+  }
+  if (!isRecord(value)) throw new AppError('input.invalid', 'The body is not a JSON object.')
+  return value
+}
+
+/** Null if the body is too large. */
+export async function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer | null> {
+  const pieces: Buffer[] = []
+  let length = 0
+  // Not destroyed when reading stops early: the socket still carries the response.
+  for await (const piece of request.iterator({ destroyOnReturn: false })) {
+    if (!Buffer.isBuffer(piece)) continue
+    length += piece.length
+    if (length > maxBytes) return null
+    pieces.push(piece)
+  }
+  return Buffer.concat(pieces)
+}

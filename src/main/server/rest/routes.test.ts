@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { act, call } from './mappings.ts'
+import { route } from './route.ts'
+import { routes } from './routes.ts'
+
+const names = routes.map(({ method, path }) => `${method} ${path.replaceAll(/:\w+/g, '*')}`)
+
+it('has the same routes as the tables in docs/api.md, each once', () => {
+  const manual = readFileSync(new URL('../../../../docs/api.md', import.meta.url), 'utf8')
+  const documented = [...manual.matchAll(/^\| `(GET|POST|PUT|PATCH|DELETE) ([^`?]+)/gm)].map(
+    ([, method, path = '']) => `${method} ${path.replaceAll(/[A-Z]+/g, '*')}`,
+  )
+  expect(names.toSorted()).toEqual([...new Set(documented)].sort())
+})
+
+it('derives the body of an action route from the fields that are not in the path', () => {
+  const { body = z.never() } = route('POST', '/:service/scale', 'Scale', act('service.scale'))
+  expect(z.toJSONSchema(body, { io: 'input' }).required).toEqual(['replicas'])
+})
+
+it('rejects a path parameter that is not an input field', () => {
+  expect(() => route('GET', '/:typo', 'Get', call('services', 'get'))).toThrow('"typo"')
+  expect(() => route('POST', '/:typo', 'Scale', act('service.scale'))).toThrow('"typo"')
+})
