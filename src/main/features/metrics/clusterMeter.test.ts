@@ -194,6 +194,7 @@ describe('the background', () => {
       history: { setWrites: (writes) => void written.push(writes) },
       chosen: () => new Set(['c1']),
       lease,
+      log: () => {},
     })
     await vi.advanceTimersByTimeAsync(60_000)
     expect(recorded.every((ids) => ids.length === 0)).toBe(true)

@@ -50,7 +50,8 @@ export function createMetricsFeature(
       unreached: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
     }),
     handlers: { metrics: metricsHandlers(metrics) },
-    background: (lease: Lease) => recordInBackground({ metrics, history, chosen: watched, lease }),
+    background: (lease: Lease) =>
+      recordInBackground({ metrics, history, chosen: watched, lease, log: deps.log }),
     /** Runs at shutdown, after the other features have closed. */
     stop: () => metrics.close(),
   }

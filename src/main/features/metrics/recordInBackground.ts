@@ -1,5 +1,7 @@
 // Records the figures of saved clusters while nobody looks, so that there is a past to look at.
 import type { Lease } from '../../core/store/lease.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Log } from '../../core/deps.ts'
 import type { History } from './history/history.ts'
 import type { Metrics } from './metrics.ts'
 
@@ -10,11 +12,11 @@ export interface RecordingParts {
   readonly chosen: () => ReadonlySet<string>
   /** One program at a time records. */
   readonly lease: Lease
+  readonly log: Log
 }
 
-/** Whoever has just started the app has other things to wait for; milliseconds. */
-const firstMs = 60_000
-const againMs = 60_000
+/** Also the delay before recording starts, so that it does not slow down startup. */
+const CHOOSE_INTERVAL_MS = 60_000
 /**
  * Each node keeps a connection open, often through one jump host for all. Clusters that somebody looked at last come first;
  * those beyond are recorded while somebody looks.
@@ -30,11 +32,14 @@ export function recordInBackground(parts: RecordingParts): () => void {
     history.setWrites(lease.held)
     if (!lease.held) choose()
   })
-  const first = setTimeout(choose, firstMs).unref()
-  const timer = setInterval(choose, againMs).unref()
+  const stopJob = startPeriodicJob({
+    intervalMs: CHOOSE_INTERVAL_MS,
+    log: parts.log,
+    failureMessage: 'Metrics could not be recorded',
+    run: choose,
+  })
   return () => {
-    clearTimeout(first)
-    clearInterval(timer)
+    stopJob()
     stopListening()
   }
 }

@@ -47,10 +47,14 @@ export function createPeopleFeature(
   const sources: Sources = { clusters, volumes, thing: (kind, id) => things[kind](id) }
   /** By token: all its pages and requests share one. */
   const limits = new Map<string, OwnStacks>()
-  const people = new People(store.database, ({ id, stacks }) => {
-    if (stacks !== null && !limits.has(id)) limits.set(id, ownStacks(stacks, sources))
-    return { stacks: limits.get(id) ?? null, find }
-  })
+  const people = new People(
+    store.database,
+    ({ id, stacks }) => {
+      if (stacks !== null && !limits.has(id)) limits.set(id, ownStacks(stacks, sources))
+      return { stacks: limits.get(id) ?? null, find }
+    },
+    deps.log,
+  )
 
   const all = ({ access }: Caller, owned = rules.byToken()): Person[] => [
     {

@@ -8,6 +8,8 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Person, PersonDraft } from '../../../shared/model/person.ts'
 import { inStore } from '../../core/store/database.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Log } from '../../core/deps.ts'
 import { freshToken } from './token.ts'
 
 export interface Visit {
@@ -90,12 +92,17 @@ export class People {
   readonly #database: DatabaseSync
   readonly #reach: Reach
   readonly #inside = new Set<Inside>()
-  readonly #timer: NodeJS.Timeout
+  readonly #stopJob: () => void
 
-  constructor(database: DatabaseSync, reach: Reach) {
+  constructor(database: DatabaseSync, reach: Reach, log: Log) {
     this.#database = database
     this.#reach = reach
-    this.#timer = setInterval(() => this.#look(), lookMs).unref()
+    this.#stopJob = startPeriodicJob({
+      intervalMs: lookMs,
+      log,
+      failureMessage: 'Tokens could not be checked',
+      run: () => this.#look(),
+    })
   }
 
   /** By name. */
@@ -155,7 +162,7 @@ export class People {
   }
 
   close(): void {
-    clearInterval(this.#timer)
+    this.#stopJob()
   }
 
   /** Ends visits whose token no longer lets in. */
