@@ -10,8 +10,8 @@ import classes from './Notice.module.css'
 export interface ErrorNoticeProps {
   readonly error: AppErrorData
   /** What could not be done, as in `Volumes of node6 could not be read.`; the error's message alone where left out. */
-  readonly title?: string
-  readonly onRetry?: () => void
+  readonly title?: string | undefined
+  readonly onRetry?: (() => void) | undefined
   readonly retryLabel?: string
   /** A better way, as in a button `Choose login`. */
   readonly action?: ReactNode

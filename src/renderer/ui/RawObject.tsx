@@ -1,8 +1,8 @@
 // An engine's object as JSON: scrolls and copies whole.
 import type { AppErrorData } from '../../shared/errors.ts'
 import { CopyButton } from './CopyButton.tsx'
-import { ErrorNotice } from './ErrorNotice.tsx'
 import { LoadingRows } from './LoadingRows.tsx'
+import { LoadError } from './Page.tsx'
 import classes from './RawObject.module.css'
 
 export interface RawObjectProps {
@@ -15,11 +15,7 @@ export interface RawObjectProps {
 
 export function RawObject({ label, value, error, onRetry }: RawObjectProps) {
   if (error !== null) {
-    return (
-      <div className={classes.notice}>
-        <ErrorNotice error={error} title={`${label} could not be read.`} onRetry={onRetry} />
-      </div>
-    )
+    return <LoadError error={error} errorTitle={`${label} could not be read.`} onRetry={onRetry} />
   }
   if (value === undefined) return <LoadingRows label={`Reading ${label}`} rows={8} />
   const text = JSON.stringify(value, null, 2)

@@ -8,6 +8,7 @@ import type { Volume, VolumesReading } from '../../../shared/model/volume.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { formatList } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
 import classes from '../stacks/StackPage.module.css'
 import { ActionForm } from './ActionForm.tsx'
 
@@ -69,10 +70,10 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
         </fieldset>
       )}
       {reading !== null && !reading.ended && (
-        <p className={classes.faint}>Reading the volumes of the nodes.</p>
+        <p className={typography.note}>Reading the volumes of the nodes.</p>
       )}
       {unread.length > 0 && (
-        <p className={classes.faint}>
+        <p className={typography.note}>
           Volumes on {formatList(unread.map((node) => node.hostname))} stay: they could not be read.
         </p>
       )}

@@ -9,6 +9,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import { ChannelForm } from './ChannelForm.tsx'
 import { QuietHoursForm } from './QuietHoursForm.tsx'
 import { useRuleChange } from './useAlerts.ts'
@@ -36,7 +37,7 @@ export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
       }
     >
       {channels.length === 0 ? (
-        <p className={classes.teach}>
+        <p className={typography.muted}>
           The desktop shows a notification. Add a webhook (Slack, Mattermost, Discord, or your own) or a
           command to be told elsewhere, too.
         </p>

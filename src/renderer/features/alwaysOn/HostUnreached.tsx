@@ -7,6 +7,7 @@ import { useLiveValue, useWireState } from '../../api/cluster.ts'
 import type { ShownHost } from '../../api/shownHost.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { HostBar } from './HostBar.tsx'
@@ -26,7 +27,7 @@ export function HostUnreached({ host: { name, own, trouble } }: { readonly host:
       <HostBar />
       <DesktopEvents />
       <main className={frame.fullPage}>
-        <h1 className={frame.hidden}>Swarmdeck on {name}</h1>
+        <h1 className={typography.visuallyHidden}>Swarmdeck on {name}</h1>
         {error === null ? (
           <StatusWord status="busy">Connecting to {name}</StatusWord>
         ) : (

@@ -6,6 +6,7 @@ import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
+import { DetailPage } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { LogsPane } from '../logs/LogsPane.tsx'
@@ -59,16 +60,14 @@ export function AppPage() {
   }
   if (tab === 'logs')
     return (
-      <div className={classes.fill} data-fill>
-        <AppHead app={app} service={service} />
+      <DetailPage head={<AppHead app={app} service={service} />}>
         <AppLogs app={app} />
-      </div>
+      </DetailPage>
     )
   const state = serviceStatus(service)
   const isRouted = service.labels['traefik.enable'] === 'true'
   return (
-    <div className={classes.scroll}>
-      <AppHead app={app} service={service} />
+    <DetailPage scrolls head={<AppHead app={app} service={service} />}>
       <div className={`${classes.columns} ${classes.overview}`}>
         <div className={classes.column}>
           <TrafficPanel app={app} />
@@ -85,7 +84,7 @@ export function AppPage() {
           <WebhookPanel app={app} />
         </div>
       </div>
-    </div>
+    </DetailPage>
   )
 }
 

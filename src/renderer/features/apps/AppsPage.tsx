@@ -10,7 +10,7 @@ import { useSettledFigures } from '../../api/figures.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatClock } from '../../ui/format.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
@@ -30,7 +30,6 @@ const menu: RowMenu<AppRow> = {
   label: ({ app }) => `Actions on ${app.name}`,
   items: ({ app, service }) => <AppMenuItems app={app} service={service} />,
 }
-const byName = { column: 'name', descending: false } as const
 const facets: readonly Facet<AppRow>[] = [
   { id: 'status', label: 'Status', kind: 'joined', of: (row) => appStatus(row).word },
   {
@@ -85,27 +84,26 @@ export function AppsPage() {
   )
   const isEmpty = rows.length === 0 && running.length === 0 && builds.length === 0
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Apps"
-        title="Apps"
-        rows={rows}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        under={appAbove}
-        defaultSort={byName}
-        isTall
-        menu={menu}
-        href={({ app }) => address.app(connection.id, app.name)}
-        create={create}
-        empty={
-          <EmptyState title="No apps yet" action={create}>
-            An app is built from a Git repository and runs on all nodes, without a registry.
-          </EmptyState>
-        }
-      />
+    <ListPage
+      className={classes.page}
+      title="Apps"
+      rows={rows}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+      under={appAbove}
+
+      isTall
+      menu={menu}
+      href={({ app }) => address.app(connection.id, app.name)}
+      create={create}
+      empty={
+        <EmptyState title="No apps yet" action={create}>
+          An app is built from a Git repository and runs on all nodes, without a registry.
+        </EmptyState>
+      }
+    >
       {!isEmpty && (
         <div className={classes.below}>
           <BuildsPanel apps={apps} builds={builds} running={running} />
@@ -115,6 +113,6 @@ export function AppsPage() {
           </div>
         </div>
       )}
-    </div>
+    </ListPage>
   )
 }

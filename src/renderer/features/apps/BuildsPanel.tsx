@@ -9,9 +9,9 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { formatSeconds } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import classes from './AppsPage.module.css'
 import { buildStatus } from './appWords.ts'
 
 export interface BuildsPanelProps {
@@ -21,6 +21,7 @@ export interface BuildsPanelProps {
   readonly running: readonly Operation[]
 }
 
+const BUILDING = { status: 'busy', word: 'Building' } as const
 const shownAtFirst = 15
 const monthMs = 30 * 24 * 60 * 60_000
 
@@ -30,73 +31,64 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
   const isEmpty = builds.length === 0 && running.length === 0
   const now = useNow()
   const recent = builds.filter(({ at }) => now - Date.parse(at) < monthMs).length
+  const rows = [
+    // A running build has no duration yet. Its progress spans the last two columns.
+    ...running.flatMap(({ id, action, startedAt, detail }) =>
+      action.kind === 'app.deploy'
+        ? { ...action, ...BUILDING, id, at: startedAt, by: detail, seconds: null }
+        : [],
+    ),
+    ...(isWhole ? builds : builds.slice(0, shownAtFirst)).map((build) => ({
+      ...build,
+      ...buildStatus(
+        build,
+        apps.find(({ name }) => name === build.app),
+      ),
+      subject: build.state === 'deployed' ? build.subject : build.detail,
+    })),
+  ]
   return (
-    <Panel title="Builds" count={isEmpty ? undefined : `${recent} in 30 days`} flush={!isEmpty}>
-      {isEmpty ? (
-        <p className={classes.faint}>
-          None from here yet. Builds of other Swarmdecks are in their own lists.
-        </p>
-      ) : (
-        <table className={classes.builds}>
-          <thead>
-            <tr>
-              <th>Result</th>
-              <th>When</th>
-              <th>App</th>
-              <th>Version</th>
-              <th>Commit</th>
-              <th>By</th>
-              <th>Took</th>
-            </tr>
-          </thead>
-          <tbody>
-            {running.map(({ id, action, startedAt, detail }) =>
-              action.kind !== 'app.deploy' ? null : (
-                <tr key={id}>
-                  <td>
-                    <StatusWord status="busy">Building</StatusWord>
-                  </td>
-                  <td>
-                    <RelativeTime at={startedAt} />
-                  </td>
-                  <td>
-                    <Link to={address.app(connectionId, action.app)}>{action.app}</Link>
-                  </td>
-                  <td className={classes.mono}>{action.commit.slice(0, 7)}</td>
-                  <td title={action.subject}>{action.subject}</td>
-                  <td colSpan={2} title={detail}>
-                    {detail}
-                  </td>
-                </tr>
-              ),
-            )}
-            {(isWhole ? builds : builds.slice(0, shownAtFirst)).map((build) => {
-              const { status, word } = buildStatus(
-                build,
-                apps.find(({ name }) => name === build.app),
-              )
-              const text = build.state === 'deployed' ? build.subject : build.detail
-              return (
-                <tr key={build.id}>
-                  <td>
-                    <StatusWord status={status}>{word}</StatusWord>
-                  </td>
-                  <td>
-                    <RelativeTime at={build.at} />
-                  </td>
-                  <td title={build.app}>
-                    <Link to={address.app(connectionId, build.app)}>{build.app}</Link>
-                  </td>
-                  <td className={classes.mono}>{build.commit.slice(0, 7)}</td>
-                  <td title={text}>{text}</td>
-                  <td title={build.by}>{build.by}</td>
-                  <td>{formatSeconds(build.seconds)}</td>
-                </tr>
-              )
-            })}
-          </tbody>
-        </table>
-      )}
+    <Panel title="Builds" count={isEmpty ? undefined : `${recent} in 30 days`} flush>
+      <SimpleTable
+        rows={rows}
+        rowId={({ id }) => id}
+        overflow="ellipsis"
+        muted
+        empty="None from here yet. Builds of other Swarmdecks are in their own lists."
+        columns={[
+          {
+            label: 'Result',
+            width: 116,
+            render: ({ status, word }) => <StatusWord status={status}>{word}</StatusWord>,
+          },
+          { label: 'When', width: 74, render: ({ at }) => <RelativeTime at={at} /> },
+          {
+            label: 'App',
+            width: 180,
+            cellProps: ({ app }) => ({ title: app }),
+            render: ({ app }) => <Link to={address.app(connectionId, app)}>{app}</Link>,
+          },
+          { label: 'Version', width: 86, mono: true, render: ({ commit }) => commit.slice(0, 7) },
+          {
+            label: 'Commit',
+            cellProps: ({ subject }) => ({ title: subject }),
+            render: ({ subject }) => subject,
+          },
+          {
+            label: 'By',
+            width: 74,
+            cellProps: ({ by, seconds }) => ({ title: by, colSpan: seconds === null ? 2 : 1 }),
+            render: ({ by }) => by,
+          },
+          {
+            label: 'Took',
+            width: 104,
+            align: 'right',
+            cellProps: ({ seconds }) => ({ hidden: seconds === null }),
+            render: ({ seconds }) => seconds !== null && formatSeconds(seconds),
+          },
+        ]}
+      />
       {!isWhole && builds.length > shownAtFirst && (
         <Button variant="subtle" size="xs" fullWidth onClick={() => setWhole(true)}>
           Show all {builds.length} builds

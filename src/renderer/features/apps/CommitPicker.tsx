@@ -6,6 +6,7 @@ import type { App, RepositoryCommit, RepositoryRefs } from '../../../shared/mode
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import classes from './CommitPicker.module.css'
 import { builtVersion, currentVersion } from './appWords.ts'
 
@@ -130,7 +131,7 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
   if (commit === null)
     return (
       <>
-        <span className={classes.faint}>{kind}</span>
+        <span className={typography.small}>{kind}</span>
         <span className={classes.ref}>{ref}</span>
       </>
     )
@@ -139,10 +140,10 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
     <>
       <span className={classes.mono}>{commit.commit.slice(0, 7)}</span>
       <span title={commit.subject}>{commit.subject}</span>
-      <span className={classes.faint} title={commit.by}>
+      <span className={typography.small} title={commit.by}>
         {commit.by}
       </span>
-      <span className={classes.faint}>
+      <span className={typography.small}>
         <RelativeTime at={commit.at} />
       </span>
       {version === undefined ? (

@@ -6,6 +6,7 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -36,21 +37,28 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
         ? { status: 'idle' as const, word: 'Not created' }
         : buildWords[build.state]
   return (
-    <div className={classes.scroll}>
-      <DetailHead
-        crumb={{ label: 'Apps', to: address.apps(connectionId) }}
-        title={name}
-        pill={<Pill status={status}>{word}</Pill>}
-        actions={
-          isRunning ? undefined : preview !== undefined ? (
-            <ActionButton action={rebuildOf(preview)}>Try again…</ActionButton>
-          ) : (
-            <Button component={Link} to={`${address.newApp(connectionId)}?again=${encodeURIComponent(name)}`}>
-              Change and try again
-            </Button>
-          )
-        }
-      />
+    <DetailPage
+      scrolls
+      head={
+        <DetailHead
+          crumb={{ label: 'Apps', to: address.apps(connectionId) }}
+          title={name}
+          pill={<Pill status={status}>{word}</Pill>}
+          actions={
+            isRunning ? undefined : preview !== undefined ? (
+              <ActionButton action={rebuildOf(preview)}>Try again…</ActionButton>
+            ) : (
+              <Button
+                component={Link}
+                to={`${address.newApp(connectionId)}?again=${encodeURIComponent(name)}`}
+              >
+                Change and try again
+              </Button>
+            )
+          }
+        />
+      }
+    >
       <div className={classes.columns}>
         <div className={classes.column}>
           {operation?.error && <ErrorNotice title={`${name} was not created.`} error={operation.error} />}
@@ -64,6 +72,6 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
           </div>
         )}
       </div>
-    </div>
+    </DetailPage>
   )
 }

@@ -230,7 +230,7 @@ function Side({ kind, version, name, percent, running, desired, errors, load, th
   const more =
     load.memory === null || !than?.memory ? 0 : Math.round((100 * (load.memory - than.memory)) / than.memory)
   return (
-    <section className={classes.side} aria-label={name}>
+    <section aria-label={name}>
       <div className={classes.sideHead}>
         <span className={classes.swatch} data-version={kind} aria-hidden="true" />
         <strong>{kind === 'old' ? 'Old' : 'New'}</strong>

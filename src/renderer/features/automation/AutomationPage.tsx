@@ -9,8 +9,7 @@ import { useClusterStore, useConnectionId } from '../../api/cluster.ts'
 import { useLatest } from '../../api/useLatest.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
@@ -23,7 +22,6 @@ import { RunsOn } from './RunsOn.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RulePane } from './RulePane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
-import classes from '../services/ServicesPage.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
 const none: readonly RuleRow[] = []
@@ -119,40 +117,38 @@ export function AutomationPage() {
     </DisabledReason>
   )
   return (
-    <div className={classes.page} data-fill>
-      {error !== null && <ErrorNotice error={error} />}
-      <DataTable
-        label="Rules"
-        title="Automation"
-        rows={rows}
-        columns={columns}
-        facets={ruleFacets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byState}
-        reason={reasonOf}
-        reasonColumn="name"
-        onOpen={({ id }) => showRuns(id)}
-        pane={RulePane}
-        menu={menu}
-        paneBelow
-        paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
-        note={
-          <>
-            <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
-              {labels}
-            </RunsOn>
-            <CronjobProposals rules={rows} />
-          </>
-        }
-        create={create}
-        loading={value === null && error === null ? 'Reading the rules' : null}
-        empty={
-          <EmptyState title="Nothing runs by itself yet" action={<Proposals />}>
-            A rule does what you would do by hand, on a schedule or when something happens.
-          </EmptyState>
-        }
-      />
-    </div>
+    <ListPage
+      label="Rules"
+      title="Automation"
+      rows={rows}
+      columns={columns}
+      facets={ruleFacets}
+      rowId={idOf}
+      rowName={nameOf}
+      defaultSort={byState}
+      reason={reasonOf}
+
+      onOpen={({ id }) => showRuns(id)}
+      pane={RulePane}
+      menu={menu}
+      paneBelow
+      paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
+      note={
+        <>
+          <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
+            {labels}
+          </RunsOn>
+          <CronjobProposals rules={rows} />
+        </>
+      }
+      create={create}
+      error={error}
+      loading={value === null ? 'Reading the rules' : null}
+      empty={
+        <EmptyState title="Nothing runs by itself yet" action={<Proposals />}>
+          A rule does what you would do by hand, on a schedule or when something happens.
+        </EmptyState>
+      }
+    />
   )
 }

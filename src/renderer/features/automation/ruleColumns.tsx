@@ -7,6 +7,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
+import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
@@ -85,7 +86,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
         <span title={last.detail}>
           <RelativeTime at={last.beganAt} suffix="ago" />
           {last.outcome === 'done' && last.detail !== '' && (
-            <span className={classes.detail}>, {last.detail}</span>
+            <span className={typography.faint}>, {last.detail}</span>
           )}
         </span>
       ),

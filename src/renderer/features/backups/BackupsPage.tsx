@@ -6,16 +6,14 @@ import { isAvailable, type BackedData, type BackupsReading } from '../../../shar
 import { useConnectionId } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
+import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { NodesMissing } from '../nodes/NodesMissing.tsx'
 import { readingWords } from '../nodes/nodeWords.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
-import storage from '../storage/Storage.module.css'
 import { openAcceptSize } from './AcceptSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
 import { hasSizeWarning, idOf, lastGood, stateOrder, stateWords } from './backupWords.ts'
@@ -99,63 +97,60 @@ export function BackupsPage() {
   const isFirst = reading === null || (!reading.ended && reading.data.length === 0)
   const hasDestination = (reading?.destinations.length ?? 0) > 0
   return (
-    <div className={storage.page} data-fill>
-      {error !== null && (
-        <div className={storage.notice}>
-          <ErrorNotice error={error} title="The backups could not be read." onRetry={again} />
-        </div>
-      )}
-      <DataTable
-        label="Backups"
-        title="Storage"
-        tabs={<StorageTabs />}
-        rows={reading?.data ?? noData}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byState}
-        reason={reasonOf}
-        reasonColumn="name"
-        onOpen={(data) => (data.copies.length > 0 ? restore(data) : backUpRows([data]))}
-        menu={menu}
-        bulk={bulk}
-        loading={isFirst && error === null ? readingWords(reading?.nodes ?? []) : null}
-        create={
-          <>
-            <Button
-              variant="default"
-              leftSection={<IconMapPin size={14} stroke={1.6} aria-hidden />}
-              onClick={() => openDestinations(connectionId, again)}
-            >
-              Destinations…
-            </Button>
-            <DisabledReason reason={blocked}>
-              <Button
-                leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
-                onClick={() => backUp({ kind: 'sources', sources: [] })}
-              >
-                Back up all…
-              </Button>
-            </DisabledReason>
-          </>
-        }
-        empty={
-          <EmptyState
-            title="No backups yet."
-            action={
-              hasDestination ? undefined : (
-                <Button onClick={() => openDestinations(connectionId, again, true)}>
-                  Choose where to keep them…
-                </Button>
-              )
-            }
+    <ListPage
+      label="Backups"
+      title="Storage"
+      tabs={<StorageTabs />}
+      rows={reading?.data ?? noData}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+      defaultSort={byState}
+      reason={reasonOf}
+
+      onOpen={(data) => (data.copies.length > 0 ? restore(data) : backUpRows([data]))}
+      menu={menu}
+      bulk={bulk}
+      error={error}
+      errorTitle="The backups could not be read."
+      onRetry={again}
+      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      create={
+        <>
+          <Button
+            variant="default"
+            leftSection={<IconMapPin size={14} stroke={1.6} aria-hidden />}
+            onClick={() => openDestinations(connectionId, again)}
           >
-            No service of this cluster keeps data in a volume. Volumes and databases in use appear here by
-            themselves.
-          </EmptyState>
-        }
-      />
+            Destinations…
+          </Button>
+          <DisabledReason reason={blocked}>
+            <Button
+              leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
+              onClick={() => backUp({ kind: 'sources', sources: [] })}
+            >
+              Back up all…
+            </Button>
+          </DisabledReason>
+        </>
+      }
+      empty={
+        <EmptyState
+          title="No backups yet."
+          action={
+            hasDestination ? undefined : (
+              <Button onClick={() => openDestinations(connectionId, again, true)}>
+                Choose where to keep them…
+              </Button>
+            )
+          }
+        >
+          No service of this cluster keeps data in a volume. Volumes and databases in use appear here by
+          themselves.
+        </EmptyState>
+      }
+    >
       {reading !== null && (
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
       )}
@@ -163,7 +158,7 @@ export function BackupsPage() {
       {reading !== null && reading.data.length > 0 && (
         <Summary reading={reading} onChoose={() => openDestinations(connectionId, again, true)} />
       )}
-    </div>
+    </ListPage>
   )
 }
 

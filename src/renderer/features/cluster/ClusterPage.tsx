@@ -13,6 +13,7 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
+import { Page } from '../../ui/Page.tsx'
 import { PageHead } from '../../ui/PageHead.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -42,7 +43,7 @@ export function ClusterPage() {
   const panels = { connectionId: id, details }
   const isUnread = details === null && error !== null
   return (
-    <div className={classes.page}>
+    <Page scrolls>
       <PageHead
         title="Cluster"
         note={
@@ -90,7 +91,7 @@ export function ClusterPage() {
           <EnginesPanel />
         </div>
       </div>
-    </div>
+    </Page>
   )
 }
 

@@ -8,6 +8,7 @@ import { useClusterSelect } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
@@ -215,7 +216,7 @@ function MaskedLine({ masked, joinAddress }: Pick<JoinLineProps, 'masked' | 'joi
   return (
     <>
       docker swarm join --token {before}
-      <span className={classes.mask} aria-label="masked" role="img">
+      <span className={typography.faint} aria-label="masked" role="img">
         {'•'.repeat(16)}
       </span>
       {after} {joinAddress}

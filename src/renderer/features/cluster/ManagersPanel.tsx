@@ -12,6 +12,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { QuorumComb } from '../../ui/QuorumComb.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
@@ -74,49 +75,52 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
         />
       </div>
       <div className={classes.scrollX}>
-        <table className={classes.table} aria-label="Managers">
-          <thead>
-            <tr>
-              <th scope="col">Node</th>
-              <th scope="col">State</th>
-              <th scope="col">Address</th>
-              {withLatency && (
-                <th scope="col" className={classes.right} title="A round trip from here to its engine">
-                  Answer
-                </th>
-              )}
-              {withZone && <th scope="col">Zone</th>}
-            </tr>
-          </thead>
-          <tbody>
-            {rows.map((row) => (
-              <tr key={row.id}>
-                <th scope="row">
-                  <Link to={address.node(connectionId, row.id)} className="quiet">
-                    {row.name}
-                  </Link>
-                </th>
-                <td>
+        <SimpleTable
+          label="Managers"
+          rows={rows}
+          rowId={(row) => row.id}
+          overflow="nowrap"
+          muted
+          className={classes.table}
+          columns={[
+            {
+              label: 'Node',
+              isRowHeader: true,
+              render: (row) => (
+                <Link to={address.node(connectionId, row.id)} className="quiet">
+                  {row.name}
+                </Link>
+              ),
+            },
+            {
+              label: 'State',
+              render: (row) => (
+                <>
                   <StatusWord status={row.state.status}>{row.state.word}</StatusWord>
                   {!row.reachable && (
                     <Link to={address.recovery(connectionId)} className={classes.remedy}>
                       What to do
                     </Link>
                   )}
-                </td>
-                <td className={classes.mono}>
-                  {row.address === '' ? <Dash label="no address" /> : row.address}
-                </td>
-                {withLatency && (
-                  <td className={classes.right}>
-                    {row.latencyMs === null ? <Dash label="not measured" /> : formatLatency(row.latencyMs)}
-                  </td>
-                )}
-                {withZone && <td>{row.zone ?? <Dash label="no zone" />}</td>}
-              </tr>
-            ))}
-          </tbody>
-        </table>
+                </>
+              ),
+            },
+            {
+              label: 'Address',
+              mono: true,
+              render: (row) => (row.address === '' ? <Dash label="no address" /> : row.address),
+            },
+            withLatency && {
+              label: 'Answer',
+              tooltip: 'A round trip from here to its engine',
+              align: 'right',
+              className: classes.latency,
+              render: (row) =>
+                row.latencyMs === null ? <Dash label="not measured" /> : formatLatency(row.latencyMs),
+            },
+            withZone && { label: 'Zone', render: (row) => row.zone ?? <Dash label="no zone" /> },
+          ]}
+        />
       </div>
     </div>
   )

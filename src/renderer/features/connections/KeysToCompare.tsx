@@ -3,6 +3,7 @@ import { Checkbox, Textarea } from '@mantine/core'
 import { useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { compareFingerprint, keyKind } from './hostKey.ts'
 import type { HostKeyDetails } from './hostKeyDetails.ts'
@@ -56,40 +57,46 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
   return (
     <>
       <div className={classes.keys} tabIndex={0} role="group" aria-label="Keys">
-        <table className={classes.table}>
-          <thead>
-            <tr>
-              <th scope="col">Machine</th>
-              <th scope="col">Kind</th>
-              <th scope="col">Fingerprint</th>
-              <th scope="col">
-                <span className={classes.hidden}>Comparison</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {keys.map((each) => (
-              <tr key={placeOf(each)}>
-                <th scope="row">
+        <SimpleTable
+          rows={keys}
+          rowId={(each) => placeOf(each)}
+          overflow="nowrap"
+          muted
+          stickyHeader
+          className={classes.table}
+          columns={[
+            {
+              label: 'Machine',
+              isRowHeader: true,
+              render: (each) => (
+                <>
                   {each.key.host}:{each.key.port}
                   {each.of !== '' && <span className={classes.faint}> {each.of}</span>}
-                </th>
-                <td>{keyKind(each.key.keyType)}</td>
-                <td className={classes.fingerprint}>{each.key.fingerprint}</td>
-                <td>
-                  {pasted.trim() !== '' &&
-                    (agrees(each) ? (
-                      <StatusWord status="ok" strong>
-                        Agrees
-                      </StatusWord>
-                    ) : (
-                      <StatusWord status="idle">Not in it</StatusWord>
-                    ))}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
+                </>
+              ),
+            },
+            { label: 'Kind', render: (each) => keyKind(each.key.keyType) },
+            {
+              label: 'Fingerprint',
+              className: classes.fingerprint,
+              mono: true,
+              render: (each) => each.key.fingerprint,
+            },
+            {
+              label: 'Comparison',
+              unlabelled: true,
+              render: (each) =>
+                pasted.trim() !== '' &&
+                (agrees(each) ? (
+                  <StatusWord status="ok" strong>
+                    Agrees
+                  </StatusWord>
+                ) : (
+                  <StatusWord status="idle">Not in it</StatusWord>
+                )),
+            },
+          ]}
+        />
       </div>
       <CommandLine
         commands="for key in /etc/ssh/ssh_host_*_key.pub; do ssh-keygen -lf $key; done"

@@ -20,6 +20,7 @@ import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
@@ -139,7 +140,7 @@ function Database({ database, backups }: DatabaseProps) {
             ? [
                 {
                   label: 'Variables',
-                  value: <span className={classes.mono}>{variableNames(database).join(', ')}</span>,
+                  value: <span className={typography.mono}>{variableNames(database).join(', ')}</span>,
                 },
               ]
             : []),
@@ -190,7 +191,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
     )
   return (
     <div className={classes.line}>
-      <span className={classes.mono}>
+      <span className={typography.mono}>
         {connectionOf(name, database, '***')[key]?.replace('***', '••••••')}
       </span>
       {url !== undefined && <CopyButton text={url} label={`Copy ${key}`} />}

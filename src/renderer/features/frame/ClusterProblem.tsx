@@ -3,6 +3,7 @@ import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { LockedPage } from '../cluster/recovery/LockedPage.tsx'
 import { NoSwarmPage } from '../cluster/recovery/NoSwarmPage.tsx'
@@ -40,7 +41,7 @@ function OtherProblem({ problem, connection, onRetry }: ClusterProblemProps) {
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>
-        <h1 className={classes.hidden}>{connection.name}</h1>
+        <h1 className={typography.visuallyHidden}>{connection.name}</h1>
         <ErrorNotice
           error={problem}
           title={`${connection.name} cannot be shown.`}

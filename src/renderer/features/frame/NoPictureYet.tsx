@@ -5,6 +5,7 @@ import type { ClusterPicture } from '../../api/cluster.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import typography from '../../ui/typography.module.css'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { waitsForReader } from '../../../shared/model/connectionStatus.ts'
 import { Countdown } from '../connections/Countdown.tsx'
@@ -46,7 +47,7 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>
-        <h1 className={classes.hidden}>{connection.name}</h1>
+        <h1 className={typography.visuallyHidden}>{connection.name}</h1>
         {changed === null ? (
           <ErrorNotice
             error={link.error}
@@ -81,7 +82,7 @@ function titleOf(code: ErrorCode, name: string): string {
 function Waiting({ name, label }: { readonly name: string; readonly label: string }) {
   return (
     <div className={classes.gutter}>
-      <h1 className={classes.hidden}>{name}</h1>
+      <h1 className={typography.visuallyHidden}>{name}</h1>
       <LoadingRows label={label} rows={8} />
     </div>
   )

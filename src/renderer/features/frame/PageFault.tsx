@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react'
 import { useRouteError } from 'react-router'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import typography from '../../ui/typography.module.css'
 import classes from './Frame.module.css'
 import { helpsToLoadAnew, loadAnew } from './missingPart.ts'
 
@@ -18,7 +19,7 @@ export function PageFault() {
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>
-        <h1 className={classes.hidden}>A fault</h1>
+        <h1 className={typography.visuallyHidden}>A fault</h1>
         <ErrorNotice
           error={error}
           title="This page could not be drawn."

@@ -5,11 +5,11 @@ import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useConnections, useWireState, type SavedConnection } from '../../api/cluster.ts'
 import { HexBadge } from '../../ui/HexBadge.tsx'
+import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
 import { distinctInitials } from './distinctInitials.ts'
 import { Logo } from './Logo.tsx'
-import frame from './Frame.module.css'
 import classes from './Rail.module.css'
 
 /** From so many clusters on, the badges stand closer. */
@@ -70,7 +70,7 @@ function Badge({ saved, initials, isCurrent }: BadgeProps) {
           to={address.overview(connection.id)}
           {...(isCurrent ? { 'aria-current': 'true' as const } : {})}
         >
-          <span className={frame.hidden}>{said}</span>
+          <span className={typography.visuallyHidden}>{said}</span>
           <HexBadge name={connection.name} initials={initials} status={status} selected={isCurrent} />
         </Link>
       </Tooltip>

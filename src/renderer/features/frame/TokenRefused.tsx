@@ -2,13 +2,14 @@
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import typography from '../../ui/typography.module.css'
 import classes from './Frame.module.css'
 
 export function TokenRefused({ error }: { readonly error: AppErrorData }) {
   return (
     <main className={classes.fullPage}>
       <div className={classes.notice}>
-        <h1 className={classes.hidden}>Swarmdeck</h1>
+        <h1 className={typography.visuallyHidden}>Swarmdeck</h1>
         <ErrorNotice error={error} title="Swarmdeck does not let this page in." />
         <p style={{ margin: '16px 0 8px', color: 'var(--sd-text2)' }}>
           The link of an admin may have expired or been revoked. Without --token-file, each start of the

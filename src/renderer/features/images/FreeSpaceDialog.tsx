@@ -23,6 +23,8 @@ import { formatAge, formatBytes, formatPlural } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
+import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useDialogBlock } from '../actions/useBlocked.ts'
 import { useRunActions } from '../actions/ActionForm.tsx'
@@ -312,25 +314,37 @@ interface ItemsProps {
 
 function Items({ title, note, items, sign }: ItemsProps) {
   return (
-    <table className={classes.items} data-goes={sign === '–' || undefined}>
-      <caption>
-        <b>{title}</b> {note}
-      </caption>
-      <tbody>
-        {folded(items).map((item) => (
-          <tr key={`${item.kind} ${item.id}`}>
-            <td aria-hidden="true">{sign}</td>
-            <td className={classes.item} title={item.name}>
-              {item.kind === 'image' ? <ImageName image={withoutRegistry(item.name)} /> : item.name}
-            </td>
-            <td className={classes.why} title={item.why}>
-              {item.why}
-            </td>
-            <td className={classes.size}>{item.bytes > 0 ? formatBytes(item.bytes) : ''}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
+    <SimpleTable
+      rows={folded(items)}
+      rowId={(item) => `${item.kind} ${item.id}`}
+      caption={
+        <>
+          <b>{title}</b> {note}
+        </>
+      }
+      overflow="ellipsis"
+      className={classes.items}
+      columns={[
+        {
+          width: 18,
+          className: classes.sign,
+          cellProps: () => ({ 'aria-hidden': true, 'data-removed': sign === '–' || undefined }),
+          render: () => sign,
+        },
+        {
+          cellProps: (item) => ({ title: item.name }),
+          width: '48%',
+          render: (item) =>
+            item.kind === 'image' ? <ImageName image={withoutRegistry(item.name)} /> : item.name,
+        },
+        {
+          className: typography.muted,
+          cellProps: (item) => ({ title: item.why }),
+          render: (item) => item.why,
+        },
+        { align: 'right', width: 74, render: (item) => (item.bytes > 0 ? formatBytes(item.bytes) : '') },
+      ]}
+    />
   )
 }
 

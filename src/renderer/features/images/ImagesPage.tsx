@@ -10,15 +10,15 @@ import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { NodesMissing } from '../nodes/NodesMissing.tsx'
@@ -69,48 +69,44 @@ export function ImagesPage() {
       900,
     )
   return (
-    <div className={classes.page} data-fill>
-      {error !== null && (
-        <div className={classes.notice}>
-          <ErrorNotice error={error} title="The images could not be read." onRetry={again} />
-        </div>
-      )}
-      <DataTable
-        label="Images"
-        title="Images"
-        rows={rows}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        bulk={bulk}
-        loading={isFirst && error === null ? readingWords(reading?.nodes ?? []) : null}
-        create={
-          <>
-            <DisabledReason reason={blocked}>
-              <Button
-                variant="default"
-                leftSection={<IconDownload size={14} stroke={1.6} aria-hidden />}
-                onClick={pull}
-              >
-                Pull…
-              </Button>
-            </DisabledReason>
-            <DisabledReason reason={blocked}>
-              <Button leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />} onClick={free}>
-                Free space…
-              </Button>
-            </DisabledReason>
-          </>
-        }
-        empty={<EmptyState title="No images">Nodes pull an image when a task first needs it.</EmptyState>}
-      />
+    <ListPage
+      title="Images"
+      rows={rows}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+      defaultSort={byName}
+      bulk={bulk}
+      error={error}
+      errorTitle="The images could not be read."
+      onRetry={again}
+      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      create={
+        <>
+          <DisabledReason reason={blocked}>
+            <Button
+              variant="default"
+              leftSection={<IconDownload size={14} stroke={1.6} aria-hidden />}
+              onClick={pull}
+            >
+              Pull…
+            </Button>
+          </DisabledReason>
+          <DisabledReason reason={blocked}>
+            <Button leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />} onClick={free}>
+              Free space…
+            </Button>
+          </DisabledReason>
+        </>
+      }
+      empty={<EmptyState title="No images">Nodes pull an image when a task first needs it.</EmptyState>}
+    >
       {reading !== null && (
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="images" onRetry={again} />
       )}
       {reading !== null && !isFirst && <Foot reading={reading} isReading={isReading} newer={newer} />}
-    </div>
+    </ListPage>
   )
 }
 
@@ -223,7 +219,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
       cell: ({ name, otherNames }) => (
         <span title={[name, ...otherNames].join('\n')}>
           <ImageName image={name} />
-          {otherNames.length > 0 && <span className={classes.faint}> +{otherNames.length}</span>}
+          {otherNames.length > 0 && <span className={typography.faint}> +{otherNames.length}</span>}
         </span>
       ),
     },
@@ -258,7 +254,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
           return rollback === null ? (
             <Dash label="nothing" />
           ) : (
-            <span className={classes.faint}>{rollback}</span>
+            <span className={typography.faint}>{rollback}</span>
           )
         return (
           <span title={[...users.slice(0, mostInTip), ...(users.length > mostInTip ? ['…'] : [])].join('\n')}>
@@ -304,17 +300,18 @@ function NewerVersion({ image }: { readonly image: ImageRow }) {
   if (newer === undefined) return <Dash label="not looked up" />
   if (newer.error !== null)
     return (
-      <span title={newer.error.message} className={classes.faint}>
+      <span title={newer.error.message} className={typography.faint}>
         – {newer.error.code === 'registry.refused' ? 'needs a login' : 'not reached'}
       </span>
     )
   if (newer.tag !== null)
     return (
       <span>
-        <span className={classes.tag}>{newer.tag}</span> <span className={classes.faint}>{newer.step}</span>
+        <span className={typography.mono}>{newer.tag}</span>{' '}
+        <span className={typography.faint}>{newer.step}</span>
       </span>
     )
   if (isRebuilt(image, newer))
     return <span title={`The registry has a newer build of ${image.name}.`}>Newer build</span>
-  return <span className={classes.faint}>Up to date</span>
+  return <span className={typography.faint}>Up to date</span>
 }

@@ -2,6 +2,7 @@
 import { Checkbox, NumberInput } from '@mantine/core'
 import type { SpaceItem, SpaceWish } from '../../../shared/storage/freeSpace.ts'
 import { formatBytes } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
 import classes from './FreeSpace.module.css'
 
 const KINDS = [
@@ -45,7 +46,7 @@ export function SpaceChoices({ value, found, isRule, onChange }: SpaceChoicesPro
             }
             label={
               <>
-                {label} {found && <span className={classes.faint}>{amountOf(found[kind])}</span>}
+                {label} {found && <span className={typography.small}>{amountOf(found[kind])}</span>}
               </>
             }
           />

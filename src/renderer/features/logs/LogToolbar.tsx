@@ -14,6 +14,7 @@ import {
 } from '@tabler/icons-react'
 import type { RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
 import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogRangePicker } from './LogRangePicker.tsx'
 import { searchedPasts, type LogRange } from './logRange.ts'
@@ -204,7 +205,7 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
 }
 
 function FollowButton({ following, ended, onFollow }: LogToolbarProps) {
-  if (ended) return <span className={classes.ended}>Ended</span>
+  if (ended) return <span className={typography.small}>Ended</span>
   if (following) {
     return (
       <Button

@@ -12,6 +12,7 @@ import { UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatSeconds } from '../../ui/format.ts'
 import { ShareBar, shareLevel } from '../../ui/ShareBar.tsx'
 import { Spark } from '../../ui/Spark.tsx'
+import typography from '../../ui/typography.module.css'
 import {
   formatLoad,
   formatPercent,
@@ -41,9 +42,9 @@ function Figure({ figures, at, title, children }: OldProps) {
   const age = useFigureAge(figures, at)
   if (age === null) return <span title={title}>{children}</span>
   return (
-    <span className={classes.old} title={`${age} old`}>
+    <span className={typography.faint} title={`${age} old`}>
       {children}
-      <span className={classes.hidden}>, {age} old</span>
+      <span className={typography.visuallyHidden}>, {age} old</span>
     </span>
   )
 }

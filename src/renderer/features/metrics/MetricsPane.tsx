@@ -7,16 +7,17 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { useFigures } from '../../api/figures.ts'
-import { errorData } from '../../api/followStream.ts'
 import { metricsQuery } from '../../api/queries.ts'
 import { useOtherProgram } from '../../api/useOtherProgram.ts'
 import { role } from '../../theme/roles.ts'
 import { gapsIn, nearestIndex, spreadOf } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadError } from '../../ui/Page.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
+import typography from '../../ui/typography.module.css'
 import { axisTicks, spanTime } from '../logs/logTime.ts'
 import { whyNotNode } from './figureWords.ts'
 import {
@@ -58,13 +59,11 @@ export function MetricsPane(props: MetricsPaneProps) {
   if (shown === undefined) {
     if (history.error === null) return <LoadingRows label={`Reading figures of ${name}`} />
     return (
-      <div className={classes.notice}>
-        <ErrorNotice
-          error={errorData(history.error)}
-          title={`Figures of ${name} could not be read.`}
-          onRetry={() => void history.refetch()}
-        />
-      </div>
+      <LoadError
+        error={history.error}
+        errorTitle={`Figures of ${name} could not be read.`}
+        onRetry={() => void history.refetch()}
+      />
     )
   }
   // Tasks that end within a second are never measured.
@@ -308,7 +307,7 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
           <div key={line.name} className={classes.value}>
             <Mark line={line} />
             {line.name !== '' && <b>{line.name}</b>}
-            <span className={classes.node}>{nodeOfTask.get(line.name)}</span>
+            <span className={typography.faint}>{nodeOfTask.get(line.name)}</span>
             <span className={classes.amount}>{chart.format(value)}</span>
           </div>
         ))}
@@ -337,34 +336,21 @@ interface SummaryProps {
 
 /** The chart in words, for screen readers. */
 function Summary({ chart, gaps, marks }: SummaryProps) {
+  const format = (value: number | null = null) => (value === null ? 'not recorded' : chart.format(value))
   return (
-    <div className={classes.hidden}>
-      <table>
-        <caption>{chart.title}</caption>
-        <thead>
-          <tr>
-            {['Line', 'Newest', 'Lowest', 'Average', 'Highest'].map((head) => (
-              <th key={head} scope="col">
-                {head}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {chart.lines.map((line) => {
-            const spread = spreadOf(line.values)
-            return (
-              <tr key={line.name}>
-                <th scope="row">{line.name || chart.title}</th>
-                {(['last', 'lowest', 'mean', 'highest'] as const).map((each) => {
-                  const value = spread?.[each] ?? null
-                  return <td key={each}>{value === null ? 'not recorded' : chart.format(value)}</td>
-                })}
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
+    <div className={typography.visuallyHidden}>
+      <SimpleTable
+        caption={chart.title}
+        rows={chart.lines.map(({ name, values }) => ({ name, spread: spreadOf(values) }))}
+        rowId={({ name }) => name}
+        columns={[
+          { label: 'Line', isRowHeader: true, render: ({ name }) => name || chart.title },
+          { label: 'Newest', render: ({ spread }) => format(spread?.last) },
+          { label: 'Lowest', render: ({ spread }) => format(spread?.lowest) },
+          { label: 'Average', render: ({ spread }) => format(spread?.mean) },
+          { label: 'Highest', render: ({ spread }) => format(spread?.highest) },
+        ]}
+      />
       <ul>
         {[...chart.bounds, ...chart.dots, ...gaps, ...marks].map(({ text }, index) => (
           <li key={`${index} ${text}`}>{text}</li>

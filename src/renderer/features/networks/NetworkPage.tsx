@@ -13,6 +13,7 @@ import { errorData } from '../../api/followStream.ts'
 import { networkQuery } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -21,10 +22,10 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { NotThere } from '../operations/NotThere.tsx'
-import classes from '../secrets/Secrets.module.css'
+import { NotFound } from '../../ui/NotFound.tsx'
 import { networkRows, networkTraits } from './networkRows.ts'
 
 export function NetworkPage() {
@@ -33,7 +34,7 @@ export function NetworkPage() {
   const found = networks.find((each) => each.name === name) ?? networks.find((each) => each.id === name)
   if (found === undefined) {
     return (
-      <NotThere
+      <NotFound
         kind="network"
         reference={name}
         list={{ to: address.networks(connection.id), name: 'networks' }}
@@ -70,23 +71,28 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
       ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
       : null
   return (
-    <div className={classes.page} data-fill>
-      <DetailHead
-        crumb={{ label: 'Networks', to: address.networks(connectionId) }}
-        title={name}
-        pill={<Pill status={users.length > 0 ? 'ok' : 'idle'}>{users.length > 0 ? 'In use' : 'Unused'}</Pill>}
-        note={traits.join(', ') || undefined}
-        actions={
-          <ActionButton
-            action={{ kind: 'network.remove', network: name }}
-            icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
-            color="red"
-            unfit={unfit}
-          >
-            Remove…
-          </ActionButton>
-        }
-      />
+    <DetailPage
+      head={
+        <DetailHead
+          crumb={{ label: 'Networks', to: address.networks(connectionId) }}
+          title={name}
+          pill={
+            <Pill status={users.length > 0 ? 'ok' : 'idle'}>{users.length > 0 ? 'In use' : 'Unused'}</Pill>
+          }
+          note={traits.join(', ') || undefined}
+          actions={
+            <ActionButton
+              action={{ kind: 'network.remove', network: name }}
+              icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
+              color="red"
+              unfit={unfit}
+            >
+              Remove…
+            </ActionButton>
+          }
+        />
+      }
+    >
       <FactStrip
         facts={[
           { label: 'Driver', value: network.driver },
@@ -104,7 +110,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
           { label: 'Created', value: <RelativeTime at={network.createdAt} suffix="ago" /> },
         ]}
       />
-      <div className={classes.body}>
+      <DetailBody>
         {details.error !== null && (
           <ErrorNotice
             error={errorData(details.error)}
@@ -117,8 +123,8 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
           <Details connectionId={connectionId} network={details.data} shared={shared} />
         )}
         <CommandLine commands={shellLine(['docker', 'network', 'inspect', '--verbose', name])} />
-      </div>
-    </div>
+      </DetailBody>
+    </DetailPage>
   )
 }
 
@@ -136,109 +142,94 @@ function Details({ connectionId, network, shared }: DetailsProps) {
     <>
       {shared.length > 0 && (
         <Panel title="Names of several services" count={shared.length} flush>
-          <table className={classes.list} aria-label="Names that stand for several services">
-            <thead>
-              <tr>
-                <th scope="col">Name</th>
-                <th scope="col">Requests reach any of</th>
-              </tr>
-            </thead>
-            <tbody>
-              {shared.map(({ name, services: users }) => (
-                <tr key={name}>
-                  <td className={classes.mono}>
-                    <StatusWord status="warn">{name}</StatusWord>
-                  </td>
-                  <td>
-                    {users.map((user, index) => (
-                      <Fragment key={user}>
-                        {index > 0 && ', '}
-                        <Link to={address.service(connectionId, user)}>{user}</Link>
-                      </Fragment>
-                    ))}
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <SimpleTable
+            label="Names that stand for several services"
+            rows={shared}
+            rowId={({ name }) => name}
+            overflow="break"
+            columns={[
+              {
+                label: 'Name',
+                mono: true,
+                render: ({ name }) => <StatusWord status="warn">{name}</StatusWord>,
+              },
+              {
+                label: 'Requests reach any of',
+                render: ({ services: users }) =>
+                  users.map((user, index) => (
+                    <Fragment key={user}>
+                      {index > 0 && ', '}
+                      <Link to={address.service(connectionId, user)}>{user}</Link>
+                    </Fragment>
+                  )),
+              },
+            ]}
+          />
         </Panel>
       )}
-      <Panel title="Services" count={services.length} flush={services.length > 0}>
-        {services.length === 0 ? (
-          <p className={classes.nothing}>No service is attached to it.</p>
-        ) : (
-          <table className={classes.list} aria-label={`Services of ${network.name}`}>
-            <thead>
-              <tr>
-                <th scope="col">Service</th>
-                <th scope="col">Virtual address</th>
-                <th scope="col">Also reached as</th>
-              </tr>
-            </thead>
-            <tbody>
-              {services.map((service) => (
-                <tr key={service.id}>
-                  <td>
-                    <Link to={address.service(connectionId, service.name)}>{service.name}</Link>
-                  </td>
-                  <td className={classes.mono}>{service.vip || 'none: DNS round robin'}</td>
-                  <td className={classes.mono}>{service.aliases.join(', ')}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        )}
+      <Panel title="Services" count={services.length} flush>
+        <SimpleTable
+          label={`Services of ${network.name}`}
+          rows={services}
+          rowId={(service) => service.id}
+          overflow="break"
+          empty="No service is attached to it."
+          columns={[
+            {
+              label: 'Service',
+              render: (service) => (
+                <Link to={address.service(connectionId, service.name)}>{service.name}</Link>
+              ),
+            },
+            {
+              label: 'Virtual address',
+              mono: true,
+              render: (service) => service.vip || 'none: DNS round robin',
+            },
+            { label: 'Also reached as', mono: true, render: (service) => service.aliases.join(', ') },
+          ]}
+        />
       </Panel>
-      <Panel title="Containers" count={containers.length} flush={containers.length > 0}>
-        {containers.length === 0 ? (
-          <p className={classes.nothing}>
-            {unread.length === 0
+      <Panel title="Containers" count={containers.length} flush>
+        <SimpleTable
+          label={`Containers of ${network.name}`}
+          rows={containers}
+          rowId={(container) => container.id}
+          overflow="break"
+          empty={
+            unread.length === 0
               ? 'No container is in it.'
-              : 'No container is in it on the nodes that answered.'}
-          </p>
-        ) : (
-          <table className={classes.list} aria-label={`Containers of ${network.name}`}>
-            <thead>
-              <tr>
-                <th scope="col">Container</th>
-                <th scope="col">Node</th>
-                <th scope="col">Address</th>
-              </tr>
-            </thead>
-            <tbody>
-              {containers.map((container) => (
-                <tr key={container.id}>
-                  <td className={classes.mono}>{container.name}</td>
-                  <td>
-                    <Link to={address.node(connectionId, container.nodeId)}>{container.hostname}</Link>
-                  </td>
-                  <td className={classes.mono}>{container.address}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        )}
+              : 'No container is in it on the nodes that answered.'
+          }
+          columns={[
+            { label: 'Container', mono: true, render: (container) => container.name },
+            {
+              label: 'Node',
+              render: (container) => (
+                <Link to={address.node(connectionId, container.nodeId)}>{container.hostname}</Link>
+              ),
+            },
+            { label: 'Address', mono: true, render: (container) => container.address },
+          ]}
+        />
       </Panel>
       {unread.length > 0 && (
         <Panel title="Not looked at" count={unread.length} flush>
-          <table className={classes.list} aria-label="Nodes that were not looked at">
-            <thead>
-              <tr>
-                <th scope="col">Node</th>
-                <th scope="col">Why</th>
-              </tr>
-            </thead>
-            <tbody>
-              {unread.map(({ nodeId, hostname, why }) => (
-                <tr key={nodeId}>
-                  <td>
-                    <Link to={address.node(connectionId, nodeId, 'machine')}>{hostname}</Link>
-                  </td>
-                  <td>{why}</td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
+          <SimpleTable
+            label="Nodes that were not looked at"
+            rows={unread}
+            rowId={({ nodeId }) => nodeId}
+            overflow="break"
+            columns={[
+              {
+                label: 'Node',
+                render: ({ nodeId, hostname }) => (
+                  <Link to={address.node(connectionId, nodeId, 'machine')}>{hostname}</Link>
+                ),
+              },
+              { label: 'Why', render: ({ why }) => why },
+            ]}
+          />
         </Panel>
       )}
       <Panel title="Addresses and options">

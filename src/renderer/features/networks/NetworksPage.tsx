@@ -7,19 +7,18 @@ import { useCluster } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openCreateNetwork } from './CreateNetworkDialog.tsx'
-import classes from './NetworksPage.module.css'
 import { networkTraits, type NetworkRow, networkRows } from './networkRows.ts'
 
 const idOf = (row: NetworkRow): string => row.network.id
 const nameOf = (row: NetworkRow): string => row.network.name
-const byName = { column: 'name', descending: false } as const
 const facets: readonly Facet<NetworkRow>[] = [
   {
     id: 'scope',
@@ -48,26 +47,23 @@ export function NetworksPage() {
     </DisabledReason>
   )
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Networks"
-        title="Networks"
-        rows={rows}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        href={({ network }) => address.network(connection.id, network.name)}
-        create={create}
-        empty={
-          <EmptyState title="No networks" action={create}>
-            An overlay network connects the tasks of services across nodes, and lets them find each other by
-            name.
-          </EmptyState>
-        }
-      />
-    </div>
+    <ListPage
+      title="Networks"
+      rows={rows}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+
+      href={({ network }) => address.network(connection.id, network.name)}
+      create={create}
+      empty={
+        <EmptyState title="No networks" action={create}>
+          An overlay network connects the tasks of services across nodes, and lets them find each other by
+          name.
+        </EmptyState>
+      }
+    />
   )
 }
 
@@ -115,7 +111,7 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
         network.subnets.length === 0 ? (
           <Dash label="no subnets" />
         ) : (
-          <span className={classes.mono}>{network.subnets.join(', ')}</span>
+          <span className={typography.mono}>{network.subnets.join(', ')}</span>
         ),
     },
     {

@@ -8,9 +8,9 @@ import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { presentTasks } from '../../ui/phases.ts'
+import typography from '../../ui/typography.module.css'
 import { placeOf } from '../tasks/taskAt.ts'
 import { availabilityWord } from './nodeWords.ts'
-import classes from './NodePage.module.css'
 
 export interface NodeFactsProps {
   readonly node: SwarmNode
@@ -44,13 +44,13 @@ export function NodeFacts({ node, tasks }: NodeFactsProps) {
               },
             ]),
         { label: 'Availability', value: availabilityWord(node.availability) },
-        { label: 'Address', value: <span className={classes.mono}>{node.address || '–'}</span> },
+        { label: 'Address', value: <span className={typography.mono}>{node.address || '–'}</span> },
         ...(node.manager === null
           ? []
           : [
               {
                 label: 'Manager address',
-                value: <span className={classes.mono}>{node.manager.address}</span>,
+                value: <span className={typography.mono}>{node.manager.address}</span>,
               },
             ]),
         { label: 'Engine', value: node.engineVersion },

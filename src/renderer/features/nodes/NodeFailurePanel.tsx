@@ -5,14 +5,12 @@ import type { FailureFinding } from '../../../shared/model/failure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
-import { errorData } from '../../api/followStream.ts'
 import { nodeFailureQuery } from '../../api/queries.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadError } from '../../ui/Page.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { FailureItem } from './FailureItem.tsx'
 import classes from './Failure.module.css'
-import page from './NodePage.module.css'
 
 interface Props {
   readonly connectionId: string
@@ -36,13 +34,11 @@ export function NodeFailurePanel({ connectionId, node }: Props) {
     return failure.error === null ? (
       <LoadingRows label="Working out what would happen" rows={3} />
     ) : (
-      <div className={page.notice}>
-        <ErrorNotice
-          error={errorData(failure.error)}
-          title={`What a failure of ${node.hostname} would mean could not be worked out.`}
-          onRetry={() => void failure.refetch()}
-        />
-      </div>
+      <LoadError
+        error={failure.error}
+        errorTitle={`What a failure of ${node.hostname} would mean could not be worked out.`}
+        onRetry={() => void failure.refetch()}
+      />
     )
   }
   return (

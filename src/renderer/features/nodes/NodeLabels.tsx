@@ -3,6 +3,7 @@ import { Button } from '@mantine/core'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from './labelPairs.ts'
@@ -36,7 +37,7 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
           <DisabledReason reason={blocked ?? unfit}>
             <Button onClick={save}>Save labels…</Button>
           </DisabledReason>
-          {blocked !== null && <span className={classes.why}>{blocked}</span>}
+          {blocked !== null && <span className={typography.small}>{blocked}</span>}
           {edited && !sameLabels(wanted, node.labels) && (
             <Button variant="subtle" color="gray" onClick={discard}>
               Undo changes

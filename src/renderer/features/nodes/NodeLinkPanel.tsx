@@ -10,6 +10,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
 import { hostKeyOf } from '../connections/hostKeyDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
@@ -137,7 +138,7 @@ function factsOf(link: NodeLink) {
       value: (
         <div role="status">
           <StatusWord status={status}>{word}</StatusWord>
-          {state.state === 'testing' && <p className={classes.step}>{state.step}</p>}
+          {state.state === 'testing' && <p className={typography.note}>{state.step}</p>}
         </div>
       ),
     },

@@ -11,6 +11,7 @@ import { errorData } from '../../api/followStream.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
@@ -104,33 +105,28 @@ function LargestTasks({ node: { id } }: PartProps) {
   if (largest.length === 0) return null
   return (
     <section>
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">Largest of {running.length} tasks</th>
-            <th scope="col">Cores</th>
-            <th scope="col">Memory</th>
-          </tr>
-        </thead>
-        <tbody>
-          {largest.map(({ task, memory, cpu }) => (
-            <tr key={task.id}>
-              <td title={task.name}>
-                <Link
-                  to={address.service(
-                    connection.id,
-                    servicesById.get(task.serviceId)?.name ?? task.serviceId,
-                  )}
-                >
-                  {task.name}
-                </Link>
-              </td>
-              <td>{cpu === null ? '–' : formatLoad(cpu)}</td>
-              <td>{formatBytes(memory)}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <SimpleTable
+        rows={largest}
+        rowId={({ task }) => task.id}
+        overflow="ellipsis"
+        className={classes.tasks}
+        columns={[
+          {
+            label: `Largest of ${running.length} tasks`,
+            cellProps: ({ task }) => ({ title: task.name }),
+            width: '60%',
+            render: ({ task }) => (
+              <Link
+                to={address.service(connection.id, servicesById.get(task.serviceId)?.name ?? task.serviceId)}
+              >
+                {task.name}
+              </Link>
+            ),
+          },
+          { label: 'Cores', align: 'right', render: ({ cpu }) => (cpu === null ? '–' : formatLoad(cpu)) },
+          { label: 'Memory', align: 'right', render: ({ memory }) => formatBytes(memory) },
+        ]}
+      />
     </section>
   )
 }

@@ -7,11 +7,11 @@ import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
 import { presentTasks } from '../../ui/phases.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import { ConnectMissingNodes } from './connect/ConnectNodesButton.tsx'
@@ -26,11 +26,9 @@ import { RebalanceButton } from './RebalanceButton.tsx'
 import { TestLinks } from './TestLinks.tsx'
 import { useNodeLinks } from './useNodeLinks.ts'
 import { useNodeKeys } from './useNodeKeys.ts'
-import classes from './NodesPage.module.css'
 
 const idOf = (row: NodeRow): string => row.node.id
 const nameOf = (row: NodeRow): string => row.node.hostname
-const byName = { column: 'name', descending: false } as const
 const noTasks: readonly Task[] = []
 const menu: RowMenu<NodeRow> = {
   label: ({ node }) => `Actions on ${node.hostname}`,
@@ -98,40 +96,37 @@ export function NodesPage() {
   const press = useNodeKeys()
   const onLetter = useCallback((key: string, { node }: NodeRow) => press(key, node), [press])
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Nodes"
-        title="Nodes"
-        tabs={<NodesTabs />}
-        rows={rows}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        reason={nodeReason}
-        reasonColumn="name"
-        href={(row) => address.node(connection.id, row.node.id)}
-        onLetter={onLetter}
-        pane={NodePane}
-        paneBelow
-        menu={menu}
-        bulk={bulkActions}
-        create={
-          <>
-            <TestLinks connectionId={connection.id} />
-            <ConnectMissingNodes connectionId={connection.id} />
-            <RebalanceButton />
-            <AddMachinesButton connectionId={connection.id} isPrimary>
-              Add a node
-            </AddMachinesButton>
-          </>
-        }
-        empty={
-          <EmptyState title="No nodes">A node joins with the docker swarm join line of a manager.</EmptyState>
-        }
-      />
-    </div>
+    <ListPage
+      title="Nodes"
+      tabs={<NodesTabs />}
+      rows={rows}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+
+      reason={nodeReason}
+
+      href={(row) => address.node(connection.id, row.node.id)}
+      onLetter={onLetter}
+      pane={NodePane}
+      paneBelow
+      menu={menu}
+      bulk={bulkActions}
+      create={
+        <>
+          <TestLinks connectionId={connection.id} />
+          <ConnectMissingNodes connectionId={connection.id} />
+          <RebalanceButton />
+          <AddMachinesButton connectionId={connection.id} isPrimary>
+            Add a node
+          </AddMachinesButton>
+        </>
+      }
+      empty={
+        <EmptyState title="No nodes">A node joins with the docker swarm join line of a manager.</EmptyState>
+      }
+    />
   )
 }
 

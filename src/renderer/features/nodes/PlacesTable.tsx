@@ -1,6 +1,7 @@
 // Where the tasks of a node go when it is emptied: one line a service, those without a place first.
 import type { ServicePlace } from '../../../shared/model/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { StatusAndWord } from '../../ui/status.ts'
 import classes from './PlacesTable.module.css'
@@ -37,48 +38,48 @@ function Table({ places }: Pick<PlacesTableProps, 'places'>) {
   return (
     // Scrolls where there are many, so it can be reached with the keyboard.
     <div className={classes.scroller} role="region" aria-label="Where its tasks go" tabIndex={0}>
-      <table className={classes.table}>
-        <thead>
-          <tr>
-            <th scope="col">Service</th>
-            <th scope="col" className={classes.count}>
-              Tasks
-            </th>
-            <th scope="col">May go to</th>
-          </tr>
-        </thead>
-        <tbody>
-          {sorted.map((place) => (
-            <Row key={place.service} place={place} />
-          ))}
-        </tbody>
-      </table>
+      <SimpleTable
+        rows={sorted}
+        rowId={({ service }) => service}
+        overflow="break"
+        alignTop
+        muted
+        stickyHeader
+        className={classes.table}
+        columns={[
+          {
+            label: 'Service',
+            render: ({ service, fate }) => (
+              <span className={classes.service}>
+                <StatusGlyph status={fates[fate].status} size={12} label={fates[fate].word} />
+                {service}
+              </span>
+            ),
+          },
+          { label: 'Tasks', align: 'right', width: 48, render: ({ tasks }) => formatCount(tasks) },
+          {
+            label: 'May go to',
+            render: ({ fate, to, note }) => (
+              <>
+                {to.length === 0 ? fates[fate].word : <span title={to.join(', ')}>{formatNodes(to)}</span>}
+                {/* What has no place is told among the consequences. */}
+                {note !== '' && fate !== 'nowhere' && fate !== 'partly' && (
+                  <span className={classes.note}>{note}</span>
+                )}
+              </>
+            ),
+          },
+        ]}
+      />
     </div>
   )
 }
 
 const mostNames = 4
 
-function Row({ place: { service, tasks, fate, to, note } }: { readonly place: ServicePlace }) {
-  const { status, word } = fates[fate]
-  const names =
-    to.length > mostNames ? [...to.slice(0, mostNames - 1), `${to.length - mostNames + 1} more`] : to
-  return (
-    <tr>
-      <td>
-        <span className={classes.service}>
-          <StatusGlyph status={status} size={12} label={word} />
-          {service}
-        </span>
-      </td>
-      <td className={classes.count}>{formatCount(tasks)}</td>
-      <td>
-        {to.length === 0 ? word : <span title={to.join(', ')}>{formatList(names)}</span>}
-        {/* What has no place is told among the consequences. */}
-        {note !== '' && fate !== 'nowhere' && fate !== 'partly' && (
-          <span className={classes.note}>{note}</span>
-        )}
-      </td>
-    </tr>
+const formatNodes = (names: readonly string[]): string =>
+  formatList(
+    names.length > mostNames
+      ? [...names.slice(0, mostNames - 1), `${names.length - mostNames + 1} more`]
+      : names,
   )
-}

@@ -13,6 +13,7 @@ import { nodeStatus } from '../../ui/status.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { nodeFigureColumns } from '../metrics/figureColumns.tsx'
@@ -134,7 +135,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
         node.address === '' ? (
           <Dash label="no address" />
         ) : (
-          <span className={classes.mono}>{node.address}</span>
+          <span className={typography.mono}>{node.address}</span>
         ),
     },
     {
@@ -193,7 +194,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
         return labels.length === 0 ? (
           <Dash label="no labels" />
         ) : (
-          <span className={classes.mono} title={labels.join('\n')}>
+          <span className={typography.mono} title={labels.join('\n')}>
             {labels.join(', ')}
           </span>
         )

@@ -1,6 +1,7 @@
 // How far an operation has come: n of m, as segments up to 12, above as one fill.
 import type { Operation } from '../../../shared/model/operation.ts'
 import { formatCount } from '../../ui/format.ts'
+import typography from '../../ui/typography.module.css'
 import { operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
@@ -24,7 +25,7 @@ export function OperationProgress({ operation }: { readonly operation: Operation
           </span>
         )}
       </span>
-      <span className={classes.quiet}>
+      <span className={typography.muted}>
         {formatCount(done)} of {formatCount(total)}
       </span>
     </span>

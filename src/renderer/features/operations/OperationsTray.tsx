@@ -8,6 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useOperations } from '../../api/cluster.ts'
 import { formatSeconds } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useAct } from '../actions/useAct.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
@@ -96,8 +97,8 @@ function StripItem({ operation, now, isFolded, onOpen }: StripItemProps) {
         <StatusGlyph status={status} size={14} label={word} />
         <span className={classes.title}>{title}</span>
         <OperationProgress operation={operation} />
-        {step !== null && <span className={classes.quiet}>{step}</span>}
-        {!isRunning && <span className={classes.quiet}>{word.toLowerCase()}</span>}
+        {step !== null && <span className={typography.muted}>{step}</span>}
+        {!isRunning && <span className={typography.muted}>{word.toLowerCase()}</span>}
         {!wasCutOff(operation) && (
           <span className={classes.faint} aria-live="off">
             {formatSeconds(secondsOf(operation, now))}

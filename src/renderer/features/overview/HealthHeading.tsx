@@ -3,6 +3,7 @@ import { Link } from 'react-router'
 import type { ClusterPicture } from '../../api/cluster.ts'
 import { formatExact } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import typography from '../../ui/typography.module.css'
 import { healthSentence, reasonAddress, type SentencePart } from './healthSentence.ts'
 import classes from './Overview.module.css'
 import { useHeldHealth } from './useHeldHealth.ts'
@@ -15,7 +16,7 @@ export function HealthHeading({ picture }: { readonly picture: ClusterPicture })
   return (
     <h1 className={classes.sentence} title={parts.map(({ text }) => text).join('')}>
       {/* Old news is not told as if it were now. */}
-      {!live && asOf !== null && <span className={classes.asOf}>As of {formatExact(asOf)}: </span>}
+      {!live && asOf !== null && <span className={typography.faint}>As of {formatExact(asOf)}: </span>}
       {parts.map((part, index) => (
         <Part key={index} part={part} connectionId={connection.id} />
       ))}

@@ -8,6 +8,7 @@ import { Comb } from '../../ui/Comb.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { taskStatus, type Status } from '../../ui/status.ts'
+import typography from '../../ui/typography.module.css'
 import { NodeGauges } from '../metrics/FigureCells.tsx'
 import { withoutTasks } from '../nodes/nodeWords.ts'
 import classes from './Overview.module.css'
@@ -60,7 +61,7 @@ function DrawnTile({ connectionId, node, status, word, tasks, taskHref }: NodeTi
         </span>
       </div>
       {tasks.length === 0 ? (
-        <span className={classes.noTasks}>{withoutTasks(node)}</span>
+        <span className={typography.note}>{withoutTasks(node)}</span>
       ) : (
         <Comb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} href={taskHref} />
       )}

@@ -15,7 +15,8 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
+import { useNow } from '../../ui/useNow.ts'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { formatDay, roleNames } from './roleWords.ts'
 import classes from './People.module.css'
@@ -48,23 +49,7 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
       {people.isSuccess && (
         <>
           <div className={classes.scroll}>
-            <table className={classes.table}>
-              <thead>
-                <tr>
-                  <th scope="col">Name</th>
-                  <th scope="col">Role</th>
-                  <th scope="col">May use</th>
-                  <th scope="col">Last used</th>
-                  <th scope="col">Expires</th>
-                  <td />
-                </tr>
-              </thead>
-              <tbody>
-                {people.data.map((each) => (
-                  <PersonRow key={each.id} person={each} />
-                ))}
-              </tbody>
-            </table>
+            <PeopleTable people={people.data} />
           </div>
           <p className={classes.foot}>
             {people.data.length === 1 && blocked === null && 'Give everyone a token of their own. '}
@@ -77,53 +62,84 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
   )
 }
 
-const unusedMs = 90 * 24 * 3_600_000
-
-function PersonRow({ person }: { readonly person: Person }) {
-  const { name, role, lastUsedAt, lastUsedFrom, expiresAt, createdAt, isYou, isStart } = person
-  const isOver = useAtNow((now) => expiresAt !== null && Date.parse(expiresAt) <= now)
-  const usedAt = Date.parse(lastUsedAt ?? createdAt ?? '')
-  const isForgotten = useAtNow((now) => expiresAt === null && now - usedAt > unusedMs)
-  const revoke = () =>
-    openDialog(`Revoke the token of ${name}?`, ({ close }) => <Revoke person={person} onClose={close} />)
+function PeopleTable({ people }: { readonly people: readonly Person[] }) {
+  const now = useNow()
+  const isForgotten = ({ expiresAt, lastUsedAt, createdAt }: Person) =>
+    expiresAt === null && now - Date.parse(lastUsedAt ?? createdAt ?? '') > unusedMs
+  const revoke = (person: Person) =>
+    openDialog(`Revoke the token of ${person.name}?`, ({ close }) => (
+      <Revoke person={person} onClose={close} />
+    ))
   return (
-    <tr data-warn={isForgotten || undefined}>
-      <th scope="row">
-        {name}
-        {isForgotten && (
-          <span className={classes.warning}>Not used for over 90 d, and it never expires.</span>
-        )}
-      </th>
-      <td>{roleNames[role]}</td>
-      <td>{useReach(person)}</td>
-      <td>
-        {lastUsedAt === null ? (
-          <Dash label="never used" />
-        ) : (
-          <>
-            <RelativeTime at={lastUsedAt} suffix="ago" />{' '}
-            <span className={classes.faint}>{lastUsedFrom}</span>
-          </>
-        )}
-      </td>
-      <td>{expiresAt === null ? 'never' : isOver ? 'expired' : formatDay(expiresAt)}</td>
-      <td className={classes.end}>
-        {isYou ? (
-          <span className={classes.faint}>you</span>
-        ) : isStart ? (
-          <span className={classes.faint}>token of the start</span>
-        ) : (
-          <Button variant="subtle" size="xs" aria-label={`Revoke the token of ${name}…`} onClick={revoke}>
-            Revoke…
-          </Button>
-        )}
-      </td>
-    </tr>
+    <SimpleTable
+      rows={people}
+      rowId={(person) => person.id}
+      muted
+      className={classes.table}
+      rowProps={(person) => ({ 'data-warn': isForgotten(person) || undefined })}
+      columns={[
+        {
+          label: 'Name',
+          isRowHeader: true,
+          render: (person) => (
+            <>
+              {person.name}
+              {isForgotten(person) && (
+                <span className={classes.warning}>Not used for over 90 d, and it never expires.</span>
+              )}
+            </>
+          ),
+        },
+        { label: 'Role', render: (person) => roleNames[person.role] },
+        { label: 'May use', render: (person) => <Reach {...person} /> },
+        {
+          label: 'Last used',
+          render: (person) =>
+            person.lastUsedAt === null ? (
+              <Dash label="never used" />
+            ) : (
+              <>
+                <RelativeTime at={person.lastUsedAt} suffix="ago" />{' '}
+                <span className={classes.faint}>{person.lastUsedFrom}</span>
+              </>
+            ),
+        },
+        {
+          label: 'Expires',
+          render: (person) =>
+            person.expiresAt === null
+              ? 'never'
+              : Date.parse(person.expiresAt) <= now
+                ? 'expired'
+                : formatDay(person.expiresAt),
+        },
+        {
+          align: 'right',
+          render: (person) =>
+            person.isYou ? (
+              <span className={classes.faint}>you</span>
+            ) : person.isStart ? (
+              <span className={classes.faint}>token of the start</span>
+            ) : (
+              <Button
+                variant="subtle"
+                size="xs"
+                aria-label={`Revoke the token of ${person.name}…`}
+                onClick={() => revoke(person)}
+              >
+                Revoke…
+              </Button>
+            ),
+        },
+      ]}
+    />
   )
 }
 
+const unusedMs = 90 * 24 * 3_600_000
+
 /** As in `prod-eu, staging` or `shop, edge on prod-eu`. */
-function useReach({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
+function Reach({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
   const { list } = useConnections()
   const on = stacks === null ? '' : `${stacks.join(', ')} on `
   if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${on}all clusters`

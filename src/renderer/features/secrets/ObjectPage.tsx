@@ -9,18 +9,19 @@ import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { NotThere } from '../operations/NotThere.tsx'
+import { NotFound } from '../../ui/NotFound.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
@@ -55,24 +56,16 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
   )
   if (row !== undefined) return <Found key={row.object.id} connectionId={connection.id} row={row} />
   if (objects === null) {
-    return (
-      <div className={classes.body}>
-        {error === null ? (
-          <LoadingRows label={`Reading ${name}`} rows={6} />
-        ) : (
-          <ErrorNotice error={error} title={`${name} could not be read.`} />
-        )}
-      </div>
-    )
+    return <DetailPage loading={`Reading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
   }
   return (
-    <NotThere
+    <NotFound
       kind={kind}
       reference={name}
       list={{ to: address.secrets(connection.id), name: 'secrets and configs' }}
     >
       It may have been removed or rotated away meanwhile, or the address is mistyped.
-    </NotThere>
+    </NotFound>
   )
 }
 
@@ -82,34 +75,37 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
   const used = isUsed(object)
   const which = versionWord(row)
   return (
-    <div className={classes.page} data-fill>
-      <DetailHead
-        crumb={{ label: 'Secrets & configs', to: address.secrets(connectionId) }}
-        title={object.name}
-        pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
-        note={[object.kind, which].filter(Boolean).join(', ')}
-        actions={
-          <>
-            <DisabledReason reason={blocked ?? rotationUnfit(object)}>
-              <Button
-                variant="default"
-                leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
-                onClick={() => openRotate(connectionId, object, versions)}
+    <DetailPage
+      head={
+        <DetailHead
+          crumb={{ label: 'Secrets & configs', to: address.secrets(connectionId) }}
+          title={object.name}
+          pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
+          note={[object.kind, which].filter(Boolean).join(', ')}
+          actions={
+            <>
+              <DisabledReason reason={blocked ?? rotationUnfit(object)}>
+                <Button
+                  variant="default"
+                  leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
+                  onClick={() => openRotate(connectionId, object, versions)}
+                >
+                  Rotate…
+                </Button>
+              </DisabledReason>
+              <ActionButton
+                action={removalOf([object]) ?? []}
+                icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
+                color="red"
+                unfit={removalUnfit([object])}
               >
-                Rotate…
-              </Button>
-            </DisabledReason>
-            <ActionButton
-              action={removalOf([object]) ?? []}
-              icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
-              color="red"
-              unfit={removalUnfit([object])}
-            >
-              Remove…
-            </ActionButton>
-          </>
-        }
-      />
+                Remove…
+              </ActionButton>
+            </>
+          }
+        />
+      }
+    >
       <FactStrip
         facts={[
           { label: 'Services', value: servicesOf(object).length },
@@ -131,14 +127,14 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
           { label: 'Created', value: <RelativeTime at={object.createdAt} suffix="ago" /> },
         ]}
       />
-      <div className={classes.body}>
+      <DetailBody>
         <Users connectionId={connectionId} row={row} />
         {versions.length > 1 && <ObjectVersions connectionId={connectionId} row={row} />}
         {object.kind === 'config' && <ConfigContent connectionId={connectionId} config={object} />}
         <ObjectLabels object={object} />
         <CommandLine commands={shellLine(['docker', object.kind, 'inspect', object.name])} />
-      </div>
-    </div>
+      </DetailBody>
+    </DetailPage>
   )
 }
 
@@ -149,38 +145,27 @@ interface PartProps {
 
 function Users({ connectionId, row: { object } }: PartProps) {
   return (
-    <Panel title="Used by" count={object.users.length} flush={isUsed(object)}>
-      {isUsed(object) ? (
-        <table className={classes.list} aria-label={`Services that use ${object.name}`}>
-          <thead>
-            <tr>
-              <th scope="col">Service</th>
-              <th scope="col">In the container</th>
-              <th scope="col">Owner</th>
-              <th scope="col">Mode</th>
-            </tr>
-          </thead>
-          <tbody>
-            {object.users.map((user) => (
-              <tr key={`${user.serviceId} ${user.target}`}>
-                <td>
-                  <Link to={address.service(connectionId, user.service)}>{user.service}</Link>
-                </td>
-                <td className={classes.mono}>{pathInContainer(object.kind, user)}</td>
-                <td className={classes.mono}>
-                  {user.mode === null ? '' : `${user.uid || 0}:${user.gid || 0}`}
-                </td>
-                <td className={classes.mono}>{modeWord(user.mode)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      ) : (
-        <p className={classes.nothing}>
-          No service uses it. Give it to one with docker service update --{object.kind}-add {object.name}, or
-          name it in a stack file.
-        </p>
-      )}
+    <Panel title="Used by" count={object.users.length} flush>
+      <SimpleTable
+        label={`Services that use ${object.name}`}
+        rows={object.users}
+        rowId={(user) => `${user.serviceId} ${user.target}`}
+        overflow="break"
+        empty={`No service uses it. Give it to one with docker service update --${object.kind}-add ${object.name}, or name it in a stack file.`}
+        columns={[
+          {
+            label: 'Service',
+            render: (user) => <Link to={address.service(connectionId, user.service)}>{user.service}</Link>,
+          },
+          { label: 'In the container', mono: true, render: (user) => pathInContainer(object.kind, user) },
+          {
+            label: 'Owner',
+            mono: true,
+            render: (user) => (user.mode === null ? '' : `${user.uid || 0}:${user.gid || 0}`),
+          },
+          { label: 'Mode', mono: true, render: (user) => modeWord(user.mode) },
+        ]}
+      />
     </Panel>
   )
 }
@@ -218,7 +203,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
             Save labels…
           </Button>
         </DisabledReason>
-        {blocked !== null && <span className={classes.why}>{blocked}</span>}
+        {blocked !== null && <span className={typography.small}>{blocked}</span>}
         {edited && !sameLabels(labels, object.labels) && (
           <Button variant="subtle" color="gray" onClick={discard}>
             Undo changes
@@ -249,47 +234,41 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
           meant so.
         </p>
       )}
-      <table className={classes.list} aria-label={`Versions of ${object.base}`}>
-        <thead>
-          <tr>
-            <th scope="col">Name</th>
-            <th scope="col">Used by</th>
-            <th scope="col">Created</th>
-            <td />
-          </tr>
-        </thead>
-        <tbody>
-          {versions.map((each) => (
-            <tr key={each.id}>
-              <td>
-                {each.id === object.id ? (
-                  <b>{each.name}</b>
-                ) : (
-                  <Link to={addressOf(connectionId, each)}>{each.name}</Link>
-                )}
-              </td>
-              <td>{servicesOf(each).join(', ') || 'no service'}</td>
-              <td>
-                <RelativeTime at={each.createdAt} suffix="ago" />
-              </td>
-              <td className={classes.last}>
-                {used.some((other) => other !== each) && (
-                  <DisabledReason reason={blocked ?? rotationUnfit(each)}>
-                    <Button
-                      size="xs"
-                      variant="default"
-                      aria-label={`Move every service to ${each.name}…`}
-                      onClick={() => openRotate(connectionId, each, versions, each)}
-                    >
-                      Move services here…
-                    </Button>
-                  </DisabledReason>
-                )}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <SimpleTable
+        label={`Versions of ${object.base}`}
+        rows={versions}
+        rowId={(each) => each.id}
+        overflow="break"
+        columns={[
+          {
+            label: 'Name',
+            render: (each) =>
+              each.id === object.id ? (
+                <b>{each.name}</b>
+              ) : (
+                <Link to={addressOf(connectionId, each)}>{each.name}</Link>
+              ),
+          },
+          { label: 'Used by', render: (each) => servicesOf(each).join(', ') || 'no service' },
+          { label: 'Created', render: (each) => <RelativeTime at={each.createdAt} suffix="ago" /> },
+          {
+            align: 'right',
+            render: (each) =>
+              used.some((other) => other !== each) && (
+                <DisabledReason reason={blocked ?? rotationUnfit(each)}>
+                  <Button
+                    size="xs"
+                    variant="default"
+                    aria-label={`Move every service to ${each.name}…`}
+                    onClick={() => openRotate(connectionId, each, versions, each)}
+                  >
+                    Move services here…
+                  </Button>
+                </DisabledReason>
+              ),
+          },
+        ]}
+      />
     </Panel>
   )
 }

@@ -5,20 +5,18 @@ import { useMemo } from 'react'
 import { useCluster } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
+import { LoadError } from '../../ui/Page.tsx'
 import type { Facet } from '../../ui/table/column.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { addressOf, objectColumns } from './objectColumns.tsx'
 import { isUsed, objectRows, removalOf, removalUnfit, type ObjectRow } from './objectWords.ts'
 import { openCreate } from './openDialogs.tsx'
 import { useObjects } from './useObjects.ts'
-import classes from './Secrets.module.css'
 
 const idOf = ({ object }: ObjectRow): string => `${object.kind}:${object.id}`
 const nameOf = ({ object }: ObjectRow): string => object.name
-const byName = { column: 'name', descending: false } as const
 const facets: readonly Facet<ObjectRow>[] = [
   {
     id: 'kind',
@@ -58,39 +56,32 @@ export function SecretsPage() {
   const rows = useMemo(() => (objects === null ? noRows : objectRows(objects)), [objects])
   const columns = useMemo(() => objectColumns(connection.id), [connection.id])
   if (objects === null && error !== null) {
-    return (
-      <div className={classes.body}>
-        <ErrorNotice error={error} title="Secrets and configs could not be read." />
-      </div>
-    )
+    return <LoadError error={error} errorTitle="Secrets and configs could not be read." />
   }
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Secrets & configs"
-        title="Secrets & configs"
-        rows={rows}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        href={({ object }) => addressOf(connection.id, object)}
-        bulk={bulk}
-        loading={objects === null ? 'Reading secrets and configs' : null}
-        create={<CreateButtons connectionId={connection.id} />}
-        empty={
-          <EmptyState
-            title="No secrets or configs"
-            action={<CreateButtons connectionId={connection.id} only="secret" />}
-          >
-            The swarm hands a secret only to the containers that are given it: as a file, encrypted on its way
-            and at rest. A config is a file that everyone may read. Create one, then name it in a stack file
-            or a service.
-          </EmptyState>
-        }
-      />
-    </div>
+    <ListPage
+      title="Secrets & configs"
+      rows={rows}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+
+      href={({ object }) => addressOf(connection.id, object)}
+      bulk={bulk}
+      loading={objects === null ? 'Reading secrets and configs' : null}
+      create={<CreateButtons connectionId={connection.id} />}
+      empty={
+        <EmptyState
+          title="No secrets or configs"
+          action={<CreateButtons connectionId={connection.id} only="secret" />}
+        >
+          The swarm hands a secret only to the containers that are given it: as a file, encrypted on its way
+          and at rest. A config is a file that everyone may read. Create one, then name it in a stack file or
+          a service.
+        </EmptyState>
+      }
+    />
   )
 }
 

@@ -7,6 +7,7 @@ import { formatBytes } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { isUsed, servicesOf, versionWord, type ObjectRow } from './objectWords.ts'
 import classes from './Secrets.module.css'
 
@@ -26,7 +27,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       cell: ({ object }) => (
         <RowLink to={addressOf(connectionId, object)} title={object.id}>
           {object.base}
-          <span className={classes.suffix}>{object.name.slice(object.base.length)}</span>
+          <span className={typography.faint}>{object.name.slice(object.base.length)}</span>
         </RowLink>
       ),
     },

@@ -5,6 +5,7 @@ import { useSearchParams } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import classes from './LogsPage.module.css'
@@ -17,32 +18,35 @@ export function LogsPage() {
   const [params, setParams] = useSearchParams()
   const chosen = services.filter((service) => params.getAll('service').includes(service.name)).slice(0, most)
   return (
-    <div className={classes.page} data-fill>
-      <DetailHead
-        crumb={{ label: 'Services', to: address.services(connection.id) }}
-        title="Logs"
-        actions={
-          <MultiSelect
-            className={classes.services}
-            classNames={{ input: classes.chosen ?? '' }}
-            aria-label="Services"
-            placeholder="Add a service"
-            data={services.map((service) => service.name)}
-            value={chosen.map((service) => service.name)}
-            maxValues={most}
-            searchable
-            onChange={(names) =>
-              setParams(new URLSearchParams(names.map((name) => ['service', name])), { replace: true })
-            }
-          />
-        }
-      />
+    <DetailPage
+      head={
+        <DetailHead
+          crumb={{ label: 'Services', to: address.services(connection.id) }}
+          title="Logs"
+          actions={
+            <MultiSelect
+              className={classes.services}
+              classNames={{ input: classes.chosen ?? '' }}
+              aria-label="Services"
+              placeholder="Add a service"
+              data={services.map((service) => service.name)}
+              value={chosen.map((service) => service.name)}
+              maxValues={most}
+              searchable
+              onChange={(names) =>
+                setParams(new URLSearchParams(names.map((name) => ['service', name])), { replace: true })
+              }
+            />
+          }
+        />
+      }
+    >
       {chosen.length === 0 ? (
         <EmptyState title="No services chosen">Choose services to read their logs together.</EmptyState>
       ) : (
         <Together ids={chosen.map((service) => service.id).join(' ')} />
       )}
-    </div>
+    </DetailPage>
   )
 }
 

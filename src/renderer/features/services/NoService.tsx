@@ -1,9 +1,9 @@
 // An address that names no service.
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import { NotThere } from '../operations/NotThere.tsx'
+import { NotFound } from '../../ui/NotFound.tsx'
 
 export function NoService({ reference }: { readonly reference: string }) {
   const list = { to: address.services(useConnectionId()), name: 'services' }
-  return <NotThere kind="service" reference={reference} list={list} />
+  return <NotFound kind="service" reference={reference} list={list} />
 }

@@ -5,6 +5,7 @@ import type { PlacementTable } from '../../../shared/swarm/placementTable.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
+import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceReason.module.css'
 
 /** The nearest nodes tell why; a hundred that fail the same rule do not tell more. */
@@ -16,44 +17,41 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
   const left = rows.length - mostRows
   return (
     <div className={classes.scroll}>
-      <table className={classes.matrix} aria-label="Nodes and the rules they fail">
-        <thead>
-          <tr>
-            <th scope="col">Node</th>
-            {rules.map((rule) => (
-              <th key={rule} scope="col">
-                {rule}
-              </th>
-            ))}
-            <th scope="col">Result</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.slice(0, mostRows).map(({ node, cells, verdict, isNear }) => {
-            const isOnly = cells.filter((cell) => cell !== null).length === 1
-            return (
-              <tr key={node.id}>
-                <th scope="row">
-                  <Link to={address.node(connection.id, node.id)}>{node.hostname}</Link>
-                </th>
-                {cells.map((cell, index) => (
-                  <td key={rules[index]}>
-                    {cell === null ? (
-                      <IconCheck size={15} stroke={1.4} aria-label="passes" role="img" />
-                    ) : (
-                      <span className={classes.failure} data-only={isOnly || undefined}>
-                        <IconX size={12} stroke={2} aria-label="fails:" role="img" />
-                        {cell}
-                      </span>
-                    )}
-                  </td>
-                ))}
-                <td data-near={isNear || undefined}>{verdict}</td>
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
+      <SimpleTable
+        label="Nodes and the rules they fail"
+        rows={rows.slice(0, mostRows)}
+        rowId={({ node }) => node.id}
+        overflow="nowrap"
+        muted
+        className={classes.matrix}
+        columns={[
+          {
+            label: 'Node',
+            isRowHeader: true,
+            render: ({ node }) => <Link to={address.node(connection.id, node.id)}>{node.hostname}</Link>,
+          },
+          ...rules.map((rule, index): SimpleColumn<PlacementTable['rows'][number]> => ({
+            label: rule,
+            render: ({ cells }) =>
+              cells[index] === null ? (
+                <IconCheck size={15} stroke={1.4} aria-label="passes" role="img" />
+              ) : (
+                <span
+                  className={classes.failure}
+                  data-only={cells.filter((cell) => cell !== null).length === 1 || undefined}
+                >
+                  <IconX size={12} stroke={2} aria-label="fails:" role="img" />
+                  {cells[index]}
+                </span>
+              ),
+          })),
+          {
+            label: 'Result',
+            cellProps: ({ isNear }) => ({ 'data-near': isNear || undefined }),
+            render: ({ verdict }) => verdict,
+          },
+        ]}
+      />
       {left > 0 && (
         <p className={classes.more}>{formatPlural(left, 'more node')} fail as many rules or more</p>
       )}

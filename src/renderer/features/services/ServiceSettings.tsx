@@ -3,11 +3,10 @@ import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/cluster.ts'
-import { errorData } from '../../api/followStream.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadError } from '../../ui/Page.tsx'
 import { ServiceMounts } from './ServiceMounts.tsx'
 import { settingGroups } from './settingGroups.ts'
 import classes from './ServicePage.module.css'
@@ -22,13 +21,11 @@ export function ServiceSettings({ connectionId, service }: ServiceSettingsProps)
   const { networks } = useCluster()
   if (query.error !== null) {
     return (
-      <div className={classes.notice}>
-        <ErrorNotice
-          error={errorData(query.error)}
-          title={`Settings of ${service.name} could not be read.`}
-          onRetry={() => void query.refetch()}
-        />
-      </div>
+      <LoadError
+        error={query.error}
+        errorTitle={`Settings of ${service.name} could not be read.`}
+        onRetry={() => void query.refetch()}
+      />
     )
   }
   if (query.data === undefined) return <LoadingRows label="Reading settings" rows={6} />

@@ -9,7 +9,7 @@ import { useCluster } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { ServiceBulk } from './ServiceBulk.tsx'
@@ -18,12 +18,10 @@ import { serviceFacets } from './serviceFacets.tsx'
 import { ServicePane } from './ServicePane.tsx'
 import { scaleOf } from './serviceWords.ts'
 import { useServiceKeys } from './useServiceKeys.ts'
-import classes from './ServicesPage.module.css'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
 const bulkActions = (services: readonly Service[]) => <ServiceBulk services={services} />
-const byName = { column: 'name', descending: false } as const
 
 export function ServicesPage() {
   const { connection, services, tasksByService, nodesById } = useCluster()
@@ -39,30 +37,27 @@ export function ServicesPage() {
   const onLetter = useServiceKeys()
   const reason = useCallback((service: Service) => serviceReason(connection.id, service), [connection.id])
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Services"
-        title="Services"
-        rows={services}
-        columns={columns}
-        facets={facets}
-        rowId={idOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        reason={reason}
-        reasonColumn="name"
-        href={(service) => address.service(connection.id, service.name)}
-        onLetter={onLetter}
-        pane={ServicePane}
-        bulk={bulkActions}
-        create={<CreateService connectionId={connection.id} />}
-        empty={
-          <EmptyState title="No services yet" action={<CreateService connectionId={connection.id} />}>
-            A service runs an image as one or more tasks and keeps them running, on whichever node fits.
-          </EmptyState>
-        }
-      />
-    </div>
+    <ListPage
+      title="Services"
+      rows={services}
+      columns={columns}
+      facets={facets}
+      rowId={idOf}
+      rowName={nameOf}
+
+      reason={reason}
+
+      href={(service) => address.service(connection.id, service.name)}
+      onLetter={onLetter}
+      pane={ServicePane}
+      bulk={bulkActions}
+      create={<CreateService connectionId={connection.id} />}
+      empty={
+        <EmptyState title="No services yet" action={<CreateService connectionId={connection.id} />}>
+          A service runs an image as one or more tasks and keeps them running, on whichever node fits.
+        </EmptyState>
+      }
+    />
   )
 }
 

@@ -13,6 +13,7 @@ import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowButtonLink } from '../../ui/table/RowButton.tsx'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { TaskTerminalButton } from '../terminals/TerminalButton.tsx'
 import { taskLoadColumns } from '../metrics/figureColumns.tsx'
 import { placeOf } from '../tasks/taskAt.ts'
@@ -115,7 +116,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       cell: (task) => {
         const { tag, digest } = imageParts(task.image)
         return (
-          <span className={classes.mono} title={task.image}>
+          <span className={typography.mono} title={task.image}>
             {digest || tag || <Dash label="no digest" />}
           </span>
         )

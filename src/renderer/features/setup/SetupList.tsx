@@ -15,6 +15,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { keepTyped } from './typed.ts'
@@ -46,46 +47,53 @@ export function SetupList() {
   if (shown.length === 0) return null
   return (
     <Panel title="Set-ups" count={shown.length} flush>
-      <table className={table.table} aria-label="Set-ups">
-        <tbody>
-          {shown.map((each) => (
-            <tr key={each.id}>
-              <th scope="row">{nameOf(each)}</th>
-              <td>
-                <StatusWord status={states[each.state].status}>{states[each.state].word}</StatusWord>
-              </td>
-              <td>{each.machines === 0 ? 'no machine yet' : formatPlural(each.machines, 'machine')}</td>
-              <td>
-                <RelativeTime at={each.updatedAt} suffix="ago" />
-              </td>
-              <td>
-                <div className={table.actions}>
-                  <Button
-                    size="xs"
-                    variant="default"
-                    component={Link}
-                    to={address.setup(each.id)}
-                    aria-label={`${verbOf(each)} ${nameOf(each)}`}
-                  >
-                    {verbOf(each)}
-                  </Button>
-                  {each.state !== 'running' && (
-                    <Tooltip label="Forget it">
-                      <ActionIcon
-                        size="xs"
-                        aria-label={`Forget ${nameOf(each)}`}
-                        onClick={() => setRemoved(each)}
-                      >
-                        <IconTrash size={15} stroke={1.6} aria-hidden />
-                      </ActionIcon>
-                    </Tooltip>
-                  )}
-                </div>
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <SimpleTable
+        label="Set-ups"
+        rows={shown}
+        rowId={(each) => each.id}
+        overflow="nowrap"
+        muted
+        className={table.table}
+        columns={[
+          { isRowHeader: true, render: (each) => nameOf(each) },
+          {
+            render: (each) => (
+              <StatusWord status={states[each.state].status}>{states[each.state].word}</StatusWord>
+            ),
+          },
+          {
+            render: (each) =>
+              each.machines === 0 ? 'no machine yet' : formatPlural(each.machines, 'machine'),
+          },
+          { render: (each) => <RelativeTime at={each.updatedAt} suffix="ago" /> },
+          {
+            render: (each) => (
+              <div className={table.actions}>
+                <Button
+                  size="xs"
+                  variant="default"
+                  component={Link}
+                  to={address.setup(each.id)}
+                  aria-label={`${verbOf(each)} ${nameOf(each)}`}
+                >
+                  {verbOf(each)}
+                </Button>
+                {each.state !== 'running' && (
+                  <Tooltip label="Forget it">
+                    <ActionIcon
+                      size="xs"
+                      aria-label={`Forget ${nameOf(each)}`}
+                      onClick={() => setRemoved(each)}
+                    >
+                      <IconTrash size={15} stroke={1.6} aria-hidden />
+                    </ActionIcon>
+                  </Tooltip>
+                )}
+              </div>
+            ),
+          },
+        ]}
+      />
       {removed !== null && <ForgetDialog setup={removed} onClose={() => setRemoved(null)} />}
     </Panel>
   )

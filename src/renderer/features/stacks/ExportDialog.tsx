@@ -9,6 +9,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { bytesOf, saveFile } from '../../ui/saveFile.ts'
+import typography from '../../ui/typography.module.css'
 import classes from './StackPage.module.css'
 
 export interface Exported {
@@ -54,7 +55,7 @@ function ExportDialog({ wanted, onClose }: { readonly wanted: Exported; readonly
             {main.text}
           </pre>
           {files.length > 1 && (
-            <p className={classes.faint}>
+            <p className={typography.note}>
               With {files.flatMap((file) => (file === main ? [] : file.path)).join(', ')}.
             </p>
           )}

@@ -1,5 +1,5 @@
 // One stack: its services, what was deployed before, and what can be done with it.
-import { ActionIcon, Button, Menu, Tabs } from '@mantine/core'
+import { ActionIcon, Button, Menu } from '@mantine/core'
 import {
   IconArchive,
   IconCode,
@@ -9,14 +9,14 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { Link, useNavigate, useParams } from 'react-router'
+import { Link, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useOperations } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'
-import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -31,7 +31,7 @@ import { useBackUp } from '../backups/useBackUp.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
-import { NotThere } from '../operations/NotThere.tsx'
+import { NotFound } from '../../ui/NotFound.tsx'
 import { PortLinks } from '../services/PortLinks.tsx'
 import { ServiceBulk } from '../services/ServiceBulk.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
@@ -50,14 +50,12 @@ import { useStacksBlock } from '../people/useOwnStacks.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
-const byName = { column: 'name', descending: false } as const
 const tabs = ['services', 'logs', 'metrics', 'history'] as const
 const bulkActions = (services: readonly Service[]) => <ServiceBulk services={services} />
 
 export function StackPage() {
   const { stack: name = '', tab } = useParams()
   const { connection, services, networks } = useCluster()
-  const navigate = useNavigate()
   const stack = useMemo(
     () => stackRows(services, networks).find((each) => each.name === name),
     [services, networks, name],
@@ -66,7 +64,7 @@ export function StackPage() {
   const logs = useMemo(() => ({ kind: 'stack', id: name }) as const, [name])
   if (stack === undefined && shown !== 'history') {
     return (
-      <NotThere
+      <NotFound
         kind="stack"
         reference={name}
         list={{ to: address.stacks(connection.id), name: 'stacks' }}
@@ -78,14 +76,13 @@ export function StackPage() {
       />
     )
   }
-  const tabHref = (next: string | null): string => {
+  const tabHref = (next: string): string => {
     if (next === 'logs') return address.stackLogs(connection.id, name)
     if (next === 'metrics') return address.stackMetrics(connection.id, name)
     return next === 'history' ? address.stackHistory(connection.id, name) : address.stack(connection.id, name)
   }
   return (
-    <div className={classes.page} data-fill>
-      <Head name={name} stack={stack ?? null} connectionId={connection.id} />
+    <DetailPage head={<Head name={name} stack={stack ?? null} connectionId={connection.id} />}>
       <UnderWay connectionId={connection.id} stack={name} />
       {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
@@ -95,49 +92,32 @@ export function StackPage() {
       {stack !== undefined && (
         <StackMounts connectionId={connection.id} stack={name} services={stack.services} />
       )}
-      <Tabs
-        className={classes.tabs}
-        data-bleed={shown === 'logs' || undefined}
-        value={shown}
-        keepMounted={false}
-        onChange={(next) => void navigate(tabHref(next))}
-      >
-        <div className={classes.list}>
-          <Tabs.List>
-            <Tabs.Tab value="services" data-href={tabHref('services')}>
-              Services <span className={classes.count}>{stack?.services.length ?? 0}</span>
-            </Tabs.Tab>
-            <Tabs.Tab value="logs" data-href={tabHref('logs')}>
-              Logs
-            </Tabs.Tab>
-            <Tabs.Tab value="metrics" data-href={tabHref('metrics')}>
-              Metrics
-            </Tabs.Tab>
-            <Tabs.Tab value="history" data-href={tabHref('history')}>
-              History
-            </Tabs.Tab>
-          </Tabs.List>
-          {shown === 'metrics' && <MetricsChoices kind="stack" />}
-        </div>
-        <Tabs.Panel value="services" className={classes.panel}>
-          {stack !== undefined && <StackServices stack={stack} connectionId={connection.id} />}
-        </Tabs.Panel>
-        <Tabs.Panel value="logs" className={classes.panel}>
-          <LogsPane key={name} target={logs} />
-        </Tabs.Panel>
-        <Tabs.Panel value="metrics" className={classes.panel}>
-          <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />
-        </Tabs.Panel>
-        <Tabs.Panel value="history" className={classes.panel}>
-          <StackHistory connectionId={connection.id} stack={name} />
-        </Tabs.Panel>
-      </Tabs>
-      {shown === 'services' && (
-        <div className={classes.command}>
-          <CommandLine commands={shellLine(['docker', 'stack', 'services', name])} />
-        </div>
-      )}
-    </div>
+      <DetailTabs
+        current={shown}
+        href={tabHref}
+        tabs={[
+          {
+            id: 'services',
+            label: 'Services',
+            count: stack?.services.length ?? 0,
+            command: shellLine(['docker', 'stack', 'services', name]),
+            content: stack !== undefined && <StackServices stack={stack} connectionId={connection.id} />,
+          },
+          { id: 'logs', label: 'Logs', fullWidth: true, content: <LogsPane key={name} target={logs} /> },
+          {
+            id: 'metrics',
+            label: 'Metrics',
+            tools: <MetricsChoices kind="stack" />,
+            content: <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />,
+          },
+          {
+            id: 'history',
+            label: 'History',
+            content: <StackHistory connectionId={connection.id} stack={name} />,
+          },
+        ]}
+      />
+    </DetailPage>
   )
 }
 
@@ -303,9 +283,9 @@ export function StackServices({ stack, connectionId }: PartProps) {
       columns={columns}
       rowId={idOf}
       rowName={nameOf}
-      defaultSort={byName}
+
       reason={reason}
-      reasonColumn="name"
+
       href={(service) => address.service(connectionId, service.name)}
       bulk={bulkActions}
       empty={<EmptyState title="No services">Only networks of this stack are left.</EmptyState>}

@@ -7,15 +7,13 @@ import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useSettledFigures } from '../../api/figures.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { NotRunning } from './NotRunning.tsx'
 import { StackPane } from './StackPane.tsx'
 import { stackColumns } from './stackColumns.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
-import classes from './StacksPage.module.css'
 
 const nameOf = (stack: StackRow): string => stack.name
-const byName = { column: 'name', descending: false } as const
 
 export function StacksPage() {
   const { connection, services, networks } = useCluster()
@@ -33,26 +31,24 @@ export function StacksPage() {
     </Button>
   )
   return (
-    <div className={classes.page} data-fill>
-      <DataTable
-        label="Stacks"
-        title="Stacks"
-        rows={rows}
-        columns={columns}
-        rowId={nameOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        href={(stack) => address.stack(connection.id, stack.name)}
-        pane={StackPane}
-        create={newStack}
-        empty={
-          <EmptyState title="No stacks are running" action={newStack}>
-            A stack is a set of services from one compose file. Begin one here, or deploy one with docker
-            stack deploy and it shows here.
-          </EmptyState>
-        }
-      />
+    <ListPage
+      title="Stacks"
+      rows={rows}
+      columns={columns}
+      rowId={nameOf}
+      rowName={nameOf}
+
+      href={(stack) => address.stack(connection.id, stack.name)}
+      pane={StackPane}
+      create={newStack}
+      empty={
+        <EmptyState title="No stacks are running" action={newStack}>
+          A stack is a set of services from one compose file. Begin one here, or deploy one with docker stack
+          deploy and it shows here.
+        </EmptyState>
+      }
+    >
       <NotRunning connectionId={connection.id} live={names} />
-    </div>
+    </ListPage>
   )
 }

@@ -14,6 +14,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import type { Status } from '../../ui/status.ts'
@@ -149,34 +150,29 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
           </Button>
         </DisabledReason>
       </div>
-      <table className={classes.containers} aria-label={`Containers of ${name}`}>
-        <thead>
-          <tr>
-            <th scope="col">Status</th>
-            <th scope="col">Service</th>
-            <th scope="col">Container</th>
-            <th scope="col">Image</th>
-            <th scope="col">Ports</th>
-          </tr>
-        </thead>
-        <tbody>
-          {containers.map((each) => (
-            <tr key={each.id}>
-              <td>
-                <StatusWord status={statusOf(each)}>
-                  {each.status === '' ? each.state : each.status}
-                </StatusWord>
-              </td>
-              <td>{each.service}</td>
-              <td>{each.name}</td>
-              <td className={classes.mono}>{each.image}</td>
-              <td className={classes.mono}>
-                {each.ports.filter((port) => port.includes('->')).join(', ') || '–'}
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
+      <SimpleTable
+        label={`Containers of ${name}`}
+        rows={containers}
+        rowId={(each) => each.id}
+        overflow="break"
+        className={classes.containers}
+        columns={[
+          {
+            label: 'Status',
+            render: (each) => (
+              <StatusWord status={statusOf(each)}>{each.status === '' ? each.state : each.status}</StatusWord>
+            ),
+          },
+          { label: 'Service', render: (each) => each.service },
+          { label: 'Container', render: (each) => each.name },
+          { label: 'Image', mono: true, render: (each) => each.image },
+          {
+            label: 'Ports',
+            mono: true,
+            render: (each) => each.ports.filter((port) => port.includes('->')).join(', ') || '–',
+          },
+        ]}
+      />
     </>
   )
 }

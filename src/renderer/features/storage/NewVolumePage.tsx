@@ -11,6 +11,7 @@ import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -81,8 +82,10 @@ export function NewVolumePage() {
     ))
   }
   return (
-    <div className={classes.scroll}>
-      <DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />
+    <DetailPage
+      scrolls
+      head={<DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />}
+    >
       <div className={classes.columns}>
         <div className={classes.column}>
           <Panel title="Source">
@@ -159,7 +162,7 @@ export function NewVolumePage() {
           />
         </div>
       </div>
-    </div>
+    </DetailPage>
   )
 }
 

@@ -3,6 +3,7 @@ import type { MountOutcome, ShareTest, ShareTestLine } from '../../../shared/mod
 import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import type { StatusAndWord } from '../../ui/status.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import classes from './Storage.module.css'
@@ -36,47 +37,43 @@ const words: Readonly<Record<MountOutcome, StatusAndWord>> = {
 export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
   return (
     <>
-      <div className={classes.wide} tabIndex={0} role="region" aria-label="The test on each node">
-        <table className={classes.table} aria-label="Test on each node">
-          <thead>
-            <tr>
-              <th scope="col">Node</th>
-              <th scope="col">Result</th>
-              <th scope="col">What happened</th>
-              <th scope="col" data-right>
-                Writes
-              </th>
-              <th scope="col" data-right>
-                Latency
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {test.lines.map((line) => (
-              <tr key={line.nodeId}>
-                <td>{line.hostname}</td>
-                <td>
-                  <Result line={line} stopped={stopped} />
-                </td>
-                <td>
-                  {line.plain || (stopped ? '' : 'Waiting')}
-                  {line.engine !== null && <span className={classes.engine}>{line.engine}</span>}
-                </td>
-                <td data-right>
-                  {line.writeBytesPerSecond === null ? (
-                    <Dash label="not measured" />
-                  ) : (
-                    `${formatBytes(line.writeBytesPerSecond)}/s`
-                  )}
-                </td>
-                <td data-right>
-                  {line.latencyMs === null ? <Dash label="not measured" /> : `${line.latencyMs} ms`}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <SimpleTable
+        scrollLabel="The test on each node"
+        label="Test on each node"
+        rows={test.lines}
+        rowId={(line) => line.nodeId}
+        alignTop
+        columns={[
+          { label: 'Node', render: (line) => line.hostname },
+          { label: 'Result', render: (line) => <Result line={line} stopped={stopped} /> },
+          {
+            label: 'What happened',
+            render: (line) => (
+              <>
+                {line.plain || (stopped ? '' : 'Waiting')}
+                {line.engine !== null && <span className={classes.engine}>{line.engine}</span>}
+              </>
+            ),
+          },
+          {
+            label: 'Writes',
+            align: 'right',
+            render: (line) =>
+              line.writeBytesPerSecond === null ? (
+                <Dash label="not measured" />
+              ) : (
+                `${formatBytes(line.writeBytesPerSecond)}/s`
+              ),
+          },
+          {
+            label: 'Latency',
+            align: 'right',
+            render: (line) =>
+              line.latencyMs === null ? <Dash label="not measured" /> : `${line.latencyMs} ms`,
+          },
+        ]}
+      />
+
       {test.error !== null && <ErrorNotice error={test.error} title="The test could not be done." />}
       {test.leftBehind.map((each) => (
         <p key={each} className={classes.words} style={{ padding: '4px 12px' }}>

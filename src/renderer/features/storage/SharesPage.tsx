@@ -13,8 +13,10 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { Page } from '../../ui/Page.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { shareKeys, shareProfilesQuery } from './shareQueries.ts'
@@ -32,7 +34,7 @@ export function SharesPage() {
   const connectionId = useConnectionId()
   const profiles = useQuery(shareProfilesQuery(client))
   return (
-    <div className={classes.scroll}>
+    <Page scrolls>
       <header className={classes.head}>
         <h1>Storage</h1>
         <StorageTabs />
@@ -66,70 +68,66 @@ export function SharesPage() {
           </EmptyState>
         ) : (
           <Panel title="Saved shares" count={profiles.data.length} flush>
-            <table className={classes.table}>
-              <thead>
-                <tr>
-                  <th scope="col">Name</th>
-                  <th scope="col">Kind</th>
-                  <th scope="col">Share</th>
-                  <th scope="col">Password</th>
-                  <th scope="col">
-                    <span className={classes.faint}>Actions</span>
-                  </th>
-                </tr>
-              </thead>
-              <tbody>
-                {profiles.data.map((profile) => (
-                  <Row key={profile.id} profile={profile} connectionId={connectionId} />
-                ))}
-              </tbody>
-            </table>
+            <ShareTable profiles={profiles.data} />
           </Panel>
         )}
       </div>
-    </div>
+    </Page>
   )
 }
 
-function Row({ profile, connectionId }: { readonly profile: ShareProfile; readonly connectionId: string }) {
+function ShareTable({ profiles }: { readonly profiles: readonly ShareProfile[] }) {
   const queryClient = useQueryClient()
-  const { id, name, share } = profile
+  const connectionId = useConnectionId()
   return (
-    <tr>
-      <td>{name}</td>
-      <td>{kindWord(share.kind)}</td>
-      <td>
-        <code className={classes.mono}>{shareAddress(shareOptions(share))}</code>
-      </td>
-      <td>{passwordWords[profile.password]}</td>
-      <td data-right>
-        <Button
-          component={Link}
-          size="xs"
-          variant="default"
-          to={`${address.newVolume(connectionId)}?profile=${encodeURIComponent(id)}`}
-          aria-label={`Use ${name}`}
-        >
-          Use
-        </Button>{' '}
-        <Button
-          size="xs"
-          variant="subtle"
-          aria-label={`Forget ${name}`}
-          onClick={() =>
-            openDialog(`Forget ${name}?`, (control) => (
-              <ForgetShare
-                profile={profile}
-                onClose={control.close}
-                onForgotten={() => void queryClient.invalidateQueries({ queryKey: shareKeys.profiles })}
-              />
-            ))
-          }
-        >
-          Forget…
-        </Button>
-      </td>
-    </tr>
+    <SimpleTable
+      rows={profiles}
+      rowId={(profile) => profile.id}
+      columns={[
+        { label: 'Name', render: (profile) => profile.name },
+        { label: 'Kind', render: (profile) => kindWord(profile.share.kind) },
+        {
+          label: 'Share',
+          render: (profile) => (
+            <code className={classes.mono}>{shareAddress(shareOptions(profile.share))}</code>
+          ),
+        },
+        { label: 'Password', render: (profile) => passwordWords[profile.password] },
+        {
+          label: 'Actions',
+          align: 'right',
+          render: (profile) => (
+            <>
+              <Button
+                component={Link}
+                size="xs"
+                variant="default"
+                to={`${address.newVolume(connectionId)}?profile=${encodeURIComponent(profile.id)}`}
+                aria-label={`Use ${profile.name}`}
+              >
+                Use
+              </Button>{' '}
+              <Button
+                size="xs"
+                variant="subtle"
+                aria-label={`Forget ${profile.name}`}
+                onClick={() =>
+                  openDialog(`Forget ${profile.name}?`, (control) => (
+                    <ForgetShare
+                      profile={profile}
+                      onClose={control.close}
+                      onForgotten={() => void queryClient.invalidateQueries({ queryKey: shareKeys.profiles })}
+                    />
+                  ))
+                }
+              >
+                Forget…
+              </Button>
+            </>
+          ),
+        },
+      ]}
+    />
   )
 }
 

@@ -9,13 +9,13 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupWords.ts'
@@ -38,7 +38,6 @@ import {
 import { useOwnStacks, useStacksBlock } from '../people/useOwnStacks.ts'
 
 const nameOf = ({ name }: Volume): string => name
-const byName = { column: 'name', descending: false } as const
 const noVolumes: readonly Volume[] = []
 const facets: readonly Facet<Volume>[] = [
   {
@@ -75,72 +74,69 @@ export function StoragePage() {
   const bulk = useCallback((volumes: readonly Volume[]) => <Ticked volumes={volumes} />, [])
   const isFirst = reading === null || (!reading.ended && reading.volumes.length === 0)
   return (
-    <div className={classes.page} data-fill>
-      {error !== null && (
-        <div className={classes.notice}>
-          <ErrorNotice error={error} title="The volumes could not be read." onRetry={again} />
-        </div>
-      )}
-      <DataTable
-        key={sizes ? 'sized' : 'plain'}
-        label="Volumes"
-        title="Storage"
-        tabs={isWhole && <StorageTabs />}
-        rows={reading?.volumes ?? noVolumes}
-        columns={columns}
-        facets={facets}
-        rowId={nameOf}
-        rowName={nameOf}
-        defaultSort={byName}
-        reason={reason}
-        reasonColumn="name"
-        href={({ name }) => address.volume(connectionId, name)}
-        pane={VolumePane}
-        bulk={bulk}
-        loading={isFirst && error === null ? readingWords(reading?.nodes ?? []) : null}
-        create={
-          <>
+    <ListPage
+      key={sizes ? 'sized' : 'plain'}
+      label="Volumes"
+      title="Storage"
+      tabs={isWhole && <StorageTabs />}
+      rows={reading?.volumes ?? noVolumes}
+      columns={columns}
+      facets={facets}
+      rowId={nameOf}
+      rowName={nameOf}
+
+      reason={reason}
+
+      href={({ name }) => address.volume(connectionId, name)}
+      pane={VolumePane}
+      bulk={bulk}
+      error={error}
+      errorTitle="The volumes could not be read."
+      onRetry={again}
+      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      create={
+        <>
+          <Button
+            variant="default"
+            leftSection={<IconRuler2 size={14} stroke={1.6} aria-hidden />}
+            loading={sizes && isReading}
+            onClick={() => (sizes ? again() : setSizes(true))}
+          >
+            {sizes ? 'Count again' : 'Count sizes'}
+          </Button>
+          {isWhole && (
             <Button
-              variant="default"
-              leftSection={<IconRuler2 size={14} stroke={1.6} aria-hidden />}
-              loading={sizes && isReading}
-              onClick={() => (sizes ? again() : setSizes(true))}
+              component={Link}
+              to={address.newVolume(connectionId)}
+              leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
             >
-              {sizes ? 'Count again' : 'Count sizes'}
+              New volume
             </Button>
-            {isWhole && (
-              <Button
-                component={Link}
-                to={address.newVolume(connectionId)}
-                leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
-              >
+          )}
+        </>
+      }
+      empty={
+        <EmptyState
+          title="No volumes"
+          action={
+            isWhole && (
+              <Button component={Link} to={address.newVolume(connectionId)}>
                 New volume
               </Button>
-            )}
-          </>
-        }
-        empty={
-          <EmptyState
-            title="No volumes"
-            action={
-              isWhole && (
-                <Button component={Link} to={address.newVolume(connectionId)}>
-                  New volume
-                </Button>
-              )
-            }
-          >
-            A volume keeps what a service writes. One made of an NFS or CIFS share is the same on every node.
-          </EmptyState>
-        }
-      />
+            )
+          }
+        >
+          A volume keeps what a service writes. One made of an NFS or CIFS share is the same on every node.
+        </EmptyState>
+      }
+    >
       {reading !== null && (
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
       )}
       <span role="status" className={classes.reading} data-shown={(isReading && !isFirst) || undefined}>
         {isReading && !isFirst && reading !== null ? readingWords(reading.nodes) : ''}
       </span>
-    </div>
+    </ListPage>
   )
 }
 
@@ -213,7 +209,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       sortBy: ({ name }) => name,
       cell: ({ name, stack, anonymous }) =>
         anonymous ? (
-          <span className={classes.anonymous} title={name}>
+          <span className={typography.mono} title={name}>
             {name.slice(0, 12)} <span className={classes.faint}>anonymous</span>
           </span>
         ) : (

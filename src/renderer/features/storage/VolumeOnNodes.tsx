@@ -7,6 +7,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import { differWords, freeSpaceLabel } from './volumeWords.ts'
 import classes from './Storage.module.css'
 
@@ -23,8 +24,8 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
   const { on, differs } = volume
   const keys = [...new Set(on.flatMap(({ options }) => Object.keys(options)))].sort()
   // A password stands among the mount options, where it is not shown.
-  const differing = (key: string) =>
-    differs.includes(key) || (key === 'o' && differs.includes('password')) ? { 'data-differs': true } : {}
+  const highlight = (key: string) =>
+    differs.includes(key) || (key === 'o' && differs.includes('password')) ? classes.differs : undefined
   const sized = on.some(({ sizeBytes }) => sizeBytes !== null)
   return (
     <Panel
@@ -39,78 +40,52 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
         )
       }
     >
-      {on.length === 0 ? (
-        <p className={classes.words} style={{ padding: 12 }}>
-          {isWhole
+      <SimpleTable
+        scrollLabel="Options on nodes"
+        rows={on}
+        rowId={(each) => each.nodeId}
+        alignTop
+        empty={
+          isWhole
             ? 'Each node makes it when the first task that mounts it starts there.'
-            : 'The nodes are being read.'}
-        </p>
-      ) : (
-        <div className={classes.wide} tabIndex={0} role="region" aria-label="Options on nodes">
-          <table className={classes.table}>
-            <thead>
-              <tr>
-                <th scope="col">Node</th>
-                <th scope="col">Driver</th>
-                {keys.map((key) => (
-                  <th key={key} scope="col">
-                    {key}
-                  </th>
-                ))}
-                <th scope="col">Containers</th>
-                {sized && (
-                  <th scope="col" data-right>
-                    Size
-                  </th>
-                )}
-                <th scope="col" data-right>
-                  Created
-                </th>
-              </tr>
-            </thead>
-            <tbody>
-              {on.map((each) => (
-                <tr key={each.nodeId}>
-                  <td>
-                    <Link to={address.node(connectionId, each.nodeId)}>{each.hostname}</Link>
-                  </td>
-                  <td {...differing('driver')}>
-                    <code>{each.driver}</code>
-                  </td>
-                  {keys.map((key) => (
-                    <td key={key} {...differing(key)}>
-                      {each.options[key] === undefined ? (
-                        <Dash label="not set" />
-                      ) : (
-                        <code>{each.options[key]}</code>
-                      )}
-                    </td>
-                  ))}
-                  <td title={each.users.map(({ name }) => name).join('\n')}>
-                    {each.users.length === 0 ? (
-                      <Dash label="none" />
-                    ) : (
-                      `${each.users.filter(({ running }) => running).length} running, ${each.users.filter(({ running }) => !running).length} ended`
-                    )}
-                  </td>
-                  {sized && (
-                    <td data-right>
-                      {each.sizeBytes === null ? <Dash label="not counted" /> : formatBytes(each.sizeBytes)}
-                    </td>
-                  )}
-                  <td data-right>
-                    {each.createdAt === null ? (
-                      <Dash label="not known" />
-                    ) : (
-                      <RelativeTime at={each.createdAt} />
-                    )}
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+            : 'The nodes are being read.'
+        }
+        columns={[
+          {
+            label: 'Node',
+            render: (each) => <Link to={address.node(connectionId, each.nodeId)}>{each.hostname}</Link>,
+          },
+          { label: 'Driver', className: highlight('driver'), render: (each) => <code>{each.driver}</code> },
+          ...keys.map((key): SimpleColumn<Volume['on'][number]> => ({
+            label: key,
+            className: highlight(key),
+            render: (each) =>
+              each.options[key] === undefined ? <Dash label="not set" /> : <code>{each.options[key]}</code>,
+          })),
+          {
+            label: 'Containers',
+            cellProps: (each) => ({ title: each.users.map(({ name }) => name).join('\n') }),
+            render: (each) =>
+              each.users.length === 0 ? (
+                <Dash label="none" />
+              ) : (
+                `${each.users.filter(({ running }) => running).length} running, ${each.users.filter(({ running }) => !running).length} ended`
+              ),
+          },
+          sized && {
+            label: 'Size',
+            align: 'right',
+            render: (each) =>
+              each.sizeBytes === null ? <Dash label="not counted" /> : formatBytes(each.sizeBytes),
+          },
+          {
+            label: 'Created',
+            align: 'right',
+            render: (each) =>
+              each.createdAt === null ? <Dash label="not known" /> : <RelativeTime at={each.createdAt} />,
+          },
+        ]}
+      />
     </Panel>
   )
 }

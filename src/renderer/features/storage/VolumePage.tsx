@@ -1,5 +1,5 @@
 // One volume by name: on which nodes it is, with its options side by side, who uses it, which mounts fail.
-import { Button, VisuallyHidden } from '@mantine/core'
+import { Button } from '@mantine/core'
 import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link, useParams } from 'react-router'
@@ -8,17 +8,18 @@ import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { Page } from '../../ui/Page.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
+import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { NotThere } from '../operations/NotThere.tsx'
+import { NotFound } from '../../ui/NotFound.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupWords.ts'
@@ -43,38 +44,39 @@ export function VolumePage() {
   const volume = reading?.volumes.find((each) => each.name === name)
   if (volume === undefined && reading?.ended === true) {
     return (
-      <div className={classes.scroll}>
-        <NotThere
+      <Page scrolls>
+        <NotFound
           kind="volume"
           reference={name}
           list={{ to: address.storage(connectionId), name: 'volumes' }}
         >
           No node that answered has it and no service mounts it. It may have been removed meanwhile.
-        </NotThere>
+        </NotFound>
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
-      </div>
+      </Page>
     )
   }
   if (volume === undefined) {
     return (
-      <div className={classes.scroll}>
-        <DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />
-        {error !== null && reading === null ? (
-          <div className={classes.notice}>
-            <ErrorNotice error={error} title="The volumes could not be read." onRetry={again} />
-          </div>
-        ) : (
-          <LoadingRows label={readingWords(reading?.nodes ?? [])} />
-        )}
+      <DetailPage
+        scrolls
+        head={<DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />}
+        loading={readingWords(reading?.nodes ?? [])}
+        error={reading === null ? error : null}
+        errorTitle="The volumes could not be read."
+        onRetry={again}
+      >
         {reading !== null && (
           <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
         )}
-      </div>
+      </DetailPage>
     )
   }
   return (
-    <div className={classes.scroll}>
-      <Head connectionId={connectionId} volume={volume} isWhole={reading?.ended ?? false} />
+    <DetailPage
+      scrolls
+      head={<Head connectionId={connectionId} volume={volume} isWhole={reading?.ended ?? false} />}
+    >
       {reading !== null && (
         <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
       )}
@@ -85,7 +87,7 @@ export function VolumePage() {
         counting={sizes && isReading}
         onCount={() => (sizes ? again() : setSizes(true))}
       />
-    </div>
+    </DetailPage>
   )
 }
 
@@ -266,65 +268,52 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
         </DisabledReason>
       }
     >
-      {services.length === 0 ? (
-        <p className={classes.words} style={{ padding: 12 }}>
-          No service names it. Containers outside of services may use it all the same.
-        </p>
-      ) : (
-        <div className={classes.wide} tabIndex={0} role="region" aria-label="How each service mounts it">
-          <table className={classes.table}>
-            <thead>
-              <tr>
-                <th scope="col">Service</th>
-                <th scope="col">At</th>
-                <th scope="col">Access</th>
-                <th scope="col">Makes it with</th>
-                <th scope="col">
-                  <VisuallyHidden>Actions</VisuallyHidden>
-                </th>
-              </tr>
-            </thead>
-            <tbody>
-              {services.map((service) => (
-                <tr key={`${service.id} ${service.target}`}>
-                  <td>
-                    <Link to={address.service(connectionId, service.name)}>{service.name}</Link>
-                  </td>
-                  <td>
-                    <code>{service.target}</code>
-                  </td>
-                  <td>{service.readOnly ? 'read only' : 'read and write'}</td>
-                  <td>
-                    {Object.keys(service.options).length === 0 ? (
-                      <Dash label="no options" />
-                    ) : (
-                      <code className={classes.mono}>
-                        {Object.entries(service.options)
-                          .map(([key, value]) => `${key}=${value}`)
-                          .join(' ')}
-                      </code>
-                    )}
-                  </td>
-                  <td data-right>
-                    <DisabledReason reason={blocked}>
-                      <Button
-                        size="xs"
-                        variant="default"
-                        aria-label={`Unmount… from ${service.name}`}
-                        onClick={() =>
-                          act({ kind: 'volume.unmount', service: service.name, target: service.target })
-                        }
-                      >
-                        Unmount…
-                      </Button>
-                    </DisabledReason>
-                  </td>
-                </tr>
-              ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+      <SimpleTable
+        scrollLabel="How each service mounts it"
+        rows={services}
+        rowId={(service) => `${service.id} ${service.target}`}
+        empty="No service names it. Containers outside of services may use it all the same."
+        columns={[
+          {
+            label: 'Service',
+            render: (service) => <Link to={address.service(connectionId, service.name)}>{service.name}</Link>,
+          },
+          { label: 'At', render: (service) => <code>{service.target}</code> },
+          { label: 'Access', render: (service) => (service.readOnly ? 'read only' : 'read and write') },
+          {
+            label: 'Makes it with',
+            render: (service) =>
+              Object.keys(service.options).length === 0 ? (
+                <Dash label="no options" />
+              ) : (
+                <code className={classes.mono}>
+                  {Object.entries(service.options)
+                    .map(([key, value]) => `${key}=${value}`)
+                    .join(' ')}
+                </code>
+              ),
+          },
+          {
+            label: 'Actions',
+            unlabelled: true,
+            align: 'right',
+            render: (service) => (
+              <DisabledReason reason={blocked}>
+                <Button
+                  size="xs"
+                  variant="default"
+                  aria-label={`Unmount… from ${service.name}`}
+                  onClick={() =>
+                    act({ kind: 'volume.unmount', service: service.name, target: service.target })
+                  }
+                >
+                  Unmount…
+                </Button>
+              </DisabledReason>
+            ),
+          },
+        ]}
+      />
     </Panel>
   )
 }

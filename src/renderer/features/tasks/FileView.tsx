@@ -7,6 +7,7 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import typography from '../../ui/typography.module.css'
 import { contentView } from '../secrets/ConfigContent.tsx'
 import { fetchFile } from './transfer.ts'
 import classes from './Tasks.module.css'
@@ -66,7 +67,7 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
         </pre>
       )}
       <div className={classes.viewFoot}>
-        <span className={classes.faint}>{path}</span>
+        <span className={typography.small}>{path}</span>
         {data?.isText && <CopyButton text={data.shown} label="Copy content" variant="text" size="sm" />}
         <Button variant="default" onClick={onDownload}>
           Download

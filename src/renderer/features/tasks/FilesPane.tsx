@@ -22,14 +22,15 @@ import { keys } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes, formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
+import { LoadError } from '../../ui/Page.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { saveFile } from '../../ui/saveFile.ts'
 import type { Column } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { RowButton } from '../../ui/table/RowButton.tsx'
+import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { FileView } from './FileView.tsx'
@@ -44,7 +45,6 @@ export interface FilesPaneProps {
 }
 
 const nameOf = ({ name }: ContainerFile): string => name
-const byName = { column: 'name', descending: false } as const
 const none: readonly ContainerFile[] = []
 
 export function FilesPane({ connectionId, task }: FilesPaneProps) {
@@ -169,7 +169,7 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
           columns={columns}
           rowId={nameOf}
           rowName={nameOf}
-          defaultSort={byName}
+
           onOpen={deeds.open}
           loading={data === undefined ? `Reading ${path}` : null}
           empty={
@@ -223,9 +223,7 @@ function FilesError({ error, path, task, onRetry }: FilesErrorProps) {
   if (error.details?.['containerGone'] === true)
     return <EmptyState title="No files">{`${error.message} Its files were removed with it.`}</EmptyState>
   return (
-    <div className={classes.notice}>
-      <ErrorNotice error={error} title={`${path} of ${task.name} could not be read.`} onRetry={onRetry} />
-    </div>
+    <LoadError error={error} errorTitle={`${path} of ${task.name} could not be read.`} onRetry={onRetry} />
   )
 }
 
@@ -312,7 +310,7 @@ const columnsWith = ({ open, download }: Deeds): readonly Column<ContainerFile>[
               {file.name}
             </button>
           )}
-          {file.target !== null && <span className={classes.faint}>→ {file.target}</span>}
+          {file.target !== null && <span className={typography.small}>→ {file.target}</span>}
         </span>
       )
     },

@@ -3,8 +3,8 @@ import { useMemo } from 'react'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes, formatSeconds } from '../../ui/format.ts'
+import { LoadError } from '../../ui/Page.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { Processes } from './useProcesses.ts'
@@ -26,11 +26,7 @@ export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
   const columns = useMemo(() => columnsWith(loads), [loads])
   return (
     <>
-      {error !== null && (
-        <div className={classes.notice}>
-          <ErrorNotice error={error} title={`Processes of ${name} could not be read.`} onRetry={again} />
-        </div>
-      )}
+      <LoadError error={error} errorTitle={`Processes of ${name} could not be read.`} onRetry={again} />
       {(error === null || list !== null) && (
         <DataTable
           label={`Processes of ${name}`}

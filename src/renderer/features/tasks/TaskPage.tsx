@@ -1,5 +1,5 @@
 // One task: how it is, what can be done, its logs, a terminal, its processes, files, figures, history and the engine's own object.
-import { Button, Tabs } from '@mantine/core'
+import { Button } from '@mantine/core'
 import { IconPlugConnected, IconRefresh } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
@@ -8,14 +8,15 @@ import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { serviceOf, useCluster, useClusterSelect, useNode, useTasksOfService } from '../../api/cluster.ts'
-import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status.ts'
+import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked, useRoleBlock } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
@@ -101,94 +102,78 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   const tabHref = (name: string) =>
     address.task(connectionId, service.name, params['task'] ?? '', name === 'logs' ? undefined : name)
   return (
-    <div className={classes.page} data-fill>
-      <Head service={service} task={task} connectionId={connectionId} />
+    <DetailPage head={<Head service={service} task={task} connectionId={connectionId} />}>
       <TaskFacts connectionId={connectionId} task={task} />
       <Trouble service={service} task={task} inSlot={inSlot} connectionId={connectionId} />
-      <Tabs
-        className={classes.tabs}
-        data-bleed={tab === 'logs' || undefined}
-        value={tab}
-        keepMounted={false}
-        // Arrow keys pass the terminal by, which would open a shell.
-        activateTabWithKeyboard={false}
+      <DetailTabs
+        current={tab}
+        href={tabHref}
+        // Otherwise, moving past the Terminal tab with the arrow keys would open a shell.
+        activateOnFocus={false}
         onChange={(next) => {
           const terminal = terminalOnPage.get()
           if (next === 'terminal' && terminal !== null) changeDock({ focus: terminal })
           else if (next === 'terminal' && tab !== next) keepKeys()
-          void navigate(tabHref(next ?? 'logs'), { replace: true })
+          void navigate(tabHref(next), { replace: true })
         }}
-      >
-        <div className={classes.list}>
-          <Tabs.List>
-            <Tabs.Tab value="logs" data-href={tabHref('logs')}>
-              Logs
-            </Tabs.Tab>
-            <Tabs.Tab value="terminal" data-href={tabHref('terminal')}>
-              Terminal
-            </Tabs.Tab>
-            <Tabs.Tab value="processes" data-href={tabHref('processes')}>
-              Processes{' '}
-              {processes.list !== null && <span className={classes.count}>{processes.list.length}</span>}
-            </Tabs.Tab>
-            <Tabs.Tab value="files" data-href={tabHref('files')}>
-              Files
-            </Tabs.Tab>
-            <Tabs.Tab value="metrics" data-href={tabHref('metrics')}>
-              Metrics
-            </Tabs.Tab>
-            <Tabs.Tab value="history" data-href={tabHref('history')}>
-              History {inSlot !== null && <span className={classes.count}>{inSlot.length}</span>}
-            </Tabs.Tab>
-            <Tabs.Tab value="inspect" data-href={tabHref('inspect')}>
-              Inspect
-            </Tabs.Tab>
-          </Tabs.List>
-          {tab === 'metrics' && <MetricsChoices kind="service" isOneLine />}
-        </div>
-        <Tabs.Panel value="logs" className={classes.panel}>
-          <LogsPane key={task.id} target={target} />
-        </Tabs.Panel>
-        <Tabs.Panel value="terminal" className={classes.panel}>
-          <TaskTerminal connectionId={connectionId} task={task} />
-        </Tabs.Panel>
-        <Tabs.Panel value="processes" className={classes.panel}>
-          {isRunning ? (
-            <ProcessesPane name={task.name} processes={processes} />
-          ) : (
-            <EmptyState title="No processes">{task.name} is not running.</EmptyState>
-          )}
-        </Tabs.Panel>
-        <Tabs.Panel value="files" className={classes.panel}>
-          {task.containerId === null ? (
-            <EmptyState title="No files">{task.name} has no container.</EmptyState>
-          ) : mayNot !== null ? (
-            <EmptyState title="Files are not shown">{mayNot}.</EmptyState>
-          ) : (
-            <FilesPane key={task.id} connectionId={connectionId} task={task} />
-          )}
-        </Tabs.Panel>
-        <Tabs.Panel value="metrics" className={classes.panel}>
-          <MetricsPane
-            subject={{ kind: 'service', id: service.id }}
-            name={task.name}
-            line={task.name}
-            tasks={inSlot}
-          />
-        </Tabs.Panel>
-        <Tabs.Panel value="history" className={classes.panel}>
-          <TaskHistory service={service} name={task.name} tasks={inSlot} />
-        </Tabs.Panel>
-        <Tabs.Panel value="inspect" className={classes.panel}>
-          <TaskInspect key={task.id} connectionId={connectionId} task={task} />
-        </Tabs.Panel>
-      </Tabs>
-      {(tab === 'processes' || tab === 'inspect') && (
-        <div className={classes.command}>
-          <CommandLine commands={commandsOf(tab, task, node?.hostname)} />
-        </div>
-      )}
-    </div>
+        tabs={[
+          { id: 'logs', label: 'Logs', fullWidth: true, content: <LogsPane key={task.id} target={target} /> },
+          {
+            id: 'terminal',
+            label: 'Terminal',
+            content: <TaskTerminal connectionId={connectionId} task={task} />,
+          },
+          {
+            id: 'processes',
+            label: 'Processes',
+            count: processes.list?.length,
+            command: commandsOf('processes', task, node?.hostname),
+            content: isRunning ? (
+              <ProcessesPane name={task.name} processes={processes} />
+            ) : (
+              <EmptyState title="No processes">{task.name} is not running.</EmptyState>
+            ),
+          },
+          {
+            id: 'files',
+            label: 'Files',
+            content:
+              task.containerId === null ? (
+                <EmptyState title="No files">{task.name} has no container.</EmptyState>
+              ) : mayNot !== null ? (
+                <EmptyState title="Files are not shown">{mayNot}.</EmptyState>
+              ) : (
+                <FilesPane key={task.id} connectionId={connectionId} task={task} />
+              ),
+          },
+          {
+            id: 'metrics',
+            label: 'Metrics',
+            tools: <MetricsChoices kind="service" isOneLine />,
+            content: (
+              <MetricsPane
+                subject={{ kind: 'service', id: service.id }}
+                name={task.name}
+                line={task.name}
+                tasks={inSlot}
+              />
+            ),
+          },
+          {
+            id: 'history',
+            label: 'History',
+            count: inSlot?.length,
+            content: <TaskHistory service={service} name={task.name} tasks={inSlot} />,
+          },
+          {
+            id: 'inspect',
+            label: 'Inspect',
+            command: commandsOf('inspect', task),
+            content: <TaskInspect key={task.id} connectionId={connectionId} task={task} />,
+          },
+        ]}
+      />
+    </DetailPage>
   )
 }
 
@@ -259,7 +244,7 @@ function Trouble({ service, task, inSlot, connectionId }: TroubleProps) {
     <p className={classes.trouble} data-status={taskStatus(task).status}>
       {reason !== null && <span>{reason}</span>}{' '}
       {isReplaced && (
-        <span className={classes.successor}>
+        <span className={typography.muted}>
           Another task has taken its place.{' '}
           <Link to={address.task(connectionId, service.name, placeOf(task))}>Show the present one</Link>
         </span>

@@ -9,7 +9,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { LoadError } from '../../ui/Page.tsx'
+import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { changeDock, showTerminal, terminalOnPage } from '../terminals/dock.ts'
 import { useCloseTerminal } from '../terminals/TerminalDock.tsx'
@@ -101,13 +102,11 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
 
   if (error !== null)
     return (
-      <div className={classes.notice}>
-        <ErrorNotice
-          error={error}
-          title={`No terminal could be opened in ${task.name}.`}
-          onRetry={() => void open()}
-        />
-      </div>
+      <LoadError
+        error={error}
+        errorTitle={`No terminal could be opened in ${task.name}.`}
+        onRetry={() => void open()}
+      />
     )
   if (shown === null) {
     if (blocked !== null) return <EmptyState title="No terminal">{`${blocked}.`}</EmptyState>
@@ -158,7 +157,7 @@ function TerminalTools({ terminal, onSearch }: ToolsProps) {
   }
   return (
     <div className={classes.tools}>
-      <span className={classes.faint}>
+      <span className={typography.small}>
         {terminal.shell}
         {terminal.user === '' ? '' : ` as ${terminal.user}`}
       </span>

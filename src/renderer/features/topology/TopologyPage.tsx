@@ -11,6 +11,7 @@ import { remembered } from '../../../shared/util/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import type { FacetOption } from '../../ui/FacetGroup.tsx'
+import { Page } from '../../ui/Page.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { TableToolbar } from '../../ui/table/TableToolbar.tsx'
@@ -93,14 +94,11 @@ export function TopologyPage() {
       </ActionIcon>
     </Tooltip>
   )
+  if (isTable) return <TopologyTable topology={topology} facets={facets} end={other} />
   return (
-    <div className={classes.page} data-fill>
-      {isTable ? (
-        <TopologyTable topology={topology} facets={facets} end={other} />
-      ) : (
-        <MapView topology={topology} facets={facets} end={other} />
-      )}
-    </div>
+    <Page>
+      <MapView topology={topology} facets={facets} end={other} />
+    </Page>
   )
 }
 

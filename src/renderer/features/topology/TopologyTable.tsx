@@ -5,11 +5,11 @@ import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
+import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { reachedBy, type LinkedService, type Topology } from './topology.ts'
 
@@ -21,21 +21,19 @@ export interface TopologyTableProps {
 
 const idOf = ({ service }: LinkedService): string => service.id
 const nameOf = ({ service }: LinkedService): string => service.name
-const byName = { column: 'name', descending: false } as const
 
 export function TopologyTable({ topology, facets, end }: TopologyTableProps) {
   const connectionId = useConnectionId()
   const columns = useMemo(() => columnsOf(topology, connectionId), [topology, connectionId])
   return (
-    <DataTable
-      label="Topology"
+    <ListPage
       title="Topology"
       rows={topology.services}
       columns={columns}
       facets={facets}
       rowId={idOf}
       rowName={nameOf}
-      defaultSort={byName}
+
       href={({ service }) => address.service(connectionId, service.name)}
       create={end}
       empty={

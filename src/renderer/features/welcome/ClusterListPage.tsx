@@ -6,9 +6,10 @@ import { Link, useSearchParams } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import type { SavedConnection } from '../../api/cluster.ts'
+import { ListPage } from '../../ui/ListPage.tsx'
+import { Page } from '../../ui/Page.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Facet, RowReason, TableSort } from '../../ui/table/column.ts'
-import { DataTable } from '../../ui/table/DataTable.tsx'
 import { useInUse } from '../../ui/table/useInUse.ts'
 import { aboutSecret } from '../connections/LinkRemedy.tsx'
 import { useProgramBlock } from '../actions/useBlocked.ts'
@@ -72,10 +73,10 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
   )
   const isAdmin = useProgramBlock() === null
   return (
-    <div className={classes.page} data-fill>
+    <Page>
       <Headline list={list} />
       <div className={classes.list} {...inUse.handlers}>
-        <DataTable
+        <ListPage
           label="Clusters"
           title="Your clusters"
           rows={list}
@@ -85,7 +86,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
           rowName={nameOf}
           defaultSort={useKeptSort()}
           reason={reason}
-          reasonColumn="name"
+
           href={hrefOf}
           create={
             <>
@@ -99,7 +100,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
       <div className={classes.setups}>
         <SetupList />
       </div>
-    </div>
+    </Page>
   )
 }
 

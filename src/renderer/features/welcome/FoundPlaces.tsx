@@ -20,6 +20,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
+import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { foundGroups } from './foundGroups.ts'
@@ -145,7 +146,7 @@ function Place({ place }: { readonly place: FoundPlace }) {
           Add
         </Button>
       ) : (
-        <span className={classes.saved}>Saved</span>
+        <span className={typography.small}>Saved</span>
       )}
     </li>
   )

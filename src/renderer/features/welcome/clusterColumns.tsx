@@ -9,6 +9,7 @@ import { ShareBar, shareLevel } from '../../ui/ShareBar.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
+import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
 import { DemoMark, ReadOnlyMark, StacksMark } from '../frame/ClusterMarks.tsx'
@@ -76,7 +77,7 @@ export const clusterColumns = (
     sortBy: ({ connection }) => connection.address,
     text: ({ connection }) => connection.address,
     cell: ({ connection }) => (
-      <span className={classes.address} title={connection.address}>
+      <span className={typography.mono} title={connection.address}>
         {connection.address}
       </span>
     ),
@@ -109,7 +110,7 @@ type GlanceProps = Pick<SavedConnection, 'glance'>
 function Nodes({ glance: { figures, link } }: GlanceProps) {
   if (figures === null) return <Dash label="not known" />
   if (link.state !== 'connected')
-    return <span className={classes.old}>{formatCount(figures.nodes)} when last seen</span>
+    return <span className={typography.faint}>{formatCount(figures.nodes)} when last seen</span>
   if (figures.ready === figures.nodes) return formatCount(figures.nodes)
   return <ReplicaBar running={figures.ready} desired={figures.nodes} noun="nodes" />
 }

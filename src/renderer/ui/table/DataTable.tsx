@@ -51,11 +51,11 @@ export interface DataTableProps<Row extends object> {
   readonly rowName: (row: Row) => string
   /** The name of the row that it stands under, however they are sorted. */
   readonly under?: (row: Row) => string | undefined
-  readonly defaultSort: TableSort
+  /** Defaults to the `name` column, ascending. */
+  readonly defaultSort?: TableSort
   readonly facets?: readonly Facet<Row>[]
+  /** A second line that starts under the `name` column, or under the first column if there is none. */
   readonly reason?: (row: Row) => RowReason | null
-  /** The column under which reasons begin; the first one where left out. */
-  readonly reasonColumn?: string
   /** Each row has two lines: cells bring both, one above the other. */
   readonly isTall?: boolean
   /** Rows that are past, set back in grey. */
@@ -91,6 +91,7 @@ export interface DataTableProps<Row extends object> {
   readonly loading?: string | null
 }
 
+const BY_NAME: TableSort = { column: 'name', descending: false }
 const tickWidth = 38
 /** Of the width, with the pane beside the rows. */
 const listShare = 0.58
@@ -105,7 +106,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const isSelectable = props.bulk !== undefined
   const [columns, openMenu] = useRowMenu(props.columns, props.menu)
   const facetIds = useMemo(() => facets.map((facet) => facet.id), [facets])
-  const [state, set] = useTableState(facetIds, props.defaultSort, isPage)
+  const [state, set] = useTableState(facetIds, props.defaultSort ?? BY_NAME, isPage)
   const model = useTableModel({ rows, columns, facets, rowName, under: props.under, state })
 
   const inUse = useInUse()
@@ -163,7 +164,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
     else set.setFilter('')
   }
 
-  const reasonColumn = props.reasonColumn ?? shown[0]?.id ?? ''
+  const reasonColumn = (shown.find(({ id }) => id === 'name') ?? shown[0])?.id ?? ''
   const reasonFrom = shown.findIndex((column) => column.id === reasonColumn)
   const reasonWidth = widths.slice(reasonFrom).reduce((sum, each) => sum + each, 0)
   const selectedRows = useMemo(

@@ -15,6 +15,7 @@ import { errorData } from '../../../api/followStream.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
@@ -135,8 +136,9 @@ export function NewAppPage() {
           : null
   const refusal = create.error === null ? null : errorData(create.error)
   return (
-    <div className={classes.page} data-fill>
-      <DetailHead crumb={{ label: 'Apps', to: address.apps(connection.id) }} title="New app" />
+    <DetailPage
+      head={<DetailHead crumb={{ label: 'Apps', to: address.apps(connection.id) }} title="New app" />}
+    >
       <div className={classes.scroll}>
         <div className={classes.columns}>
           <div className={classes.column}>
@@ -219,7 +221,7 @@ export function NewAppPage() {
           </DisabledReason>
         </div>
       </footer>
-    </div>
+    </DetailPage>
   )
 }
 

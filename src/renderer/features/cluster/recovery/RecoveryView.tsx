@@ -11,6 +11,7 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { QuorumComb } from '../../../ui/QuorumComb.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
+import typography from '../../../ui/typography.module.css'
 import { withoutCommonPart } from '../../overview/shortNames.ts'
 import { hostOf } from './advertise.ts'
 import { ManagerList } from './ManagerList.tsx'
@@ -111,7 +112,7 @@ function Managers({
       title="Managers"
       count={managers.length}
       action={
-        <span className={classes.asOf}>
+        <span className={typography.small}>
           <RelativeTime at={asOf} suffix="ago" />
         </span>
       }

@@ -4,6 +4,7 @@ import { formatCount, formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import typography from '../../../ui/typography.module.css'
 import { runInWords } from './networkMatrix.ts'
 import classes from './NetworkTest.module.css'
 
@@ -26,7 +27,7 @@ export function EarlierTests({ runs }: { readonly runs: readonly NetworkRun[] })
               size={14}
             />
             <span>{runInWords(run)}</span>
-            <span className={classes.faint}>
+            <span className={typography.note}>
               {run.tests > 1 && `${formatPlural(run.tests, 'test')}, `}
               <RelativeTime at={run.until} suffix="ago" />
             </span>

@@ -18,6 +18,7 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { tellFailure } from '../../connections/tellFailure.ts'
 import { BrokenServices } from './BrokenServices.tsx'
@@ -78,7 +79,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
   return (
     <div className={classes.controls}>
       {latest !== null && (
-        <span className={classes.faint}>
+        <span className={typography.note}>
           Tested <RelativeTime at={latest.at} suffix="ago" />
         </span>
       )}

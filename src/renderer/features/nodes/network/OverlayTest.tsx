@@ -3,6 +3,7 @@ import type { OverlayTest as Latest } from '../../../../shared/model/networkTest
 import { useClusterSelect } from '../../../api/cluster.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import classes from './NetworkTest.module.css'
 
@@ -11,7 +12,7 @@ export function OverlayTest({ latest }: { readonly latest: Latest | null }) {
   return (
     <span className={classes.overlay}>
       {latest !== null && (
-        <span className={classes.faint}>
+        <span className={typography.note}>
           <StatusGlyph status={latest.broken.length === 0 ? 'ok' : 'bad'} size={13} />{' '}
           {latest.broken.length === 0
             ? 'Overlay works'

@@ -15,6 +15,7 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import type { Status } from '../../../ui/status.ts'
+import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { pairOf, ports, portsBetween } from './networkMatrix.ts'
 import type { CellState, PairCell } from './PairGrid.tsx'
@@ -81,7 +82,7 @@ function Ports({ cell, test }: Omit<PairAsideProps, 'names'>) {
               <StatusWord status={glyphs[state]}>
                 {label} {use}
               </StatusWord>
-              <span className={classes.faint}>{state === 'open' ? 'open' : 'could not be tried'}</span>
+              <span className={typography.note}>{state === 'open' ? 'open' : 'could not be tried'}</span>
             </li>
           )
         })}
@@ -94,7 +95,7 @@ function Broken({ way, names }: { readonly way: BrokenWay; readonly names: Reado
   return (
     <section className={classes.broken} aria-label={shownPort(way.label)}>
       <p>{way.reason}</p>
-      <p className={classes.faint}>
+      <p className={typography.note}>
         Broken for <RelativeTime at={way.since} />
         {way.tests === 1 && '. Another test in some seconds tells whether it lasts.'}
       </p>
@@ -149,7 +150,7 @@ function Open({ remedy, port, name }: OpenProps) {
         />
       )}
       {keep?.length === 0 && (
-        <p className={classes.faint}>
+        <p className={typography.note}>
           The port closes again when {name} restarts: how it keeps its firewall rules is not known.
         </p>
       )}
@@ -161,8 +162,8 @@ function Open({ remedy, port, name }: OpenProps) {
         </DisabledReason>
       </div>
       {run.isError && <ErrorNotice error={errorData(run.error)} title="It was not started." />}
-      <p className={classes.faint}>Swarmdeck then tests the network again.</p>
-      <p className={classes.faint}>{remedy.note}</p>
+      <p className={typography.note}>Swarmdeck then tests the network again.</p>
+      <p className={typography.note}>{remedy.note}</p>
     </>
   )
 }

@@ -2,6 +2,7 @@
 // one. From thirteen machines on the cells are small, and both heads stay in sight.
 import { memo, useState, type KeyboardEvent, type MouseEvent } from 'react'
 import classes from './PairGrid.module.css'
+import typography from '../../../ui/typography.module.css'
 
 /** `waiting`: not tried, or not yet. */
 export type CellState = 'open' | 'blocked' | 'busy' | 'waiting' | 'unknown'
@@ -144,7 +145,7 @@ const Row = memo(
         {cells.map((cell, index) => {
           if (cell === null)
             return (
-              <td key={ids[index]} role="gridcell" className={classes.none}>
+              <td key={ids[index]} role="gridcell" className={typography.faint}>
                 {isSmall ? '' : '–'}
               </td>
             )

@@ -16,6 +16,7 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import typography from '../../../ui/typography.module.css'
 import { BasicsSection, CommandSection } from './BasicsSection.tsx'
 import { FilesSection } from './FilesSection.tsx'
 import { focusFirst } from './focusFirst.ts'
@@ -139,7 +140,7 @@ export function CreateServicePage() {
         <div className={classes.actions}>
           <div className={classes.command}>
             {draft === null ? (
-              <p className={classes.note}>The docker command appears here once {missing}.</p>
+              <p className={typography.note}>The docker command appears here once {missing}.</p>
             ) : (
               <CommandLine commands={commandLine({ kind: 'service.create', draft })} />
             )}

@@ -25,6 +25,7 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Pill } from '../../../ui/Pill.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
+import typography from '../../../ui/typography.module.css'
 import { RaiseInstead } from '../../databases/RaiseInstead.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
@@ -284,7 +285,7 @@ function Editor({ service, live, names }: EditorProps) {
         <div className={classes.actions}>
           <div className={classes.command}>
             {changes.length === 0 ? (
-              <p className={classes.note}>
+              <p className={typography.note}>
                 The docker command appears here. <Kbd>Ctrl</Kbd> <Kbd>Enter</Kbd> updates the service.
               </p>
             ) : (

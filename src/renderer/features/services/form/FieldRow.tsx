@@ -4,6 +4,7 @@ import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
 import { finds, useFormFrame, type Mark } from './formFrame.ts'
 import classes from './ServiceForm.module.css'
+import typography from '../../../ui/typography.module.css'
 
 export interface FieldRowProps {
   readonly label: string
@@ -31,7 +32,7 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
       </label>
       <div className={classes.control}>
         {children(id)}
-        {note !== undefined && <span className={classes.note}>{note}</span>}
+        {note !== undefined && <span className={typography.note}>{note}</span>}
       </div>
       {mark !== undefined && <Was label={label} mark={mark} />}
     </div>

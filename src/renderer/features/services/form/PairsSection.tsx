@@ -13,6 +13,7 @@ import { Fragment, useState } from 'react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
+import typography from '../../../ui/typography.module.css'
 import { envFileVariables } from './envFileVariables.ts'
 import { Was } from './FieldRow.tsx'
 import { finds, marksOf, useFormFrame } from './formFrame.ts'
@@ -257,7 +258,7 @@ export function PairRows({
                   <IconTrash size={16} stroke={1.6} aria-hidden />
                 </ActionIcon>
               ) : (
-                <span className={classes.note}>{keeper}</span>
+                <span className={typography.note}>{keeper}</span>
               )}
             </div>
             {mark !== undefined && <Was label={key} mark={mark} />}

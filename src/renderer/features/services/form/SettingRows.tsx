@@ -11,6 +11,7 @@ import {
 import { FieldRow } from './FieldRow.tsx'
 import type { SectionProps } from './formTypes.ts'
 import classes from './ServiceForm.module.css'
+import typography from '../../../ui/typography.module.css'
 
 export interface SettingRowsProps extends SectionProps {
   readonly section: SettingSection
@@ -79,7 +80,7 @@ function SettingInput({ form, field, id }: InputProps): ReactNode {
           spellCheck={false}
           {...(unit === undefined
             ? {}
-            : { rightSection: <span className={classes.unit}>{unit}</span>, rightSectionWidth: 48 })}
+            : { rightSection: <span className={typography.small}>{unit}</span>, rightSectionWidth: 48 })}
         />
       )
     }

@@ -5,9 +5,8 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { LoadError } from '../../../ui/Page.tsx'
 import { sourceKey } from '../sourceKey.ts'
 import { SideBySide } from './SideBySide.tsx'
 import { fileOf } from './sourceEdits.ts'
@@ -70,12 +69,7 @@ function Running({ connectionId, stack, source }: RunningProps) {
     gcTime: 0,
     retry: false,
   })
-  if (error !== null)
-    return (
-      <div className={classes.notice}>
-        <ErrorNotice error={errorData(error)} onRetry={() => void refetch()} />
-      </div>
-    )
+  if (error !== null) return <LoadError error={error} onRetry={() => void refetch()} />
   if (data === undefined) return <LoadingRows label={`Reading what runs of ${stack}`} />
   return (
     <SideBySide

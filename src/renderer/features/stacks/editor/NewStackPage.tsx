@@ -12,6 +12,7 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { templatesQuery } from '../../../api/queries.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState, type Send, type FormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
@@ -43,8 +44,9 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
   const [search] = useSearchParams()
   const isGitFirst = search.has('url')
   return (
-    <div className={classes.newPage} data-fill>
-      <DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />
+    <DetailPage
+      head={<DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />}
+    >
       <div className={classes.beginnings}>
         {isGitFirst && <FromGit onBegin={onBegin} />}
         <Templates connectionId={connectionId} />
@@ -64,7 +66,7 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
         {isAdmin && <FromFolder onBegin={onBegin} />}
         {!isGitFirst && <FromGit onBegin={onBegin} />}
       </div>
-    </div>
+    </DetailPage>
   )
 }
 

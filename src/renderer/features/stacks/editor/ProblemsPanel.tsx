@@ -1,6 +1,7 @@
 // Everything there is to say about the files, each line leading to its place.
 import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import typography from '../../../ui/typography.module.css'
 import { severityStatus } from '../plan/PlanFindings.tsx'
 import { problemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
@@ -54,7 +55,7 @@ function Problem({ problem, onShow }: ProblemProps) {
     <>
       <StatusGlyph status={severityStatus[severity]} size={13} label={words[severity]} />
       <span className={classes.problemText}>
-        {message} {hint !== '' && <span className={classes.hint}>{hint}</span>}
+        {message} {hint !== '' && <span className={typography.muted}>{hint}</span>}
       </span>
       {place !== null && (
         <span className={classes.problemPlace}>

@@ -7,10 +7,8 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { usePlaceInGit } from '../FollowBranch.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
 import { draftKey, isDeployed, isTouched } from './stackDraft.ts'
@@ -107,21 +105,13 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   if (shown === null || wantsNewest || wantsSource) {
     const offersSource = place !== null && (wantsSource || (wantsNewest && newest.error !== null))
     return (
-      <div className={classes.newPage} data-fill>
-        <DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />
-        {reading.error === null ? (
-          !wantsSource && (
-            <LoadingRows label={`Reading the ${wantsNewest ? 'newest ' : ''}files of ${stack}`} rows={8} />
-          )
-        ) : (
-          <div className={classes.notice}>
-            <ErrorNotice
-              title={`The ${wantsNewest ? 'newest ' : ''}files of ${stack} could not be read.`}
-              error={errorData(reading.error)}
-              onRetry={() => void reading.refetch()}
-            />
-          </div>
-        )}
+      <DetailPage
+        head={<DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
+        loading={wantsSource ? null : `Reading the ${wantsNewest ? 'newest ' : ''}files of ${stack}`}
+        errorTitle={`The ${wantsNewest ? 'newest ' : ''}files of ${stack} could not be read.`}
+        error={reading.error}
+        onRetry={() => void reading.refetch()}
+      >
         {offersSource && (
           <div className={classes.beginnings}>
             <RepositoryForm
@@ -140,7 +130,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
             </RepositoryForm>
           </div>
         )}
-      </div>
+      </DetailPage>
     )
   }
   return (

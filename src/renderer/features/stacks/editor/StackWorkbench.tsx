@@ -8,6 +8,7 @@ import { stackName, type ComposePlace, type StackSource } from '../../../../shar
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
 import type { Jump } from './CodeEditor.tsx'
@@ -98,8 +99,9 @@ export function StackWorkbench(props: StackWorkbenchProps) {
         />
       )}
       {isDeploying && (
-        <div className={classes.step} data-fill>
-          <StepHead connectionId={connectionId} stack={name} title="Deploy" note={undefined} />
+        <DetailPage
+          head={<StepHead connectionId={connectionId} stack={name} title="Deploy" note={undefined} />}
+        >
           <DeployProgress
             connectionId={connectionId}
             stack={name}
@@ -114,7 +116,7 @@ export function StackWorkbench(props: StackWorkbenchProps) {
             onEdit={() => goTo({})}
             onPlanAgain={() => goTo({ step: 'plan' })}
           />
-        </div>
+        </DetailPage>
       )}
     </>
   )

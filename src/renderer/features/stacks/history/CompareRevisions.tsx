@@ -4,11 +4,11 @@ import { useQuery } from '@tanstack/react-query'
 import { lazy, Suspense, useState } from 'react'
 import type { PlanItem, StackRevision, StackSource } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { errorData } from '../../../api/followStream.ts'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { LoadError } from '../../../ui/Page.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { formatPlural } from '../../../ui/format.ts'
+import typography from '../../../ui/typography.module.css'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
 import { kindHeads, nameInFile } from '../plan/planWords.ts'
@@ -73,9 +73,7 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
         </Button>
       </header>
       {error !== null ? (
-        <div className={classes.notice}>
-          <ErrorNotice error={errorData(error)} />
-        </div>
+        <LoadError error={error} />
       ) : left.data === undefined || right.data === undefined ? (
         <LoadingRows label="Reading both revisions" />
       ) : shows === 'files' ? (
@@ -189,12 +187,7 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
     staleTime: Infinity,
     retry: false,
   })
-  if (error !== null)
-    return (
-      <div className={classes.notice}>
-        <ErrorNotice error={errorData(error)} />
-      </div>
-    )
+  if (error !== null) return <LoadError error={error} />
   if (data === undefined) return <LoadingRows label="Comparing what they ask for" />
   if (data.unread.length > 0)
     return (
@@ -216,7 +209,7 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
         </Panel>
       ))}
       {same.length > 0 && (
-        <p className={classes.detail}>
+        <p className={typography.note}>
           The same in both: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
         </p>
       )}

@@ -7,15 +7,12 @@ import { useNavigate, useParams } from 'react-router'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
 import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { draftKey, isTouched, keepDraft, readDraft } from '../editor/stackDraft.ts'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
-import classes from './History.module.css'
 
 export function RestorePage() {
   const { stack = '', revision: id = '' } = useParams()
@@ -28,16 +25,12 @@ export function RestorePage() {
   const crumb = { label: stack, to: history }
   if (data === undefined) {
     return (
-      <div className={classes.history} data-fill>
-        <DetailHead crumb={crumb} title="Go back" />
-        {error === null ? (
-          <LoadingRows label="Reading the revision" rows={8} />
-        ) : (
-          <div className={classes.notice}>
-            <ErrorNotice error={errorData(error)} onRetry={() => void refetch()} />
-          </div>
-        )}
-      </div>
+      <DetailPage
+        head={<DetailHead crumb={crumb} title="Go back" />}
+        loading="Reading the revision"
+        error={error}
+        onRetry={() => void refetch()}
+      />
     )
   }
   const { revision, source, plan } = data

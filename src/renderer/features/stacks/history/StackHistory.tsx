@@ -7,13 +7,14 @@ import type { StackRevision } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { LoadError } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
+import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../editor/startingSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
 import { revisionCounts, revisionStatus } from './revisionWords.ts'
@@ -38,13 +39,11 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   }, [deploys, refetch])
   if (answer.error !== null) {
     return (
-      <div className={classes.notice}>
-        <ErrorNotice
-          title={`The history of ${stack} could not be read.`}
-          error={errorData(answer.error)}
-          onRetry={() => void answer.refetch()}
-        />
-      </div>
+      <LoadError
+        errorTitle={`The history of ${stack} could not be read.`}
+        error={answer.error}
+        onRetry={() => void answer.refetch()}
+      />
     )
   }
   if (answer.data === undefined) return <LoadingRows label={`Reading the history of ${stack}`} />
@@ -76,59 +75,65 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   return (
     <div className={classes.history}>
       <div className={classes.scroll}>
-        <table className={classes.table} aria-label={`Revisions of ${stack}`}>
-          <thead>
-            <tr>
-              <th scope="col">Revision</th>
-              <th scope="col">Outcome</th>
-              <th scope="col">What it did</th>
-              <th scope="col">Who</th>
-              <th scope="col">When</th>
-              <th scope="col">
-                <span className={classes.hidden}>Actions</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {revisions.map((revision, index) => {
-              const { status, word } = revisionStatus(revision)
-              const before = revisions[index + 1]
-              return (
-                <tr key={revision.id} aria-current={pair?.right === revision.id ? 'true' : undefined}>
-                  <th scope="row">{revision.number}</th>
-                  <td>
-                    <StatusWord status={status}>{word}</StatusWord>
-                  </td>
-                  <td>
-                    {revisionCounts(revision)}
-                    {revision.detail !== '' && <span className={classes.detail}> {revision.detail}</span>}
-                  </td>
-                  <td>
-                    {revision.who} <span className={classes.detail}>{revision.via}</span>
-                  </td>
-                  <td>
-                    <RelativeTime at={revision.at} suffix="ago" />
-                  </td>
-                  <td className={classes.actions}>
-                    <Button
-                      variant="default"
-                      size="xs"
-                      aria-label={`Compare revision ${revision.number}`}
-                      onClick={() => setPair({ left: (before ?? revision).id, right: revision.id })}
-                    >
-                      Compare
-                    </Button>
-                    <GoBack
-                      to={address.restoreStack(connectionId, stack, revision.id)}
-                      number={revision.number}
-                      isLive={revision === newest && revision.outcome === 'converged'}
-                    />
-                  </td>
-                </tr>
-              )
-            })}
-          </tbody>
-        </table>
+        <SimpleTable
+          label={`Revisions of ${stack}`}
+          rows={revisions}
+          rowId={(revision) => revision.id}
+          rowProps={({ id }) => ({ 'aria-current': pair?.right === id || undefined })}
+          columns={[
+            { label: 'Revision', isRowHeader: true, width: 80, render: (revision) => revision.number },
+            {
+              label: 'Outcome',
+              render: (revision) => {
+                const { status, word } = revisionStatus(revision)
+                return <StatusWord status={status}>{word}</StatusWord>
+              },
+            },
+            {
+              label: 'What it did',
+              render: (revision) => (
+                <>
+                  {revisionCounts(revision)}
+                  {revision.detail !== '' && <span className={typography.note}> {revision.detail}</span>}
+                </>
+              ),
+            },
+            {
+              label: 'Who',
+              render: (revision) => (
+                <>
+                  {revision.who} <span className={typography.note}>{revision.via}</span>
+                </>
+              ),
+            },
+            { label: 'When', render: (revision) => <RelativeTime at={revision.at} suffix="ago" /> },
+            {
+              label: 'Actions',
+              unlabelled: true,
+              className: classes.actions,
+              align: 'right',
+              render: (revision, index) => (
+                <>
+                  <Button
+                    variant="default"
+                    size="xs"
+                    aria-label={`Compare revision ${revision.number}`}
+                    onClick={() =>
+                      setPair({ left: (revisions[index + 1] ?? revision).id, right: revision.id })
+                    }
+                  >
+                    Compare
+                  </Button>
+                  <GoBack
+                    to={address.restoreStack(connectionId, stack, revision.id)}
+                    number={revision.number}
+                    isLive={revision === newest && revision.outcome === 'converged'}
+                  />
+                </>
+              ),
+            },
+          ]}
+        />
       </div>
       {pair !== null && (
         <CompareRevisions

@@ -17,9 +17,11 @@ import { ObjectName } from '../../../ui/ObjectName.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../../ui/ReplicaBar.tsx'
+import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { tellFailure } from '../../connections/tellFailure.ts'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
@@ -79,7 +81,7 @@ export function DeployProgress(props: DeployProgressProps) {
         >
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
-          {operation.steps.length === 0 && <span className={classes.none}>Begins now.</span>}
+          {operation.steps.length === 0 && <span className={typography.faint}>Begins now.</span>}
           {operation.state === 'converged' && last?.startsWith('Open http') === true && (
             <p className={classes.open}>
               <LinkedText text={last} />
@@ -162,29 +164,34 @@ function StackServices({ connectionId, stack }: { readonly connectionId: string;
   const own = services.filter((service) => service.stack === stack)
   return (
     <Panel title="Services" count={own.length} flush>
-      <table className={classes.services} aria-label={`Services of ${stack}`}>
-        <tbody>
-          {own.map((service) => {
-            const { status, word } = serviceStatus(service)
-            return (
-              <tr key={service.id}>
-                <td>
-                  <StatusWord status={status}>{word}</StatusWord>
-                </td>
-                <td>
-                  <Link to={address.service(connectionId, service.name)}>
-                    <ObjectName name={service.name} stack={stack} />
-                  </Link>
-                  <div className={classes.why}>{serviceReason(connectionId, service)?.text}</div>
-                </td>
-                <td>
-                  <ReplicaBar running={service.running} desired={service.desired} noun="tasks" />
-                </td>
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
+      <SimpleTable
+        label={`Services of ${stack}`}
+        rows={own}
+        rowId={(service) => service.id}
+        columns={[
+          {
+            render: (service) => {
+              const { status, word } = serviceStatus(service)
+              return <StatusWord status={status}>{word}</StatusWord>
+            },
+          },
+          {
+            render: (service) => (
+              <>
+                <Link to={address.service(connectionId, service.name)}>
+                  <ObjectName name={service.name} stack={stack} />
+                </Link>
+                <div className={classes.why}>{serviceReason(connectionId, service)?.text}</div>
+              </>
+            ),
+          },
+          {
+            render: (service) => (
+              <ReplicaBar running={service.running} desired={service.desired} noun="tasks" />
+            ),
+          },
+        ]}
+      />
     </Panel>
   )
 }

@@ -3,6 +3,8 @@ import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
 import { formatPlural } from '../../../ui/format.ts'
+import { SimpleTable } from '../../../ui/SimpleTable.tsx'
+import typography from '../../../ui/typography.module.css'
 import { changedParts, type Piece } from './changedParts.ts'
 import { changedFields } from './planWords.ts'
 import classes from './Plan.module.css'
@@ -23,20 +25,51 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
     <>
       {shown.length > 0 && (
         <div className={classes.fieldsScroll}>
-          <table className={classes.fields}>
-            <thead>
-              <tr>
-                <th scope="col">Field</th>
-                <th scope="col">{heads[0]}</th>
-                <th scope="col">{heads[1]}</th>
-              </tr>
-            </thead>
-            <tbody>
-              {shown.map((field) => (
-                <Row key={field.name} field={field} />
-              ))}
-            </tbody>
-          </table>
+          <SimpleTable
+            rows={shown.map((field) => ({ field, kind: classifyChange(field), ...piecesOf(field) }))}
+            rowId={({ field }) => field.name}
+            overflow="break"
+            alignTop
+            className={classes.fields}
+            rowProps={({ kind }) => ({ 'data-kind': kind })}
+            columns={[
+              {
+                label: 'Field',
+                isRowHeader: true,
+                mono: true,
+                width: '38%',
+                render: ({ field, kind }) => (
+                  <>
+                    <span className={classes.sign} role="img" aria-label={signWords[kind]}>
+                      {signs[kind]}
+                    </span>
+                    {field.name}
+                    {field.drift && <span className={classes.drift}>changed by hand</span>}
+                  </>
+                ),
+              },
+              {
+                label: heads[0],
+                mono: true,
+                render: ({ now }) =>
+                  now === null ? (
+                    <span className={typography.faint}>not set</span>
+                  ) : (
+                    <Value pieces={now} side="now" />
+                  ),
+              },
+              {
+                label: heads[1],
+                mono: true,
+                render: ({ after }) =>
+                  after === null ? (
+                    <span className={typography.faint}>removed</span>
+                  ) : (
+                    <Value pieces={after} side="after" />
+                  ),
+              },
+            ]}
+          />
         </div>
       )}
       {same.length > 0 && (
@@ -53,37 +86,10 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
 const signs = { added: '+', removed: '−', changed: '~', same: '' } as const
 const signWords = { added: 'Added', removed: 'Removed', changed: 'Changed', same: 'Unchanged' } as const
 
-function Row({ field }: { readonly field: PlanField }) {
-  const kind =
-    field.now === field.after
-      ? 'same'
-      : field.now === null
-        ? 'added'
-        : field.after === null
-          ? 'removed'
-          : 'changed'
-  const { now, after } = piecesOf(field)
-  return (
-    <tr data-kind={kind}>
-      <th scope="row">
-        <span className={classes.sign} role="img" aria-label={signWords[kind]}>
-          {signs[kind]}
-        </span>
-        {field.name}
-        {field.drift && <span className={classes.drift}>changed by hand</span>}
-      </th>
-      <td>
-        {now === null ? <span className={classes.none}>not set</span> : <Value pieces={now} side="now" />}
-      </td>
-      <td>
-        {after === null ? (
-          <span className={classes.none}>removed</span>
-        ) : (
-          <Value pieces={after} side="after" />
-        )}
-      </td>
-    </tr>
-  )
+function classifyChange({ now, after }: PlanField): keyof typeof signs {
+  if (now === after) return 'same'
+  if (now === null) return 'added'
+  return after === null ? 'removed' : 'changed'
 }
 
 interface Sides {

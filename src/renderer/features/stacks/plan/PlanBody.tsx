@@ -1,8 +1,10 @@
 // A plan on the screen: its items at the left, the chosen one's fields and what to know before at the right.
 import { useState } from 'react'
 import type { PlanVolume, ComposePlace, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
+import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import type { StatusAndWord } from '../../../ui/status.ts'
+import typography from '../../../ui/typography.module.css'
 import { FieldDiff } from './FieldDiff.tsx'
 import type { FilesAtHand } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
@@ -90,58 +92,63 @@ const words: Readonly<Record<Place['state'], StatusAndWord>> = {
 function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
   const { asked, nodes } = volume
   const wanted = asked === null ? null : inWords(asked)
+  const groups = Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${inWords(node.options)}`)
   const rows = [
-    ...Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${inWords(node.options)}`).values(),
+    { where: 'The files', node: undefined },
+    ...[...groups.values()].map((group) => ({
+      where: group.map((node) => node.hostname).join(', '),
+      node: group[0],
+    })),
   ]
   return (
     <div className={classes.fieldsScroll}>
-      <table className={classes.places} aria-label="The volume on the nodes">
-        <thead>
-          <tr>
-            <th scope="col">Where</th>
-            <th scope="col">State</th>
-            <th scope="col">Driver and options</th>
-          </tr>
-        </thead>
-        <tbody>
-          <tr>
-            <th scope="row">The files</th>
-            <td />
-            <td>{wanted ?? <span className={classes.none}>made elsewhere</span>}</td>
-          </tr>
-          {rows.map((group) => {
-            const [first] = group
-            if (first === undefined) return null
-            const { status, word } = words[first.state]
-            const has = inWords(first.options)
-            return (
-              <tr key={first.hostname} data-state={first.state}>
-                <th scope="row">{group.map((node) => node.hostname).join(', ')}</th>
-                <td>
-                  <StatusWord status={status}>{word}</StatusWord>
-                </td>
-                <td>
-                  {has === '' ? (
-                    <span className={classes.none}>—</span>
-                  ) : first.state === 'differs' && wanted !== null ? (
-                    <span className={classes.value} data-side="now">
-                      {changedParts(has, wanted).now.map((piece, index) =>
-                        piece.changed ? <mark key={index}>{piece.text}</mark> : piece.text,
-                      )}
-                    </span>
-                  ) : (
-                    has
-                  )}
-                  {first.differs.includes('password') && (
-                    <span className={classes.drift}>its password differs</span>
-                  )}
-                </td>
-              </tr>
-            )
-          })}
-        </tbody>
-      </table>
+      <SimpleTable
+        label="The volume on the nodes"
+        rows={rows}
+        rowId={({ where }) => where}
+        alignTop
+        className={classes.places}
+        columns={[
+          { label: 'Where', isRowHeader: true, render: ({ where }) => where },
+          {
+            label: 'State',
+            render: ({ node }) =>
+              node && <StatusWord status={words[node.state].status}>{words[node.state].word}</StatusWord>,
+          },
+          {
+            label: 'Driver and options',
+            mono: true,
+            width: '100%',
+            render: ({ node }) =>
+              node === undefined ? (
+                (wanted ?? <span className={typography.faint}>made elsewhere</span>)
+              ) : (
+                <NodeOptions node={node} wanted={wanted} />
+              ),
+          },
+        ]}
+      />
     </div>
+  )
+}
+
+function NodeOptions({ node, wanted }: { readonly node: Place; readonly wanted: string | null }) {
+  const has = inWords(node.options)
+  return (
+    <>
+      {has === '' ? (
+        <span className={typography.faint}>—</span>
+      ) : node.state === 'differs' && wanted !== null ? (
+        <span className={classes.value} data-side="now">
+          {changedParts(has, wanted).now.map((piece, index) =>
+            piece.changed ? <mark key={index}>{piece.text}</mark> : piece.text,
+          )}
+        </span>
+      ) : (
+        has
+      )}
+      {node.differs.includes('password') && <span className={classes.drift}>its password differs</span>}
+    </>
   )
 }
 

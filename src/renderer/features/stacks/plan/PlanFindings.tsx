@@ -6,6 +6,7 @@ import { useClusterSelect } from '../../../api/cluster.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { Status } from '../../../ui/status.ts'
+import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
@@ -44,7 +45,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
               <p className={classes.findingTitle}>{finding.message}</p>
               {finding.hint !== '' && <p>{finding.hint}</p>}
               {finding.place !== null && (
-                <p className={classes.place}>
+                <p className={typography.faint}>
                   {finding.place.file}, line {finding.place.line}
                 </p>
               )}

@@ -19,6 +19,7 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { Page } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
@@ -84,7 +85,7 @@ export function PlanStep(props: PlanStepProps) {
     (plan?.blocked === true ? 'An error among the findings forbids deploying; settle it first' : null) ??
     (consent.isMissing ? 'Confirm that the services continue without their current data' : null)
   return (
-    <div className={classes.page} data-fill>
+    <Page>
       {renderHead(
         plan === null ? undefined : (
           <>
@@ -162,7 +163,7 @@ export function PlanStep(props: PlanStepProps) {
           </DisabledReason>
         </div>
       </footer>
-    </div>
+    </Page>
   )
 }
 

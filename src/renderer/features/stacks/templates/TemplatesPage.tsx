@@ -6,11 +6,9 @@ import { useSearchParams } from 'react-router'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
-import { errorData } from '../../../api/followStream.ts'
 import { templatesQuery } from '../../../api/queries.ts'
 import { Dash } from '../../../ui/Dash.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { DataTable } from '../../../ui/table/DataTable.tsx'
+import { ListPage } from '../../../ui/ListPage.tsx'
 import type { Column, Facet } from '../../../ui/table/column.ts'
 import { catalogueName, openCatalogues } from './CataloguesDialog.tsx'
 import { templateKey, type TemplateForm } from './templateForm.ts'
@@ -55,35 +53,29 @@ export function TemplatesPage() {
         if (event.key === 'Escape' && !event.defaultPrevented) choose(null)
       }}
     >
-      <div className={classes.shelf}>
-        {error !== null && (
-          <ErrorNotice
-            title="The templates could not be read."
-            error={errorData(error)}
-            onRetry={() => void refetch()}
-          />
-        )}
-        <DataTable
-          label="Templates"
-          title="Templates"
-          rows={rows}
-          columns={columns}
-          facets={facets}
-          rowId={templateKey}
-          rowName={nameOf}
-          defaultSort={byUse}
-          isTall
-          onOpen={(row) => choose(templateKey(row))}
-          current={chosenKey}
-          loading={data === undefined && error === null ? 'Reading the templates' : null}
-          empty={null}
-          create={
-            <Button variant="default" onClick={() => openCatalogues()}>
-              Catalogues…
-            </Button>
-          }
-        />
-      </div>
+      <ListPage
+        title="Templates"
+        rows={rows}
+        columns={columns}
+        facets={facets}
+        rowId={templateKey}
+        rowName={nameOf}
+        defaultSort={byUse}
+        isTall
+        onOpen={(row) => choose(templateKey(row))}
+        current={chosenKey}
+
+        errorTitle="The templates could not be read."
+        error={error}
+        onRetry={() => void refetch()}
+        loading={data === undefined ? 'Reading the templates' : null}
+        empty={null}
+        create={
+          <Button variant="default" onClick={() => openCatalogues()}>
+            Catalogues…
+          </Button>
+        }
+      />
       {chosen !== undefined && chosenKey !== null && (
         <TemplatePane
           key={`${connectionId} ${chosenKey}`}

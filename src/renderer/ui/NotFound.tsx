@@ -1,12 +1,12 @@
-// An address that names nothing: whoever removed the object from here goes on at its list.
+// The page for a missing object. If it was just removed from this app, redirects to its list.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import { Link, Navigate } from 'react-router'
-import type { TargetKind } from '../../../shared/actions/describe.ts'
-import { useConnectionId, useOperations } from '../../api/cluster.ts'
-import { EmptyState } from '../../ui/EmptyState.tsx'
+import type { TargetKind } from '../../shared/actions/describe.ts'
+import { useConnectionId, useOperations } from '../api/cluster.ts'
+import { EmptyState } from './EmptyState.tsx'
 
-export interface NotThereProps {
+export interface NotFoundProps {
   readonly kind: TargetKind
   /** Its name or id, as in the address of the page. */
   readonly reference: string
@@ -18,7 +18,7 @@ export interface NotThereProps {
   readonly children?: ReactNode
 }
 
-export function NotThere({ kind, reference, list, action, children }: NotThereProps) {
+export function NotFound({ kind, reference, list, action, children }: NotFoundProps) {
   const connectionId = useConnectionId()
   const isRemoved = useOperations().some(
     ({ action: did, target, connectionId: there }) =>

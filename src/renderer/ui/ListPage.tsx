@@ -1,0 +1,25 @@
+import type { ReactNode } from 'react'
+import { LoadError, Page, type LoadErrorProps } from './Page.tsx'
+import { DataTable, type DataTableProps } from './table/DataTable.tsx'
+
+export interface ListPageProps<Row extends object>
+  extends Omit<DataTableProps<Row>, 'label'>, LoadErrorProps {
+  readonly title: string
+  /** Names the table and its saved column choice. Defaults to the title. */
+  readonly label?: string
+  readonly className?: string | undefined
+  /** Shown below the table. */
+  readonly children?: ReactNode
+}
+
+/** A page with one large table. Search, filters, sorting and selection are stored in the URL. */
+export function ListPage<Row extends object>(props: ListPageProps<Row>) {
+  const { error = null, errorTitle, onRetry, loading = null, className, children, ...table } = props
+  return (
+    <Page className={className}>
+      <LoadError error={error} errorTitle={errorTitle} onRetry={onRetry} />
+      <DataTable label={table.title} {...table} loading={error === null ? loading : null} />
+      {children}
+    </Page>
+  )
+}
