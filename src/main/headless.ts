@@ -23,7 +23,7 @@ import { version } from './core/version.ts'
 import { loadAssets } from './server/assets.ts'
 import { isLoopback } from './server/origin.ts'
 import { startWebHost } from './server/webHost.ts'
-import { freshToken, tokenForm } from './features/people/token.ts'
+import { freshToken, tokenForm } from './features/people/index.ts'
 
 async function main(): Promise<void> {
   const options = readOrExplain()

@@ -1,7 +1,7 @@
 // The browser host's command line.
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { tokenForm } from '../features/people/token.ts'
+import { tokenForm } from '../features/people/index.ts'
 
 export interface HeadlessOptions {
   readonly port: number

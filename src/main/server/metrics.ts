@@ -5,7 +5,7 @@ import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
 import type { MountedShare } from '../../shared/model/share.ts'
 import { inPortions, type Work } from '../core/jobs/inPortions.ts'
-import { chosenOf } from '../features/metrics/recordInBackground.ts'
+import { chosenOf } from '../features/metrics/index.ts'
 import {
   AUTOMATION_GAUGES,
   readAutomation,

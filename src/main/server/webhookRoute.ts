@@ -2,9 +2,9 @@
 // under a public name: the signature says who calls, and a delivery changes nothing.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AppError } from '../../shared/errors.ts'
-import type { ReceiveWebhook } from '../features/apps/webhooks/index.ts'
 import { sendData, sendError } from './rest/response.ts'
 import { readBytes } from './rest/request.ts'
+import type { ReceiveWebhook } from '../features/apps/index.ts'
 
 /** The id of the cluster; null where it is another path. */
 export const webhookAt = (path: string | null): string | null =>

@@ -2,9 +2,7 @@
 import type { PlanField } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
-import { canonical, type NetworkNames } from '../services/canonical.ts'
-import { fieldDiff } from '../services/fieldDiff.ts'
-import { hidden, serviceFields } from '../services/serviceFields.ts'
+import { canonical, fieldDiff, hidden, serviceFields, type NetworkNames } from '../services/index.ts'
 
 /** As in `image web:1.0 → web:2.0`. @param before PreviousSpec of the engine @param after Spec */
 export function serviceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {

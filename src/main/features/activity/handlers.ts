@@ -12,7 +12,7 @@ import { clusterInfo } from '../../core/state/read/info.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { pictureFor, watchOwn } from '../../core/state/ownPicture.ts'
 import { clusterStatistics } from '../../core/state/statistics.ts'
-import { singlePoints } from '../nodes/singlePoints.ts'
+import { singlePoints } from '../nodes/index.ts'
 
 export function clusterHandlers(
   clusters: ReadClusters,

@@ -2,10 +2,12 @@
 import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
 import { passingDatabase } from '../../core/store/database.ts'
-import { containerEnd } from '../tasks/taskContainer.ts'
+import { containerEnd } from '../tasks/index.ts'
 import { Activity } from './activity.ts'
 import { activityBook, type ActivityBook } from './activityBook.ts'
 import { clusterHandlers } from './handlers.ts'
+
+export type { Activity } from './activity.ts'
 
 interface ActivityFeatureDeps {
   /** Records an out-of-memory kill. */

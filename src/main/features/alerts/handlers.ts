@@ -6,7 +6,7 @@ import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { withRule, type AlertBook } from './alertBook.ts'
 import { previewRule, type PreviewParts } from './preview.ts'
-import type { Metrics } from '../metrics/metrics.ts'
+import type { Metrics } from '../metrics/index.ts'
 
 export const alertsHandlers = (
   alerts: Alerts,

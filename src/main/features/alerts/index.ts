@@ -2,7 +2,7 @@
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
-import type { Metrics } from '../metrics/metrics.ts'
+import type { Metrics } from '../metrics/index.ts'
 import type { AppBook } from '../../core/store/appBook.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { alertBook } from './alertBook.ts'
@@ -12,6 +12,14 @@ import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './observe.ts'
 import { troubleSince } from './troubleSince.ts'
 import { alerted } from '../../../shared/model/alert.ts'
+
+export type { AlertBook } from './alertBook.ts'
+export { splitCredentials } from './deliver.ts'
+export { ruleUser, type Failure } from './failures.ts'
+export { oldMs, shareOf, type SelfCheck, type SelfChecks } from './observe.ts'
+export { mostOf } from './preview.ts'
+export { startingRules } from './startingRules.ts'
+export type { TroubleSince } from './troubleSince.ts'
 
 interface AlertsFeatureDeps {
   readonly metrics: Metrics

@@ -5,7 +5,7 @@ import type { TaskFigures } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { remembered } from '../../../shared/util/remembered.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Measured } from '../metrics/clusterMeter.ts'
+import type { Measured } from '../metrics/index.ts'
 import type { Found } from './alertBook.ts'
 import type { Failure } from './failures.ts'
 

@@ -9,7 +9,7 @@ import { createClient } from '../../../shared/rpc/client.ts'
 import { clientOver } from '../../../shared/rpc/dispatch.ts'
 import type { Wire } from '../../../shared/rpc/wire.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { listenNear } from '../forwards/forwards.ts'
+import { listenNear } from '../forwards/index.ts'
 import { wireOf } from '../../core/platform/socketWire.ts'
 
 export interface FarHost {

@@ -4,10 +4,10 @@ import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import type { RunAction } from '../../core/actions/accepted.ts'
-import type { SelfChecks } from '../alerts/observe.ts'
+import type { SelfChecks } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
-import type { Registries } from '../registries/registries.ts'
+import type { Registries } from '../registries/index.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
@@ -22,6 +22,8 @@ import { Relay } from './relay.ts'
 import { takeHandlers } from './takeHandlers.ts'
 import { DowntimeWatch, HostWatch } from './watchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
+
+export type { RuleTransfer } from './handover.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000

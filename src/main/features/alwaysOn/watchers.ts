@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import { counted } from '../../core/actions/consequence.ts'
-import type { SelfCheck } from '../alerts/observe.ts'
+import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { readStatus, type HostLink } from './hostLink.ts'
 

@@ -7,9 +7,7 @@ import { consequence } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountAt, mountedSpec, mountsOf } from '../storage/mountVolume.ts'
-import { mountWish } from '../storage/mountWish.ts'
-import type { VolumeWish } from '../storage/volumeVerbs.ts'
+import { mountAt, mountedSpec, mountsOf, mountWish, type VolumeWish } from '../storage/index.ts'
 
 export interface FoundVolumes {
   readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeWish }>

@@ -3,7 +3,7 @@
 import { nextLabel, recordIn, weightKey, type NextRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/mountVolume.ts'
+import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/index.ts'
 import { takenOver, withoutAliases } from './appNetworks.ts'
 import { labelsOf, withPort, withRecord } from './appSpec.ts'
 import { portKey } from '../../core/proxy/proxy.ts'

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { buildFrom } from '../images/buildImage.ts'
+import { buildFrom } from '../images/index.ts'
 import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 import { versionLabels } from './appSpec.ts'
 import { refuseForgotten, secretsFor } from './buildSecrets.ts'

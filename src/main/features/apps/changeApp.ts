@@ -11,7 +11,7 @@ import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { changeService } from '../services/changeService.ts'
+import { changeService } from '../services/index.ts'
 import {
   hasHealthCheck,
   labelsOf,

@@ -1,8 +1,7 @@
 // Deploys the newest commit of an app's repository as it is set up, without anybody who looks on.
 import { action, type Action } from '../../../shared/actions/index.ts'
 import type { App } from '../../../shared/model/app.ts'
-import type { BuildContext } from '../images/buildContext.ts'
-import type { Held } from '../images/held.ts'
+import type { BuildContext, Held } from '../images/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { lookAtSource } from './lookAtSource.ts'
 

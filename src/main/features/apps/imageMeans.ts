@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { statPath } from '../tasks/files/archive.ts'
+import { statPath } from '../tasks/index.ts'
 
 export interface ImageMeans {
   readonly hasShell: boolean

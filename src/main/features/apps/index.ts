@@ -7,15 +7,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { RunAction } from '../../core/actions/accepted.ts'
 import type { ActionTools, GetTools } from '../../core/actions/tools.ts'
-import type { BuildContext } from '../images/buildContext.ts'
-import type { Held } from '../images/held.ts'
+import type { BuildContext, Held } from '../images/index.ts'
 import type { Core } from '../../core/core.ts'
 import { newestCommit, newestCommits, type GitDeps } from '../../core/git/cloneGit.ts'
 import { appBook } from '../../core/store/appBook.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
-import type { StackActionTools } from '../stacks/tools.ts'
+import type { StackActionTools } from '../stacks/index.ts'
 import { buildVersion } from './buildVersion.ts'
 import { keptBuildSecrets } from './buildSecrets.ts'
 import { checkSite } from './checkSite.ts'
@@ -32,6 +31,25 @@ import { CommitWatch, type CommitWatchParts, type WatchedApp } from './watchComm
 import { openWebhooks } from './webhooks/index.ts'
 import type { AppTools } from './tools.ts'
 import { appActions } from './actions.ts'
+
+export { attached, attachmentsOf, detached } from './appNetworks.ts'
+export {
+  labelsOf,
+  replacing,
+  secretsOf,
+  variablesOf,
+  withContainer,
+  withEnv,
+  withSecrets,
+} from './appSpec.ts'
+export { besideIn, findService, twoRun } from './beside.ts'
+export { healthCheckOf, paceOf } from './healthCheck.ts'
+export { imageMeans } from './imageMeans.ts'
+export { lastWords } from './linesOf.ts'
+export { recordCutOff } from './recordBuild.ts'
+export { specAfter, type AppAction } from './specAfter.ts'
+export type { FollowedBranch } from './watchCommits.ts'
+export type { ReceiveWebhook } from './webhooks/index.ts'
 
 interface AppsFeatureDeps {
   readonly git: GitDeps

@@ -11,12 +11,12 @@ import {
   textIn,
   withFile,
   type BuildContext,
-} from '../images/buildContext.ts'
+} from '../images/index.ts'
 import { jsonOf } from '../../core/platform/jsonOf.ts'
 import { relativePosixPath } from '../../core/platform/paths.ts'
 import { readTextFile } from '../../core/platform/textFiles.ts'
 import { commitIn, withClone, type GitDeps } from '../../core/git/cloneGit.ts'
-import { topOf } from '../stacks/files/referredFiles.ts'
+import { topOf } from '../stacks/index.ts'
 import { detectApp } from './detectApp.ts'
 import { exampleNames, within, type AppFolder } from './types/detect.ts'
 

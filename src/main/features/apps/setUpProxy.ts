@@ -29,10 +29,9 @@ import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { createNetwork } from '../networks/networkActions.ts'
-import { changeService } from '../services/changeService.ts'
-import { createService } from '../services/create.ts'
-import { lookAtNodes } from '../stacks/lookAtNodes.ts'
+import { createNetwork } from '../networks/index.ts'
+import { changeService, createService } from '../services/index.ts'
+import { lookAtNodes } from '../stacks/index.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
 

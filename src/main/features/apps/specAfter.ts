@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Asked } from '../../core/actions/define.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { scaledTo } from '../storage/stopServices.ts'
+import { scaledTo } from '../storage/index.ts'
 import { switched } from './appSpec.ts'
 import { builtVersion, findService } from './beside.ts'
 import { nextName, replacedBy } from './besideSpec.ts'

@@ -1,8 +1,8 @@
 // Deploys new commits of stacks that follow their branch.
 import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { FollowedBranch } from '../apps/watchCommits.ts'
-import type { StackNews } from '../stacks/branchChanges.ts'
+import type { FollowedBranch } from '../apps/index.ts'
+import type { StackNews } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'
 import type { Runner } from './runner.ts'
 

@@ -5,9 +5,9 @@ import type { AlertMark, AutomationRule, ByLoad, RuleProblem } from '../../../sh
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Log } from '../../core/deps.ts'
-import type { TokenState } from '../people/people.ts'
-import type { Room } from '../services/roomFor.ts'
-import type { StackNews } from '../stacks/branchChanges.ts'
+import type { TokenState } from '../people/index.ts'
+import type { Room } from '../services/index.ts'
+import type { StackNews } from '../stacks/index.ts'
 import type { AutomationBook } from './automationBook.ts'
 import type { Seen } from './replicasByLoad.ts'
 

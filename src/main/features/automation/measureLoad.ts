@@ -1,10 +1,10 @@
 // Reads a service's load from the latest metrics, or says why that load cannot be trusted.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
-import { oldMs, shareOf } from '../alerts/observe.ts'
+import { oldMs, shareOf } from '../alerts/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import type { Measured } from '../metrics/clusterMeter.ts'
-import { roomFor } from '../services/roomFor.ts'
+import type { Measured } from '../metrics/index.ts'
+import { roomFor } from '../services/index.ts'
 import type { Load, Problem } from './deps.ts'
 import { findService } from './findService.ts'
 import { CLUSTER_UNREACHABLE } from './runner.ts'

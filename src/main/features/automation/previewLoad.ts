@@ -1,6 +1,6 @@
 // What a rule by load would have done, by what was recorded of its service.
 import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
-import type { Charts } from '../metrics/history/chartOf.ts'
+import type { Charts } from '../metrics/index.ts'
 import { replay } from './replicasByLoad.ts'
 
 /** The dialog is no wider. */

@@ -2,7 +2,7 @@
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { OwnedRule } from '../../../shared/model/person.ts'
-import type { TokenState } from '../people/people.ts'
+import type { TokenState } from '../people/index.ts'
 import type { AutomationBook } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
 

@@ -1,7 +1,7 @@
 // Reads and writes a rule with all its state, for a move to the always-on host.
 import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
-import type { RuleTransfer } from '../alwaysOn/handover.ts'
+import type { RuleTransfer } from '../alwaysOn/index.ts'
 import { inStore, writeDurably } from '../../core/store/database.ts'
 import { automationBook, mostRuns } from './automationBook.ts'
 

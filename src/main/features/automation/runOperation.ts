@@ -3,7 +3,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import type { Operations } from '../operations/operations.ts'
+import type { Operations } from '../operations/index.ts'
 
 /** How long a stopped operation gets to clean up, such as restarting the services that a backup stopped. */
 const STOP_TIMEOUT_MS = 10 * 60_000

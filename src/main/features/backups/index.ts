@@ -10,6 +10,15 @@ import { marker } from './destinations.ts'
 import { backupActions } from './actions.ts'
 import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
 
+export { databaseError } from './databaseErrors.ts'
+export { backupLabel, databaseStorage, type DatabaseKind } from './databaseImages.ts'
+export { databaseTools } from './databaseTools.ts'
+export { dumpDatabase } from './dumpDatabase.ts'
+export { loadDatabase, type NewServer } from './loadDatabase.ts'
+export { freeDisk } from './roomOn.ts'
+export { tidyScratch } from './scratch.ts'
+export { whileReading } from './whileReading.ts'
+
 /** The only destination of the demo: a temporary folder. */
 export const DEMO_DESTINATION = 'Demo disk'
 

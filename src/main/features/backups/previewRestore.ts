@@ -4,11 +4,10 @@ import { preciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { dayOf } from '../cluster/recovery/recoveryScene.ts'
+import { dayOf } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { assessChanges } from '../services/assessChanges.ts'
-import { withStackFiles } from '../storage/migrationPreview.ts'
-import { movedSpec } from '../storage/moveService.ts'
+import { assessChanges } from '../services/index.ts'
+import { movedSpec, withStackFiles } from '../storage/index.ts'
 import {
   findLostDatabases,
   moveOf,

@@ -11,10 +11,19 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { atRisk } from '../services/atRisk.ts'
-import { movedSpec, moving, type FileKeeper } from '../storage/moveService.ts'
-import { startingAgain, stopping, suspendRecovery, type StoppedService } from '../storage/stopServices.ts'
-import { createVolume, holdersOf, removeVolume } from '../storage/volumeVerbs.ts'
+import { atRisk } from '../services/index.ts'
+import {
+  createVolume,
+  holdersOf,
+  movedSpec,
+  moving,
+  removeVolume,
+  startingAgain,
+  stopping,
+  suspendRecovery,
+  type FileKeeper,
+  type StoppedService,
+} from '../storage/index.ts'
 import { isStoppable } from './backUpVolume.ts'
 import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './loadCopy.ts'
 import {

@@ -16,12 +16,19 @@ import { list, parseRecord, text } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import { movedSpec, type VolumeMove } from '../storage/moveService.ts'
-import { readVolumes } from '../storage/readVolumes.ts'
-import { serviceMounts, type ServiceMounts } from '../storage/serviceMounts.ts'
-import { placedTo, type MadeOf } from '../storage/sharePlace.ts'
-import { nodesOf, volumeScene, type HeldVolume } from '../storage/storageScene.ts'
-import { volumeOn } from '../storage/volumeVerbs.ts'
+import {
+  movedSpec,
+  nodesOf,
+  placedTo,
+  readVolumes,
+  serviceMounts,
+  volumeOn,
+  volumeScene,
+  type HeldVolume,
+  type MadeOf,
+  type ServiceMounts,
+  type VolumeMove,
+} from '../storage/index.ts'
 import type { KeptCopy } from './copies.ts'
 import type { NewServer } from './loadDatabase.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'

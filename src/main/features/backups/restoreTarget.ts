@@ -5,9 +5,7 @@ import type { BackupManifest } from '../../../shared/model/backup.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { listed } from '../../core/actions/consequence.ts'
-import type { ServiceMounts } from '../storage/serviceMounts.ts'
-import { placeOf } from '../storage/sharePlace.ts'
-import type { HeldVolume, VolumeScene } from '../storage/storageScene.ts'
+import { placeOf, type HeldVolume, type ServiceMounts, type VolumeScene } from '../storage/index.ts'
 
 const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
 

@@ -3,7 +3,7 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { imageMeans } from '../apps/imageMeans.ts'
+import { imageMeans } from '../apps/index.ts'
 import { askJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'

@@ -1,7 +1,7 @@
 // Whether the swarm can decide anything while one manager's engine is down. Pure.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { answers, quorumOf } from '../nodes/quorum.ts'
+import { answers, quorumOf } from '../nodes/index.ts'
 
 /** Which managers are left while one is down. */
 export interface Meanwhile {

@@ -10,6 +10,18 @@ import { seesLeader } from './recovery/readRecovery.ts'
 import type { ClusterTools } from './tools.ts'
 import { clusterActions } from './actions.ts'
 
+export { dockerRootDir, leadsOrFollows, untilStanding } from './engineBack.ts'
+export { onlyManagerOf, outsideDetail, replacedFolder } from './forcingWords.ts'
+export { beginNewCluster, untilLeading } from './newCluster.ts'
+export { EngineDown } from './raftState/engineDown.ts'
+export { serviceCommand, usualService } from './raftState/engineService.ts'
+export { lookAt, stoppable, type RaftMachine } from './raftState/look.ts'
+export { changeSwarm, isAutolocked, readSwarm } from './rawSwarm.ts'
+export { goneAddress } from './recovery/goneAddress.ts'
+export { dayOf } from './recovery/recoveryScene.ts'
+export { restart } from './restartEngine.ts'
+export { readUnlockKey } from './unlockKey.ts'
+
 export function createClusterFeature({ deps, store, clusters, nodeLinks }: Core) {
   const backups = fileBackups(join(deps.dataDir, 'backups'), nodeLinkTable(store.database).nameOf)
   const { unlockKeys, backupKeys } = keptUnlockKeys({

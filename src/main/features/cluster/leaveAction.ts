@@ -7,7 +7,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { leaveSwarm, readStanding, type Standing } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
-import { answers, forcible } from '../nodes/quorum.ts'
+import { answers, forcible } from '../nodes/index.ts'
 import type { ClusterTools } from './tools.ts'
 
 /** Leaving takes an engine a second or two; milliseconds. */

@@ -8,7 +8,7 @@ import { readStanding, type Standing } from '../../core/docker/membership.ts'
 import { listOf } from '../../core/docker/fields.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks } from '../services/scene.ts'
+import { liveTasks } from '../services/index.ts'
 import { guard, inNone, losesQuorum, lossOf, wantsName, type LeaveAction, type Loss } from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { askJson } from '../../core/docker/ask.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
-import { isOutOfSequence } from '../services/changeService.ts'
+import { isOutOfSequence } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
 const whole = z.number()

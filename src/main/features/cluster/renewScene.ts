@@ -8,9 +8,8 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
 import { readStanding } from '../../core/docker/membership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
-import { oldAddresses } from '../nodes/oldAddress.ts'
+import { oldAddresses, reachOf } from '../nodes/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/reach.ts'
 import { detourTool } from './detour.ts'
 
 export type RenewAction = ActionOf<'swarm.renewAddress'>

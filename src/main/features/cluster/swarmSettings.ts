@@ -1,7 +1,7 @@
 // The settings of a swarm, out of its raw spec and into it again: only what was touched, durations in ns there.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
-import { movedMeanwhile } from '../services/changeService.ts'
+import { movedMeanwhile } from '../services/index.ts'
 import type { RawSwarmSpec } from './rawSwarm.ts'
 
 const second = 1e9

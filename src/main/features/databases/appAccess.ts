@@ -12,15 +12,25 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import type { Asked } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { attached, attachmentsOf, detached } from '../apps/appNetworks.ts'
-import { labelsOf, replacing, secretsOf, variablesOf, withEnv, withSecrets } from '../apps/appSpec.ts'
-import { besideIn, twoRun } from '../apps/beside.ts'
+import {
+  attached,
+  attachmentsOf,
+  besideIn,
+  detached,
+  labelsOf,
+  replacing,
+  secretsOf,
+  twoRun,
+  variablesOf,
+  withEnv,
+  withSecrets,
+} from '../apps/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectNetwork } from '../../core/state/read/networkDetails.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
-import { readObject } from '../secrets/rawObject.ts'
-import { changeService } from '../services/changeService.ts'
+import { readObject } from '../secrets/index.ts'
+import { changeService } from '../services/index.ts'
 import { updating } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
 

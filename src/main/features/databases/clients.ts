@@ -11,7 +11,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { fromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import type { StoppedService } from '../storage/stopServices.ts'
+import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 
 /** All that share a network with it. */

@@ -3,11 +3,14 @@ import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Glimpse } from '../../core/actions/steps.ts'
-import { databaseTools } from '../backups/databaseTools.ts'
-import { dumpDatabase } from '../backups/dumpDatabase.ts'
-import { loadDatabase, type NewServer } from '../backups/loadDatabase.ts'
-import { tidyScratch } from '../backups/scratch.ts'
-import { whileReading } from '../backups/whileReading.ts'
+import {
+  databaseTools,
+  dumpDatabase,
+  loadDatabase,
+  tidyScratch,
+  whileReading,
+  type NewServer,
+} from '../backups/index.ts'
 import type { RegistryLogins } from '../../core/images/credentials.ts'
 import type { Running } from './findDatabase.ts'
 

@@ -11,9 +11,8 @@ import {
 } from '../../../shared/databases/databaseRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
-import { labelsOf, variablesOf, withContainer, withEnv } from '../apps/appSpec.ts'
-import { healthCheckOf, paceOf } from '../apps/healthCheck.ts'
-import { backupLabel, databaseStorage } from '../backups/databaseImages.ts'
+import { healthCheckOf, labelsOf, paceOf, variablesOf, withContainer, withEnv } from '../apps/index.ts'
+import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { servers } from './servers.ts'
 

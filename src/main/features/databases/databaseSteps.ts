@@ -12,7 +12,7 @@ import {
   type Outcome,
   type Step,
 } from '../../core/actions/steps.ts'
-import { changeService, type SpecChange } from '../services/changeService.ts'
+import { changeService, type SpecChange } from '../services/index.ts'
 
 interface Named {
   readonly id: string

@@ -5,7 +5,7 @@ import { keptLabel, secretOf } from '../../../shared/databases/databaseRecord.ts
 import { consequence, listed } from '../../core/actions/consequence.ts'
 import { defineAction, type Asked } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { labelObject } from '../secrets/labelObject.ts'
+import { labelObject } from '../secrets/index.ts'
 import { detaching, unlessGone } from './appAccess.ts'
 import { clientsOf } from './clients.ts'
 import { inSteps } from './databaseSteps.ts'

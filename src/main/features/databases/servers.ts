@@ -1,6 +1,6 @@
 // How the official image of each database is run: variables, folder and checks. Pure.
 import { loginName, type DatabaseEngine } from '../../../shared/databases/databaseEngines.ts'
-import type { DatabaseKind } from '../backups/databaseImages.ts'
+import type { DatabaseKind } from '../backups/index.ts'
 
 export interface Server {
   /** How backups dump and load it. */

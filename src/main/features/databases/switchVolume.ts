@@ -6,8 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { defineAction, type Asked } from '../../core/actions/define.ts'
 import type { RawService } from '../../core/state/read/rawService.ts'
-import { changeService, movedMeanwhile } from '../services/changeService.ts'
-import { chosenImage } from '../services/image.ts'
+import { changeService, chosenImage, movedMeanwhile } from '../services/index.ts'
 import { volumeOf, withData } from './databaseSpec.ts'
 import {
   findDatabase,

@@ -4,6 +4,8 @@ import type { Core } from '../../core/core.ts'
 import { Forwards } from './forwards.ts'
 import { forwardsHandlers } from './handlers.ts'
 
+export { listenNear } from './forwards.ts'
+
 export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
   const forwards = new Forwards({ clusters, nodeLinks, audit: store.audit })
   return {

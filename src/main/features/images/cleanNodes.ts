@@ -11,7 +11,7 @@ import { counted, listed } from '../../core/actions/consequence.ts'
 import { naming, takeEach } from '../../core/actions/takeEach.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { removeVolume } from '../storage/volumeVerbs.ts'
+import { removeVolume } from '../storage/index.ts'
 import { readImages, type ReadImagesParts } from './readImages.ts'
 
 export type CleaningParts = ReadImagesParts & { readonly tools: ActionTools }

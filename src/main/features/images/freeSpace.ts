@@ -7,7 +7,7 @@ import { preciseBytes } from '../../../shared/text/units.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { nodesOf } from '../storage/storageScene.ts'
+import { nodesOf } from '../storage/index.ts'
 import { cleaning, lastReading, whatIn, type CleaningParts } from './cleanNodes.ts'
 
 type Wish = ActionOf<'image.prune'>

@@ -5,7 +5,7 @@ import { hasEnded } from '../../core/state/taskPhase.ts'
 import { ByReference } from './byReference.ts'
 import { familiarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
-import type { EngineContainer } from '../storage/nodeVolumes.ts'
+import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeContents.ts'
 
 /** A service with the image of its spec and that of the spec that a rollback leads back to. */

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import { decodedLogin } from '../registries/registryLogin.ts'
+import { decodedLogin } from '../registries/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { imageRegistry, type ImageRegistry } from '../../core/store/imageRegistry.ts'
 import { imageUses } from '../../core/store/imageUses.ts'
@@ -19,6 +19,23 @@ import { registryReader } from './registryReader.ts'
 import { watchImageUses } from './watchImageUses.ts'
 import type { ImageTools } from './tools.ts'
 import { imageActions } from './actions.ts'
+
+export {
+  contextFor,
+  contextOfFiles,
+  contextOfFolder,
+  inMemory,
+  partOf,
+  readDockerignore,
+  textIn,
+  withFile,
+  type BuildContext,
+} from './buildContext.ts'
+export { buildFrom } from './buildImage.ts'
+export { pushFrom } from './buildStream.ts'
+export { dockerfileIn, imagesUsed } from './dockerfile.ts'
+export { Held } from './held.ts'
+export type { ImageTools } from './tools.ts'
 
 const PREVIEW_TAGS_TTL_MS = 60_000
 

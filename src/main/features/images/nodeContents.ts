@@ -9,7 +9,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { Slots } from '../../core/jobs/slots.ts'
 import { flag, list, listOf, parseRecord, text, time, whole } from '../../core/docker/fields.ts'
 import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
-import { engineContainers, type EngineContainer } from '../storage/nodeVolumes.ts'
+import { engineContainers, type EngineContainer } from '../storage/index.ts'
 import type { Named } from './byReference.ts'
 
 export interface EngineImage extends Named {

@@ -6,7 +6,7 @@ import { consequence, counted } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { naming, takeEach } from '../../core/actions/takeEach.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { nodesOf } from '../storage/storageScene.ts'
+import { nodesOf } from '../storage/index.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 

@@ -1,13 +1,18 @@
 // Live and historical metrics of nodes and services.
 import { isLive } from '../../../shared/model/connection.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Activity } from '../activity/activity.ts'
+import type { Activity } from '../activity/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { metricsHandlers } from './handlers.ts'
 import { openHistory } from './history/history.ts'
 import { Metrics } from './metrics.ts'
 import { chosenOf, recordInBackground } from './recordInBackground.ts'
+
+export type { Measured } from './clusterMeter.ts'
+export type { Charts } from './history/chartOf.ts'
+export type { Metrics } from './metrics.ts'
+export { chosenOf } from './recordInBackground.ts'
 
 interface MetricsFeatureDeps {
   readonly activity: Activity

@@ -3,6 +3,8 @@ import type { Core } from '../../core/core.ts'
 import { networksHandlers } from './handlers.ts'
 import { networkActions } from './actions.ts'
 
+export { createNetwork, removeNetwork } from './networkActions.ts'
+
 export function createNetworksFeature({ clusters, nodeLinks }: Core) {
   const networks = networksHandlers(
     clusters,

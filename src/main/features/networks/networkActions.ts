@@ -13,7 +13,7 @@ import { hasOtherSettings, networkFacts } from '../../core/state/records/network
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { listed } from '../../core/actions/consequence.ts'
-import { nameTaken } from '../secrets/rawObject.ts'
+import { nameTaken } from '../secrets/index.ts'
 
 export type CreateNetworkAction = ActionOf<'network.create'>
 export type RemoveNetworkAction = ActionOf<'network.remove'>

@@ -23,7 +23,7 @@ import { removeNode } from './removeNode.ts'
 import { removePreview } from './removePreview.ts'
 import { rolePreview } from './rolePreview.ts'
 import { mergedLabels, setAvailability, setLabels } from './updateNode.ts'
-import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
+import { refuseFloatingDatabases } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 
 async function nodeScene(reference: string, { engine, tools, signal }: Asked): Promise<NodeScene> {

@@ -3,10 +3,9 @@ import type { ActionPreview, Consequence } from '../../../shared/model/operation
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { movedMeanwhile } from '../services/changeService.ts'
+import { liveTasks, movedMeanwhile } from '../services/index.ts'
 import type { AvailabilityAction } from './updateNode.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks } from '../services/scene.ts'
 
 export interface NodeScene {
   readonly node: SwarmNode

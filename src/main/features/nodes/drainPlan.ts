@@ -17,7 +17,7 @@ import {
 } from '../../../shared/swarm/placement.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { Work } from '../../core/jobs/inPortions.ts'
-import { isLive } from '../services/scene.ts'
+import { isLive } from '../services/index.ts'
 
 export interface DrainScene {
   readonly node: SwarmNode

@@ -7,6 +7,28 @@ import { NetworkTests } from './network/networkTests.ts'
 import type { NodeTools } from './tools.ts'
 import { nodeActions } from './actions.ts'
 
+export { askNodes, type NodeAnswers } from './askNodes.ts'
+export { insistOnRole } from './changeRole.ts'
+export { removeTests, verifyLabel } from './network/overlay/testService.ts'
+export {
+  isTooLong,
+  tryOverlay,
+  verdictOf,
+  works,
+  type OverlayPair,
+  type OverlayPlan,
+  type TriedOverlay,
+} from './network/overlay/tryOverlay.ts'
+export { reachAll, type ReachMachine } from './network/reachAll.ts'
+export { oldAddressOf, oldAddresses, refuseOldAddress } from './oldAddress.ts'
+export { answers, forcible, quorumOf } from './quorum.ts'
+export { changeNode, readNode } from './rawNode.ts'
+export { reachOf } from './reach.ts'
+export { roleEffects } from './roleEffects.ts'
+export { managersSettled, newcomersSettled } from './settledManagers.ts'
+export { singlePoints } from './singlePoints.ts'
+export { mergedLabels } from './updateNode.ts'
+
 interface NodesFeatureDeps {
   /** Ids of the connections whose network is tested in the background. */
   readonly watched: () => readonly string[]

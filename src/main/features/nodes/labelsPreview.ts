@@ -6,7 +6,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { NodeScene } from './availabilityPreview.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks } from '../services/scene.ts'
+import { liveTasks } from '../services/index.ts'
 
 /** @param after the labels the node would have */
 export function labelsPreview(

@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { gaveUp, patiently } from '../../core/state/leaderless.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { isOutOfSequence } from '../services/changeService.ts'
+import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 

@@ -6,13 +6,12 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { changeService } from '../services/changeService.ts'
+import { changeService, refuseFloatingDatabases } from '../services/index.ts'
 import { counted } from '../../core/actions/consequence.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { rebalanceCommands, unfit, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceScene } from './rebalanceScene.ts'
-import { refuseFloatingDatabases } from '../services/floatingDatabases.ts'
 
 /** Nothing is changed before the first step. Errors: `engine.notFound` where none of the services is there. */
 export async function rebalance(

@@ -8,8 +8,7 @@ import type { Load } from '../../../shared/swarm/placement.ts'
 import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import type { SpecFacts } from '../services/specFacts.ts'
-import { leavesGap, pace } from '../services/replacement.ts'
+import { leavesGap, pace, type SpecFacts } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export type RebalanceAction = ActionOf<'cluster.rebalance'>

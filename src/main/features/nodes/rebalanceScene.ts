@@ -7,7 +7,7 @@ import { isIdPrefix, listNodes } from '../../core/state/read/nodes.ts'
 import { fromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
-import { specFacts, specIn } from '../services/specFacts.ts'
+import { specFacts, specIn } from '../services/index.ts'
 import type { RebalanceScene } from './rebalancePreview.ts'
 
 /**

@@ -6,7 +6,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks } from '../services/scene.ts'
+import { liveTasks } from '../services/index.ts'
 
 export interface RoleScene {
   readonly node: SwarmNode

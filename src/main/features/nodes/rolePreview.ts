@@ -1,7 +1,7 @@
 // What promoting or demoting a node would do: to the quorum, and to the services that ask for a role.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { movedMeanwhile } from '../services/changeService.ts'
+import { movedMeanwhile } from '../services/index.ts'
 import { commandsOnNode } from './nodeInCommands.ts'
 import { consequence, counted } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'

@@ -5,11 +5,8 @@ import { recordIn } from '../../../shared/apps/appRecord.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { labelsOf } from '../apps/appSpec.ts'
-import { findService } from '../apps/beside.ts'
-import { specAfter, type AppAction } from '../apps/specAfter.ts'
-import { detaching } from '../databases/appAccess.ts'
-import { findDatabase } from '../databases/findDatabase.ts'
+import { findService, labelsOf, specAfter, type AppAction } from '../apps/index.ts'
+import { detaching, findDatabase } from '../databases/index.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import {
   imageOf,
@@ -20,26 +17,28 @@ import {
 } from '../../core/state/read/rawService.ts'
 import { rawServices } from '../../core/state/read/rawServices.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import { readNode } from '../nodes/rawNode.ts'
-import { mergedLabels } from '../nodes/updateNode.ts'
-import { planRotation } from '../secrets/rotationPlan.ts'
+import { mergedLabels, readNode } from '../nodes/index.ts'
+import { planRotation } from '../secrets/index.ts'
 import {
   assessChanges,
+  assessData,
+  canonical,
   depsFor,
+  editedSpec,
+  findMove,
+  mountsOf,
+  namesFor,
   NO_ASSESSMENT,
+  readMountedTasks,
   readNodes,
+  restartsTasks,
+  specForRestart,
+  writableVolumes,
   type AssessedAction,
   type AssessmentContext,
-} from '../services/assessChanges.ts'
-import { assessData } from '../services/assessData.ts'
-import { canonical, restartsTasks } from '../services/canonical.ts'
-import { readMountedTasks } from '../services/dataLocation.ts'
-import { findMove, mountsOf, writableVolumes } from '../services/dataRisk.ts'
+} from '../services/index.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import { editedSpec } from '../services/edit.ts'
-import { specForRestart } from '../services/restart.ts'
-import { namesFor } from '../services/specNames.ts'
-import { scaledTo } from '../storage/stopServices.ts'
+import { scaledTo } from '../storage/index.ts'
 
 type NodeAction = ActionOf<'node.drain' | 'node.availability' | 'node.remove' | 'node.labels' | 'node.role'>
 type ServiceAction = ActionOf<

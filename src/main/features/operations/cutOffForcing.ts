@@ -3,8 +3,13 @@
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { serviceCommand, usualService } from '../cluster/raftState/engineService.ts'
-import { onlyManagerOf, outsideDetail, replacedFolder } from '../cluster/forcingWords.ts'
+import {
+  onlyManagerOf,
+  outsideDetail,
+  replacedFolder,
+  serviceCommand,
+  usualService,
+} from '../cluster/index.ts'
 
 export interface LeftThere {
   /** One clause. */

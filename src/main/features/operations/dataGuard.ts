@@ -10,15 +10,19 @@ import type { Asked } from '../../core/actions/define.ts'
 import type { ActionRegistry } from './registry.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { assessChanges, type AssessedAction } from '../services/assessChanges.ts'
-import { atRisk } from '../services/atRisk.ts'
-import { dataSettings, type Assessment } from '../services/assessData.ts'
-import { nodeNames, replicaCount, startsTasks } from '../services/dataRisk.ts'
-import { pinService, removePin } from '../storage/nodePin.ts'
+import {
+  assessChanges,
+  atRisk,
+  dataSettings,
+  nodeNames,
+  replicaCount,
+  startsTasks,
+  type AssessedAction,
+  type Assessment,
+} from '../services/index.ts'
+import { pinService, removePin, returnToNode, type PinStore } from '../storage/index.ts'
 import type { PinJournal } from '../../core/actions/tools.ts'
-import { returnToNode } from '../storage/stopServices.ts'
 import { assessAction } from './assessAction.ts'
-import type { PinStore } from '../storage/pinStore.ts'
 
 interface DataGuardDeps {
   readonly actions: ActionRegistry

@@ -9,11 +9,13 @@ import { dataGuard } from './dataGuard.ts'
 import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
 import { releasePins } from './pinRelease.ts'
-import { pinStore } from '../storage/pinStore.ts'
+import { pinStore } from '../storage/index.ts'
 import { putBackSecondTasks } from './putBack.ts'
 import { secondTaskBook } from './secondTaskBook.ts'
 import { unfinishedBook, type Unfinished } from './unfinishedBook.ts'
 import { createActionRegistry } from './registry.ts'
+
+export type { Operations } from './operations.ts'
 
 interface OperationsFeatureDeps {
   readonly actionTable: () => ActionTable

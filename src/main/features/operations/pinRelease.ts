@@ -1,9 +1,8 @@
 // Removes the pins that no operation waits for any more, after a crash, a cancel or a failed start, once their services run.
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import { checkPin, removePin, removePinCommand } from '../storage/nodePin.ts'
+import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
 import type { Pin, PinJournal } from '../../core/actions/tools.ts'
-import type { PinStore } from '../storage/pinStore.ts'
 
 const POLL_INTERVAL_MS = 3000
 const REQUEST_TIMEOUT_MS = 30_000

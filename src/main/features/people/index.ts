@@ -8,6 +8,9 @@ import type { Core } from '../../core/core.ts'
 import { ownStacks, type Sources } from './ownStacks.ts'
 import { People } from './people.ts'
 
+export { tokenStates, type People, type TokenState, type Visit } from './people.ts'
+export { bearerToken, freshToken, sameToken, tokenForm } from './token.ts'
+
 interface Found {
   readonly connectionId?: string
   /** Whose tokens may use it, where that depends on the thing. */

@@ -19,7 +19,7 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import { rawTask } from '../tasks/taskContainer.ts'
+import { rawTask } from '../tasks/index.ts'
 
 export interface Sources {
   readonly clusters: Pick<Clusters, 'engine' | 'get' | 'picture'>

@@ -7,6 +7,11 @@ import { registries } from './registries.ts'
 import { registryLogins } from './registryLogin.ts'
 import { registryTable } from './registryTable.ts'
 
+export { checkLogin } from './checkLogin.ts'
+export { loginSent, ownLogin, ownLoginOf, type OwnLogin } from './ownLogin.ts'
+export type { Registries } from './registries.ts'
+export { decodedLogin, encodedLogin } from './registryLogin.ts'
+
 export function createRegistriesFeature({ store, clusters, deps }: Core) {
   const kept = registries({
     table: registryTable(store.database),

@@ -1,6 +1,6 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { specFacts, specIn } from '../services/specFacts.ts'
+import { specFacts, specIn } from '../services/index.ts'
 import { rawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { getObject, listObjects } from '../../core/state/read/swarmObjects.ts'

@@ -3,6 +3,11 @@ import type { Core } from '../../core/core.ts'
 import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 
+export { labelObject } from './labelObject.ts'
+export { mostBytes } from './objectBytes.ts'
+export { deleteObject, makeObject, nameTaken, readObject } from './rawObject.ts'
+export { planRotation } from './rotationPlan.ts'
+
 export function createSecretsFeature({ clusters }: Core) {
   return {
     handlers: { secrets: secretsHandlers(clusters), configs: configsHandlers(clusters) },

@@ -6,7 +6,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
-import { isOutOfSequence, movedMeanwhile } from '../services/changeService.ts'
+import { isOutOfSequence, movedMeanwhile } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 import { readObject } from './rawObject.ts'
 

@@ -12,7 +12,7 @@ import { insist, watch, type Glimpse, type Outcome, type Step, takeSteps } from 
 import type { Engine } from '../../core/docker/engine.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import { changeService } from '../services/changeService.ts'
+import { changeService } from '../services/index.ts'
 import { objectBytes } from './objectBytes.ts'
 import { deleteObject, makeObject } from './rawObject.ts'
 import { rotationCommands } from './rotationCommands.ts'

@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import { loginSent, ownLoginOf } from '../registries/ownLogin.ts'
+import { loginSent, ownLoginOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export interface SpecChange {

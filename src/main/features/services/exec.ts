@@ -10,7 +10,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { runCommand, type CommandEnd } from '../terminals/runCommand.ts'
+import { runCommand, type CommandEnd } from '../terminals/index.ts'
 import { serviceScene, type ServiceScene } from './scene.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024

@@ -5,18 +5,15 @@ import { withObjectIds, type ObjectIds } from '../../core/compose/convert/fileOb
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { isOutOfSequence } from '../services/changeService.ts'
+import { canonical, fieldDiff, isOutOfSequence, serviceFields, type NetworkNames } from '../services/index.ts'
 import { engineRequest, engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import { loginSent } from '../registries/ownLogin.ts'
+import { loginSent } from '../registries/index.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import { swarmError } from '../../core/docker/swarmError.ts'
-import { canonical, type NetworkNames } from '../services/canonical.ts'
-import { fieldDiff } from '../services/fieldDiff.ts'
 import type { WantedService } from './heldPlans.ts'
 import { stable } from '../../../shared/util/json.ts'
 import { ownLoginOf } from './keepsLogin.ts'
 import { liveService, type LiveService } from './liveStack.ts'
-import { serviceFields } from '../services/serviceFields.ts'
 
 export interface Sending {
   readonly wanted: WantedService

@@ -3,11 +3,9 @@ import { preciseBytes } from '../../../shared/text/units.ts'
 import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { stackRequests, type Json, type StackRequests } from '../../core/compose/stackRequests.ts'
-import { canonical } from '../services/canonical.ts'
-import { fieldDiff } from '../services/fieldDiff.ts'
+import { canonical, fieldDiff, serviceFields, type Fields, type FieldValue } from '../services/index.ts'
 import { recordOf, stable, textOf } from '../../../shared/util/json.ts'
 import { networkFields } from './networkItems.ts'
-import { serviceFields, type Fields, type FieldValue } from '../services/serviceFields.ts'
 import { wantedVolumes } from './wantedVolumes.ts'
 
 /** Both are read as the newest engine would be asked: what a revision met then is in its plan. */

@@ -1,12 +1,10 @@
 // What somebody changed of a stack since it was deployed from here: the live value beside the one that was deployed.
 import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
-import { canonical } from '../services/canonical.ts'
+import { canonical, digestsOf, serviceFields, type Fields } from '../services/index.ts'
 import { askedFor } from './compareRevisions.ts'
-import { digestsOf } from '../services/fieldDiff.ts'
 import { fieldsWithout, secretValues } from './filledIn.ts'
 import { networkNames, type LiveSwarm } from './liveStack.ts'
 import type { KeptRevision } from './revisionTable.ts'
-import { serviceFields, type Fields } from '../services/serviceFields.ts'
 import type { StandingDeploys } from './standingDeploys.ts'
 
 /** @param sourceOf a revision's files with their variables; null where those are gone. Pure. */

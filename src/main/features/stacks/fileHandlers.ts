@@ -7,7 +7,7 @@ import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
 import { withEarlierVariables, type KeptDeploys } from './earlierVariables.ts'
-import type { ShareProfiles } from '../storage/shareProfiles.ts'
+import type { ShareProfiles } from '../storage/index.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>
 

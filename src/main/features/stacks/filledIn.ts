@@ -4,7 +4,7 @@ import type { PlanField, PlanItem, StackSource } from '../../../shared/model/sta
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { hidden } from '../services/serviceFields.ts'
+import { hidden } from '../services/index.ts'
 
 /** They give nothing away, and they stand everywhere. */
 const plainWords = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i

@@ -4,8 +4,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { listed } from '../../core/actions/consequence.ts'
-import { nodesFor } from '../services/findPlaces.ts'
-import { publishedPorts, type PublishedPort } from '../services/findPorts.ts'
+import { nodesFor, publishedPorts, type PublishedPort } from '../services/index.ts'
 import type { PortHolder, SeenNodes } from './lookAtNodes.ts'
 
 export interface HeldPortScene {

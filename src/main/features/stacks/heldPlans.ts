@@ -1,5 +1,5 @@
 // Plans between being shown and being deployed: everything that will be sent, secrets too, in memory only.
-import type { FieldDigests } from '../services/fieldDiff.ts'
+import type { FieldDigests } from '../services/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewObjectName, StackPlan, StackSource } from '../../../shared/model/stack.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'

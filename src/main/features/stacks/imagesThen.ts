@@ -4,11 +4,9 @@ import { withAt } from '../../../shared/util/json.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
-import { digestsOf } from '../services/fieldDiff.ts'
-import type { FieldDigests } from '../services/fieldDiff.ts'
+import { digestsOf, serviceFields, type FieldDigests } from '../services/index.ts'
 import type { LiveSwarm } from './liveStack.ts'
 import type { KeptRevision } from './revisionTable.ts'
-import { serviceFields } from '../services/serviceFields.ts'
 
 const path = ['TaskTemplate', 'ContainerSpec', 'Image'] as const
 const markOf = (image: string): string | undefined =>

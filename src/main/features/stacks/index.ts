@@ -1,8 +1,7 @@
 // Stacks: their files, plans and revisions.
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import { pinStore } from '../storage/pinStore.ts'
-import type { ShareProfiles } from '../storage/shareProfiles.ts'
+import { pinStore, type ShareProfiles } from '../storage/index.ts'
 import { imageUses } from '../../core/store/imageUses.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { BranchChanges, type StackNews } from './branchChanges.ts'
@@ -24,6 +23,16 @@ import { parts } from '../../../shared/access/stackParts.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import type { StackActionTools } from './tools.ts'
 import { stackActions } from './actions.ts'
+
+export type { StackNews } from './branchChanges.ts'
+export { carried, takeRevisions, type KeptStacks } from './carriedRevisions.ts'
+export { deployHeld } from './deployStack.ts'
+export { referredFiles, topOf } from './files/referredFiles.ts'
+export { lookAtNodes } from './lookAtNodes.ts'
+export { planSource } from './planSource.ts'
+export { removingVolumes } from './removeSteps.ts'
+export type { KeptRevision } from './revisionTable.ts'
+export type { StackActionTools } from './tools.ts'
 
 interface StacksFeatureDeps {
   readonly logins: ActionTools['logins']

@@ -1,7 +1,7 @@
 // Whose registry login a service goes on with when it is deployed: the one it has, or the one that is known here.
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { ownLogin, type OwnLogin } from '../registries/ownLogin.ts'
+import { ownLogin, type OwnLogin } from '../registries/index.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'

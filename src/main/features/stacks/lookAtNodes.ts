@@ -3,7 +3,7 @@
 import type { ActionTools, SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fields.ts'
-import { engineContainers, engineVolumes, type EngineContainer } from '../storage/nodeVolumes.ts'
+import { engineContainers, engineVolumes, type EngineContainer } from '../storage/index.ts'
 import { each } from '../../core/jobs/several.ts'
 import { optionsWithDriver } from './wantedVolumes.ts'
 

@@ -30,9 +30,16 @@ import {
   findNames,
   findSharedNames,
 } from './findOthers.ts'
-import { assessData, mayAffectData, type AssessmentDeps } from '../services/assessData.ts'
-import { findPlaces, findStartFirst } from '../services/findPlaces.ts'
-import { chosenPorts, findPorts, publishedPorts } from '../services/findPorts.ts'
+import {
+  assessData,
+  chosenPorts,
+  findPlaces,
+  findPorts,
+  findStartFirst,
+  mayAffectData,
+  publishedPorts,
+  type AssessmentDeps,
+} from '../services/index.ts'
 import type { HeldPlan } from './heldPlans.ts'
 import { findMovedTags, imagesThen, withImages } from './imagesThen.ts'
 import { at, textOf } from '../../../shared/util/json.ts'

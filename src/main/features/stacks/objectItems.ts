@@ -4,12 +4,12 @@ import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { nextVersionName } from '../../../shared/swarm/objectVersion.ts'
 import { objectChange } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
-import { mostBytes } from '../secrets/objectBytes.ts'
+import { mostBytes } from '../secrets/index.ts'
 import { listed } from '../../core/actions/consequence.ts'
 import type { WantedObject } from './heldPlans.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
 import type { LiveObject, LiveSwarm } from './liveStack.ts'
-import { hidden } from '../services/serviceFields.ts'
+import { hidden } from '../services/index.ts'
 
 export interface Planned<T> {
   readonly items: readonly PlanItem[]

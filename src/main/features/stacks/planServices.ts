@@ -5,17 +5,23 @@ import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
 import { imageOf, looksUpImage, serviceRequest } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { canonical, restartsTasks, type NetworkNames } from '../services/canonical.ts'
+import {
+  canonical,
+  digestsOf,
+  fieldDiff,
+  nodesFor,
+  restartsTasks,
+  serviceFields,
+  type FieldDigests,
+  type NetworkNames,
+} from '../services/index.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import { digestsOf, fieldDiff, type FieldDigests } from '../services/fieldDiff.ts'
-import { nodesFor } from '../services/findPlaces.ts'
 import type { WantedService } from './heldPlans.ts'
 import { at, numberOf, recordOf, stable, textOf } from '../../../shared/util/json.ts'
 import { isLoginNewer, keepsLogin } from './keepsLogin.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
 import { sentAgain } from './sentAgain.ts'
-import { serviceFields } from '../services/serviceFields.ts'
 
 /** @param hasLogin whether a service, by its id, was last sent from here with this login; null where that is not known */
 export function planServices(

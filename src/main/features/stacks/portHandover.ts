@@ -3,7 +3,7 @@
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { engineWords } from '../../core/docker/engineRequest.ts'
 import { listed } from '../../core/actions/consequence.ts'
-import { clash, publishedPorts } from '../services/findPorts.ts'
+import { clash, publishedPorts } from '../services/index.ts'
 import type { WantedService } from './heldPlans.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 

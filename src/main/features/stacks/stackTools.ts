@@ -1,9 +1,8 @@
 // What actions on stacks may use: plans that are held, what was deployed before, and the variables given then.
 import { z } from 'zod'
-import type { Secrets } from '../../core/store/secrets.ts'
-import { owners } from '../../core/store/secrets.ts'
+import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUses.ts'
-import type { LastLocation } from '../services/assessData.ts'
+import type { LastLocation } from '../services/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import type { HeldPlans } from './heldPlans.ts'
 import type { NodeWish, SeenNodes } from './lookAtNodes.ts'

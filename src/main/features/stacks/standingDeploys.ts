@@ -1,12 +1,9 @@
 // Which deploy from here each live service stands by: after one that failed, was stopped or rolled back, some may be as it left
 // them and others as one before did.
-import { canonical } from '../services/canonical.ts'
-import { driftOf } from '../services/fieldDiff.ts'
-import type { FieldDigests } from '../services/fieldDiff.ts'
+import { canonical, driftOf, serviceFields, type FieldDigests } from '../services/index.ts'
 import { networkNames, type LiveSwarm } from './liveStack.ts'
 import { isScaled, type ScaledByLoad } from './presentReplicas.ts'
 import type { KeptRevision } from './revisionTable.ts'
-import { serviceFields } from '../services/serviceFields.ts'
 
 export interface StandingService {
   readonly by: KeptRevision

@@ -1,7 +1,7 @@
 // The named volumes that services mount, with what their tasks would make them of.
 import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { passwordMark } from '../storage/passwordMark.ts'
+import { passwordMark } from '../storage/index.ts'
 import { at, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 
 type Options = Readonly<Record<string, string>>

@@ -1,5 +1,5 @@
 // Compose projects on the connected machine.
-import type { Held } from '../images/held.ts'
+import type { Held } from '../images/index.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'

@@ -2,7 +2,7 @@
 import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
-import { Held } from '../images/held.ts'
+import { Held } from '../images/index.ts'
 import { standaloneHandlers } from './handlers.ts'
 import type { Project } from './project.ts'
 import type { ProjectTools } from './tools.ts'

@@ -7,11 +7,10 @@ import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
 import { substitute } from '../../core/compose/load/template.ts'
 import type { Lookup } from '../../core/compose/load/variables.ts'
-import { contextOfFolder } from '../images/buildContext.ts'
-import { dockerfileIn, imagesUsed } from '../images/dockerfile.ts'
+import { contextOfFolder, dockerfileIn, imagesUsed } from '../images/index.ts'
 import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
-import { topOf, referredFiles } from '../stacks/files/referredFiles.ts'
+import { topOf, referredFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 
 /** In the archive: what services may write to, a path a line. Not among the files that are counted. */

@@ -5,7 +5,7 @@ import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.t
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/reach.ts'
+import { reachOf } from '../nodes/index.ts'
 import { consequence, counted, listed } from '../../core/actions/consequence.ts'
 import { realOptions } from './realOptions.ts'
 import { nodesOf } from './storageScene.ts'

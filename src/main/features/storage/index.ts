@@ -7,6 +7,38 @@ import { shareProfiles } from './shareProfiles.ts'
 import { ShareWatch } from './shareWatch.ts'
 import { storageActions } from './actions.ts'
 
+export { fillVolume, type VolumeFilling } from './fillVolume.ts'
+export { withStackFiles } from './migrationPreview.ts'
+export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
+export { mountWish } from './mountWish.ts'
+export { movedSpec, moving, type FileKeeper, type VolumeMove } from './moveService.ts'
+export { checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
+export { engineContainers, engineVolumes, type EngineContainer } from './nodeVolumes.ts'
+export { passwordMark } from './passwordMark.ts'
+export { pinStore, type PinStore } from './pinStore.ts'
+export { readVolumes, type ReadVolumesParts } from './readVolumes.ts'
+export { refuseMounted } from './removeVolumes.ts'
+export { byVolume, serviceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
+export { placeOf, placedTo, type MadeOf } from './sharePlace.ts'
+export type { ShareProfiles } from './shareProfiles.ts'
+export {
+  returnToNode,
+  scaledTo,
+  startingAgain,
+  stopping,
+  suspendRecovery,
+  type StoppedService,
+} from './stopServices.ts'
+export { nodesOf, volumeScene, type HeldVolume, type VolumeScene } from './storageScene.ts'
+export {
+  createVolume,
+  holdersOf,
+  removeVolume,
+  volumeOn,
+  type Holder,
+  type VolumeWish,
+} from './volumeVerbs.ts'
+
 interface StorageFeatureDeps {
   readonly tools: GetTools
 }

@@ -11,7 +11,7 @@ import type { Sighting } from '../../core/actions/sighting.ts'
 import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { changeService } from '../services/changeService.ts'
+import { changeService } from '../services/index.ts'
 import { serviceMounts } from './serviceMounts.ts'
 import type { VolumeWish } from './volumeVerbs.ts'
 

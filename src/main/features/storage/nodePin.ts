@@ -8,8 +8,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/tools.ts'
-import { changeService } from '../services/changeService.ts'
-import { readMountedTasks } from '../services/dataLocation.ts'
+import { changeService, readMountedTasks } from '../services/index.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

@@ -1,7 +1,7 @@
 // The table `service_locations`: where a service last ran, and the temporary constraints that keep it there.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { LastLocation } from '../services/assessData.ts'
+import type { LastLocation } from '../services/index.ts'
 import type { Pin } from '../../core/actions/tools.ts'
 import { inStore } from '../../core/store/database.ts'
 import { isGone, thisProgram } from '../../core/store/program.ts'

@@ -8,10 +8,14 @@ import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { NotedTasks, Pin, PinJournal } from '../../core/actions/tools.ts'
-import { changeService } from '../services/changeService.ts'
-import { locateData, readMountedTasks } from '../services/dataLocation.ts'
-import { leftDataBehind, nodeNames } from '../services/dataRisk.ts'
-import { specFacts } from '../services/specFacts.ts'
+import {
+  changeService,
+  leftDataBehind,
+  locateData,
+  nodeNames,
+  readMountedTasks,
+  specFacts,
+} from '../services/index.ts'
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
 
 const POLL_INTERVAL_MS = 500

@@ -7,7 +7,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { serviceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/reach.ts'
+import { reachOf } from '../nodes/index.ts'
 import { holdersOf, volumeOn, type Holder } from './volumeVerbs.ts'
 
 export interface HeldVolume {

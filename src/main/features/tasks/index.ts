@@ -4,6 +4,9 @@ import { Uploads } from './files/uploads.ts'
 import { tasksHandlers } from './handlers.ts'
 import { taskActions } from './actions.ts'
 
+export { statPath } from './files/archive.ts'
+export { containerEnd, rawTask } from './taskContainer.ts'
+
 export function createTasksFeature({ store, clusters, nodeLinks, work }: Core) {
   const uploads = new Uploads()
   work.signal.addEventListener('abort', () => uploads.close())

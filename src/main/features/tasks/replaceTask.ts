@@ -15,8 +15,7 @@ import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Follower } from '../../core/actions/sighting.ts'
 import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { liveTasks, serviceScene, type ServiceScene } from '../services/scene.ts'
-import { specFacts } from '../services/specFacts.ts'
+import { liveTasks, serviceScene, specFacts, type ServiceScene } from '../services/index.ts'
 
 type Wish = ActionOf<'task.replace'>
 

@@ -4,6 +4,9 @@ import type { Core } from '../../core/core.ts'
 import { terminalsHandlers } from './handlers.ts'
 import { Terminals } from './terminals.ts'
 
+export { runCommand, type CommandEnd } from './runCommand.ts'
+export type { Terminals } from './terminals.ts'
+
 export function createTerminalsFeature({ store, clusters, nodeLinks }: Core) {
   const terminals = new Terminals({ clusters, nodeLinks, audit: store.audit })
   return {

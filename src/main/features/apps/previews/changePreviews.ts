@@ -8,7 +8,7 @@ import { consequence, counted, listed } from '../../../core/actions/consequence.
 import type { PreviewBody } from '../../../core/actions/define.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
-import { changeService } from '../../services/changeService.ts'
+import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 import { lookAround } from '../lookAround.ts'
 import { environmentOf, inherited, sharesInWords, sharesOf } from './inherit.ts'

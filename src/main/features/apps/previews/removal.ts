@@ -11,7 +11,7 @@ import type { Service } from '../../../../shared/model/service.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
-import { changeService } from '../../services/changeService.ts'
+import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 
 /** Those that were made for a preview, on the nodes where it ran; none for an app that is no preview. */

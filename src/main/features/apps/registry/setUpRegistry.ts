@@ -6,8 +6,7 @@ import { registryPort, registryStack, swarmRegistry } from '../../../../shared/a
 import { consequence, counted } from '../../../core/actions/consequence.ts'
 import { defineAction } from '../../../core/actions/define.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { deployHeld } from '../../stacks/deployStack.ts'
-import { planSource } from '../../stacks/planSource.ts'
+import { deployHeld, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../tools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 

@@ -8,7 +8,7 @@ import type { ActionTools } from '../../../core/actions/tools.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execIn } from '../../../core/docker/execIn.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { encodedLogin } from '../../registries/registryLogin.ts'
+import { encodedLogin } from '../../registries/index.ts'
 import { passwordFile, registryUser, storeConfig, storeFolder } from './registryFiles.ts'
 
 type Tools = Pick<ActionTools, 'picture' | 'nodeHost'>

@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
 import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
 import { jsonOf } from '../../../core/platform/jsonOf.ts'
-import { sameToken } from '../../people/token.ts'
+import { sameToken } from '../../people/index.ts'
 
 const prefix = 'whsec_'
 /** In the form that GitLab asks of a signing token; the other fields take any text. */

@@ -1,5 +1,5 @@
 // The set-up's probes, over real machines.
-import { reachAll } from '../../nodes/network/reachAll.ts'
+import { reachAll } from '../../nodes/index.ts'
 import { acrossMachines } from './across.ts'
 import { lookAtMachine } from './machine/lookAtMachine.ts'
 import type { Probes } from './probes.ts'

@@ -1,7 +1,7 @@
 // What the set-up asks of machines before it changes anything on them. Nothing here leaves a trace there.
 import type { Finding, MachineCheck, MachineFacts, ReachProbe } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { ReachMachine } from '../../nodes/network/reachAll.ts'
+import type { ReachMachine } from '../../nodes/index.ts'
 
 export interface MachineLook {
   /** Null where not even the login worked. */

@@ -3,11 +3,16 @@
 // Nobody was shown the key yet, so the set-up holds it, sealed, until it is removed or undone.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { leadsOrFollows, untilStanding } from '../../cluster/engineBack.ts'
-import { changeSwarm, isAutolocked, readSwarm } from '../../cluster/rawSwarm.ts'
+import {
+  changeSwarm,
+  isAutolocked,
+  leadsOrFollows,
+  readSwarm,
+  readUnlockKey,
+  untilStanding,
+} from '../../cluster/index.ts'
 import type { Standing } from '../../../core/docker/membership.ts'
 import { askedAnew, isLeaderless } from '../../../core/state/leaderless.ts'
-import { readUnlockKey } from '../../cluster/unlockKey.ts'
 import type { SceneMachine } from '../setupDocument.ts'
 import { whoseLock } from './lockedEngine.ts'
 import { managerEngine, managerEngines, within } from './managerEngine.ts'

@@ -2,7 +2,7 @@
 // not proven to be the one of this run.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
-import { dockerRootDir } from '../../cluster/engineBack.ts'
+import { dockerRootDir } from '../../cluster/index.ts'
 import { parseMachine } from '../probe/machine/parseMachine.ts'
 import type { SceneMachine } from '../setupDocument.ts'
 import type { RunContext } from './work.ts'

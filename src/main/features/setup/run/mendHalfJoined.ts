@@ -2,7 +2,7 @@
 // on the swarm. The two never find a majority again (Engine 20.10), so the first goes on alone, as it was a moment before.
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { beginNewCluster, untilLeading } from '../../cluster/newCluster.ts'
+import { beginNewCluster, untilLeading } from '../../cluster/index.ts'
 import { isLeaderless } from '../../../core/state/leaderless.ts'
 import type { SceneMachine } from '../setupDocument.ts'
 import { managersInside } from './managerEngine.ts'

@@ -2,14 +2,18 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { EngineDown } from '../../cluster/raftState/engineDown.ts'
-import { lookAt, stoppable, type RaftMachine } from '../../cluster/raftState/look.ts'
-import { dockerRootDir } from '../../cluster/engineBack.ts'
-import { restart } from '../../cluster/restartEngine.ts'
+import {
+  dockerRootDir,
+  EngineDown,
+  lookAt,
+  readUnlockKey,
+  restart,
+  stoppable,
+  type RaftMachine,
+} from '../../cluster/index.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { lacksOverlays, mostStarts } from '../../../core/state/overlayPart.ts'
 import { listOf, parseRecord } from '../../../core/docker/fields.ts'
-import { readUnlockKey } from '../../cluster/unlockKey.ts'
 import type { SceneMachine } from '../setupDocument.ts'
 import { backInSwarm, withoutAutolock } from './autolock.ts'
 import { managerEngine } from './managerEngine.ts'

@@ -19,7 +19,7 @@ import {
   works,
   type OverlayPlan,
   type TriedOverlay,
-} from '../../nodes/network/overlay/tryOverlay.ts'
+} from '../../nodes/index.ts'
 
 /** One that has just come back may miss a heartbeat, and one whose cable was out has to find the managers first; milliseconds. */
 const blinkMs = 8000

@@ -1,0 +1,94 @@
+// Enforces the import rules of the main process. To fix a violation, move the shared code into `core`, export it from the
+// feature's `index.ts`, or pass it to the feature's factory in `app.ts`. Tests may import anything.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join, posix, sep } from 'node:path'
+import { expect, test } from 'vitest'
+import { root } from './nodeVersion.mjs'
+
+/** File contents by path, relative to `src`. */
+type Sources = Readonly<Record<string, string>>
+
+/** From bottom to top. A file belongs to the first match. */
+const LAYERS = ['main/core/', 'main/features/', 'main/server/', 'main/']
+/** Matches static, type, side-effect and dynamic imports, and re-exports. */
+const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g
+
+const isProductCode = (file: string) =>
+  /(?<!\.(?:test|lab|vm))\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
+const getLayer = (file: string) => LAYERS.findIndex((prefix) => file.startsWith(prefix))
+const getModule = (file: string) => /^main\/((?:features|core)\/[^/]+)\//.exec(file)?.[1]
+
+function findViolations(sources: Sources): string[] {
+  const violations: string[] = []
+  const graph = new Map<string, Set<string>>()
+  for (const [from, text] of Object.entries(sources)) {
+    if (!isProductCode(from)) continue
+    for (const [, path = ''] of text.matchAll(RELATIVE_IMPORT)) {
+      const to = posix.join(posix.dirname(from), path)
+      const report = (rule: string) => violations.push(`${rule}: ${from} > ${to}`)
+      if (to.startsWith('testing/')) report('imports test support')
+      if (from.startsWith('main/') && getLayer(to) > getLayer(from)) report('upward import')
+      const [source, target] = [getModule(from), getModule(to)]
+      if (target === undefined || target === source) continue
+      if (target.startsWith('features/') && to !== `main/${target}/index.ts`) report('bypasses index.ts')
+      if (source !== undefined) graph.set(source, (graph.get(source) ?? new Set<string>()).add(target))
+    }
+  }
+  return [...violations, ...findCycles(graph).map((cycle) => `cycle: ${cycle.join(' > ')}`)]
+}
+
+function findCycles(graph: ReadonlyMap<string, ReadonlySet<string>>): string[][] {
+  const visited = new Set<string>()
+  const visit = (node: string, path: readonly string[]): string[][] => {
+    if (path.includes(node)) return [[...path.slice(path.indexOf(node)), node]]
+    if (visited.has(node)) return []
+    visited.add(node)
+    return [...(graph.get(node) ?? [])].flatMap((next) => visit(next, [...path, node]))
+  }
+  return [...graph.keys()].flatMap((node) => visit(node, []))
+}
+
+test('the source follows the import rules', () => {
+  const src = join(root, 'src')
+  const files = readdirSync(src, { recursive: true, encoding: 'utf8' })
+    .map((file) => file.replaceAll(sep, '/'))
+    .filter(isProductCode)
+  expect(files).toContain('main/app.ts')
+  const sources = Object.fromEntries(files.map((file) => [file, readFileSync(join(src, file), 'utf8')]))
+  expect(findViolations(sources)).toEqual([])
+})
+
+test.each([
+  "import { a } from '../app.ts'",
+  "import type {\n  A,\n} from '../app.ts'",
+  "export * from '../app.ts'",
+  "import '../app.ts'",
+  "await import(\n  '../app.ts'\n)",
+  "type A = import('../app.ts').A",
+])('recognizes %j', (text) => {
+  expect(findViolations({ 'main/core/a.ts': text })).toEqual(['upward import: main/core/a.ts > main/app.ts'])
+})
+
+test.each([
+  ['upward import', 'main/core/ssh/a.ts', 'main/features/b/index.ts'],
+  ['upward import', 'main/features/a/a.ts', 'main/server/b.ts'],
+  ['upward import', 'main/server/a.ts', 'main/desktop/b.ts'],
+  ['bypasses index.ts', 'main/features/a/a.ts', 'main/features/b/b.ts'],
+  ['bypasses index.ts', 'main/server/a.ts', 'main/features/b/nested/index.ts'],
+  ['imports test support', 'main/core/a.ts', 'testing/b.ts'],
+  ['imports test support', 'renderer/A.tsx', 'testing/b.ts'],
+])('reports "%s" from %s to %s, except in tests', (rule, from, to) => {
+  const text = `import '${posix.relative(posix.dirname(from), to)}'`
+  expect(findViolations({ [from]: text })).toEqual([`${rule}: ${from} > ${to}`])
+  expect(findViolations({ [from.replace('.ts', '.test.ts')]: text })).toEqual([])
+})
+
+test.each(['features', 'core'])('reports a cycle between folders in %s', (layer) => {
+  const acyclic = {
+    [`main/${layer}/a/a.ts`]: "import '../b/index.ts'\nimport '../c/index.ts'",
+    [`main/${layer}/b/b.ts`]: "await import('../c/index.ts')",
+  }
+  expect(findViolations(acyclic)).toEqual([])
+  const cyclic = { ...acyclic, [`main/${layer}/c/c.ts`]: "import type { A } from '../a/index.ts'" }
+  expect(findViolations(cyclic)).toEqual([`cycle: ${layer}/a > ${layer}/b > ${layer}/c > ${layer}/a`])
+})
