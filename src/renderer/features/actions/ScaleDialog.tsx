@@ -3,6 +3,7 @@ import { Group, NumberInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from './ActionForm.tsx'
 import { groupName, targetOf } from './actionWords.ts'
 import { replicasOf } from './replicasField.ts'
@@ -21,9 +22,9 @@ export interface ScaleDialogProps {
 /** One service, or the same count for several. */
 export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
   const [wanted, setWanted] = useState(asked)
-  const [typed, setTyped] = useState<string | number>(asked[0].replicas)
-  const field = replicasOf(typed)
-  const [settled] = useDebouncedValue(field.value ?? wanted[0].replicas, 150)
+  const initial: { readonly replicas: string | number } = { replicas: asked[0].replicas }
+  const form = useFormState({ initial, validate: ({ replicas }) => replicasOf(replicas) })
+  const [settled] = useDebouncedValue(form.data ?? wanted[0].replicas, 150)
   const actions = useMemo<readonly [Scale, ...Scale[]]>(() => {
     const [first, ...rest] = wanted
     return [{ ...first, replicas: settled }, ...rest.map((each) => ({ ...each, replicas: settled }))]
@@ -36,11 +37,11 @@ export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
       actions={actions}
       confirm={`Scale ${name}`}
       asked={(isLater) =>
-        field.error === null &&
+        form.isValid &&
         (isLater || back.isReady) &&
-        (isLater || !(actions.length === 1 && field.value === wanted[0].from))
+        (isLater || !(actions.length === 1 && form.data === wanted[0].from))
       }
-      settling={settled !== field.value}
+      settling={settled !== form.data}
       onAccepted={(done) => {
         back.save(done)
         common.onClose()
@@ -52,9 +53,7 @@ export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
           <Group align="flex-start" grow>
             <NumberInput
               label={actions.length === 1 ? 'Replicas' : 'Replicas of each'}
-              value={typed}
-              onChange={setTyped}
-              error={field.error}
+              {...form.field('replicas')}
               step={1}
               clampBehavior="none"
               allowNegative

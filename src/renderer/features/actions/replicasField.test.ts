@@ -6,7 +6,7 @@ describe('replicasOf', () => {
     [0, 0],
     ['5', 5],
     ['1,000', 1000],
-  ])('takes %s', (typed, value) => expect(replicasOf(typed)).toEqual({ value, error: null }))
+  ])('takes %s', (typed, value) => expect(replicasOf(typed)).toEqual({ data: value }))
 
   it.each([
     [-1, 'Replicas cannot be negative.'],
@@ -14,5 +14,7 @@ describe('replicasOf', () => {
     ['x', 'Enter a whole number.'],
     ['', 'Enter a whole number.'],
     [1e9, 'At most 1,000,000 replicas.'],
-  ])('refuses %s at the field', (typed, error) => expect(replicasOf(typed)).toEqual({ value: null, error }))
+  ])('refuses %s at the field', (typed, error) =>
+    expect(replicasOf(typed)).toEqual({ errors: { replicas: error } }),
+  )
 })

@@ -1,6 +1,7 @@
 // What becomes of a volume that was described: part of a stack, a mount of a service that runs, or made on chosen nodes.
 import { Button, Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import { useState } from 'react'
+import { z } from 'zod'
 import { volumeName } from '../../../shared/actions/storage.ts'
 import { volumeYaml } from '../../../shared/storage/shareOptions.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
@@ -8,6 +9,8 @@ import { useCluster } from '../../api/cluster.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { useFormState } from '../../ui/form/useFormState.ts'
+import { validate } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
@@ -40,6 +43,8 @@ const ways = [
   { value: 'nodes', label: 'On nodes' },
 ]
 
+const nameField = z.object({ name: volumeName })
+
 export function UseVolume({
   options,
   profile,
@@ -48,15 +53,18 @@ export function UseVolume({
   owed = null,
   onWaive,
 }: UseVolumeProps) {
-  const [way, setWay] = useState('stack')
-  const [name, setName] = useState('')
-  const parsed = volumeName.safeParse(name)
+  const form = useFormState({
+    initial: { way: 'stack', name: '' },
+    validate: (values) => validate(nameField, values),
+    quietIfEmpty: ['name'],
+  })
+  const { way } = form.values
   const part = {
-    name: parsed.success ? parsed.data : 'data',
+    name: form.data?.name ?? 'data',
     options: options ?? {},
     profile,
     password,
-    missing: options === null ? 'The share is not described yet' : parsed.success ? owed : 'Give it a name',
+    missing: options === null ? 'The share is not described yet' : form.isValid ? owed : 'Give it a name',
   }
   return (
     <Panel title="Use it">
@@ -64,12 +72,10 @@ export function UseVolume({
         <TextInput
           label="Name of the volume"
           placeholder="shop_data"
-          value={name}
-          error={name === '' || parsed.success ? undefined : parsed.error.issues[0]?.message}
-          onChange={(event) => setName(event.currentTarget.value)}
+          {...form.text('name')}
           spellCheck={false}
         />
-        <SegmentedControl aria-label="Where it is used" data={ways} value={way} onChange={setWay} />
+        <SegmentedControl aria-label="Where it is used" data={ways} {...form.field('way')} />
         {doubt !== null && (
           <div className={classes.doubt}>
             <StatusWord status="warn">{doubt}</StatusWord>

@@ -1,39 +1,44 @@
 // What has a good default and few people change: the addresses and port of the swarm's own networks, autolock, the test.
 import { Button, Checkbox, Select, Switch, TextInput } from '@mantine/core'
-import { useState, type ReactNode } from 'react'
+import type { ReactNode } from 'react'
+import { plainText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import type { Validated } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import { Folded } from '../Folded.tsx'
 import { planOf, withPlan } from '../plans.ts'
 import { useSetup } from '../setupContext.ts'
 import { coveredAddresses, enginePool, freePool, poolSentence } from './addressPools.ts'
-import { advancedWords, formOf, readForm, type AdvancedErrors, type AdvancedForm } from './advancedFields.ts'
+import { advancedWords, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
 import classes from '../Setup.module.css'
 
 export function AdvancedPanel() {
   const { setup, names, change } = useSetup()
   const { choices, kind } = setup
-  const [form, setForm] = useState<AdvancedForm>(() => formOf(choices))
-  const read = readForm(form, choices)
-  const errors: AdvancedErrors = 'errors' in read ? read.errors : {}
+  const form = useFormState({
+    initial: formOf(choices),
+    validate: (typed): Validated<Partial<typeof choices>> => {
+      const read = readForm(typed, choices)
+      return 'errors' in read ? { errors: { ...read.errors } } : { data: read.choices }
+    },
+  })
+  const { values, errors } = form
+  // Every valid edit is saved immediately.
   const edit = (part: Partial<AdvancedForm>) => {
-    const next = { ...form, ...part }
-    setForm(next)
-    const now = readForm(next, choices)
-    if ('choices' in now) change(now.choices)
+    form.set(part)
+    form.submit((changed) => change(changed))
   }
   const text = (field: 'pools' | 'subnetSize' | 'dataPathPort' | 'verifyImage') => ({
-    value: form[field],
-    error: errors[field],
+    ...form.text(field),
     onChange: (event: { readonly currentTarget: { readonly value: string } }) =>
       edit({ [field]: event.currentTarget.value }),
-    autoComplete: 'off',
-    spellCheck: false,
+    ...plainText,
   })
   const said = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
   /** With the swarm made there is nothing to choose of these any more. */
   const isFixed = setup.inside.length > 0
-  const subnet = Number(form.subnetSize)
+  const subnet = Number(values.subnetSize)
   return (
     <Folded
       title="Advanced"
@@ -45,7 +50,7 @@ export function AdvancedPanel() {
       }
       always={
         kind === 'new' &&
-        !isFixed && <Covered pools={form.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        !isFixed && <Covered pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
       }
     >
       {kind === 'new' && (
@@ -61,7 +66,7 @@ export function AdvancedPanel() {
             <TextInput
               label="Size of each network"
               description={
-                poolSentence(form.pools, subnet) ??
+                poolSentence(values.pools, subnet) ??
                 'Bits of its address: a smaller number is a larger network.'
               }
               inputMode="numeric"
@@ -99,10 +104,10 @@ export function AdvancedPanel() {
         <Checkbox
           label="Test the network between all machines at the end"
           description="A container on each sends to every other, and is removed again."
-          checked={form.verify}
+          checked={values.verify}
           onChange={(event) => edit({ verify: event.currentTarget.checked })}
         />
-        {form.verify && (
+        {values.verify && (
           <TextInput
             label="Image for the test"
             description="Every machine pulls it; it needs sh, nc and httpd, as busybox has."
@@ -169,7 +174,6 @@ function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
           error={
             setup.notReady?.field === `choices.plans.${machineId}.advertise` ? setup.notReady.message : null
           }
-          allowDeselect={false}
           onChange={(advertise) => change((now) => withPlan(now, machineId, { advertise }))}
         />
       ))}
