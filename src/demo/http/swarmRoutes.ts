@@ -61,7 +61,7 @@ export const notManager = (): Refusal =>
     'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.',
   )
 
-const alreadyIn = (): Refusal =>
+export const alreadyInSwarm = (): Refusal =>
   new Refusal(
     503,
     'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.',
@@ -69,7 +69,7 @@ const alreadyIn = (): Refusal =>
 
 async function init({ simulation: { cluster, orchestrator }, body }: Call): Promise<Answer> {
   const { Availability, AutoLockManagers } = await body(initGiven)
-  if (!cluster.swarm.left) throw alreadyIn()
+  if (!cluster.swarm.left) throw alreadyInSwarm()
   if (!['', 'active', 'pause', 'drain'].includes(Availability))
     throw new Refusal(400, `invalid Availability: "${Availability}"`)
   beginAnew(cluster, orchestrator, {
@@ -82,7 +82,7 @@ async function init({ simulation: { cluster, orchestrator }, body }: Call): Prom
 /** Nobody listens at any address that it could be told. */
 async function join({ simulation: { cluster }, body }: Call): Promise<Answer> {
   const { RemoteAddrs, JoinToken } = await body(joinGiven)
-  if (!cluster.swarm.left) throw alreadyIn()
+  if (!cluster.swarm.left) throw alreadyInSwarm()
   const [address = ''] = RemoteAddrs ?? []
   if (address === '') throw new Refusal(400, 'at least 1 RemoteAddr is required to join')
   if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken)) throw new Refusal(500, 'invalid join token')

@@ -13,9 +13,7 @@ export function updateNode(
   version: number,
   spec: NodeSpec,
 ): void {
-  if (!['worker', 'manager'].includes(spec.Role)) throw new Refusal(400, `invalid Role: "${spec.Role}"`)
-  if (!['active', 'pause', 'drain'].includes(spec.Availability))
-    throw new Refusal(400, `invalid Availability: "${spec.Availability}"`)
+  checkNodeSpec(spec)
   if (version !== node.Version.Index) throw rpcRefusal(500, 'Unknown', 'update out of sequence')
   const isDemotion = node.Spec.Role === 'manager' && spec.Role === 'worker'
   if (isDemotion && managers(cluster).length === 1)
@@ -38,6 +36,21 @@ export function nodeLeft(cluster: Cluster, node: DemoNode): void {
 
 /** DELETE /nodes/{id}: only a worker, and by force unless it has left. */
 export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): void {
+  checkNodeRemoval(node, force)
+  cluster.removeNode(node.ID)
+  cluster.emit('node', 'remove', node.ID, { name: node.Description.Hostname })
+}
+
+export function checkNodeSpec(spec: NodeSpec): void {
+  if (!['worker', 'manager'].includes(spec.Role)) throw new Refusal(400, `invalid Role: "${spec.Role}"`)
+  if (!['active', 'pause', 'drain'].includes(spec.Availability))
+    throw new Refusal(400, `invalid Availability: "${spec.Availability}"`)
+}
+
+export function checkNodeRemoval(
+  node: { ID: string; Spec: { Role: string }; Status: { State: string } },
+  force: boolean,
+): void {
   if (node.Spec.Role === 'manager')
     throw rpcRefusal(
       400,
@@ -46,8 +59,6 @@ export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): vo
     )
   if (!force && node.Status.State !== 'down')
     throw rpcRefusal(400, 'FailedPrecondition', `node ${node.ID} is not down and can't be removed`)
-  cluster.removeNode(node.ID)
-  cluster.emit('node', 'remove', node.ID, { name: node.Description.Hostname })
 }
 
 /** Raft membership follows the role a moment later; a leader that goes leaves the lead to another. */

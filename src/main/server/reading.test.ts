@@ -6,7 +6,8 @@ import { AppError } from '../../shared/errors.ts'
 import { Activity } from '../features/activity/activity.ts'
 import { activityBook } from '../features/activity/activityBook.ts'
 import { ClusterFeed } from '../core/state/clusterFeed.ts'
-import { fakeEngine, FakeLink, type FakeEngine } from '../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../../testing/engine/fakeEngine.ts'
+import { FakeLink } from '../../testing/state/fakeLink.ts'
 import info from '../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../testing/data/engine/networks.json' with { type: 'json' }
 import nodes from '../../testing/data/engine/nodes.json' with { type: 'json' }
@@ -32,15 +33,17 @@ const context = () => ({ signal: ending.signal, caller: { via: 'desktop', user: 
 
 beforeEach(async () => {
   const web = services.find((each) => each.Spec.Name === 'read_web')
-  fake = await fakeEngine({
-    '/info': info,
-    '/swarm': swarm,
-    '/nodes': nodes,
-    '/services': services,
-    '/services/read_web': web,
-    '/networks': networks,
-    '/tasks': tasks,
-  })
+  fake = await fakeEngine(
+    bodiesByPath({
+      '/info': info,
+      '/swarm': swarm,
+      '/nodes': nodes,
+      '/services': services,
+      '/services/read_web': web,
+      '/networks': networks,
+      '/tasks': tasks,
+    }),
+  )
   const link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})
   ending = new AbortController()
@@ -95,7 +98,7 @@ describe('the read handlers', () => {
       services: { total: services.length },
     })
     expect((await handlers.health({ connectionId }, context())).overall).toBe('critical')
-    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
   })
 
   it('read lists and single things afresh', async () => {
@@ -107,11 +110,11 @@ describe('the read handlers', () => {
       engine: 'no suitable node (scheduling constraints not satisfied on 3 nodes)',
     })
     // What was changed meanwhile is in the next list, although no event told of it.
-    fake.answers.set('/services', services.slice(1))
+    fake.stub('/services', { body: services.slice(1) })
     expect(await servicesHandlers(clusters).list({ connectionId }, context())).toHaveLength(
       services.length - 1,
     )
-    fake.answers.set('/services', services)
+    fake.stub('/services', { body: services })
     const one = { connectionId, service: 'read_web' }
     expect(await servicesHandlers(clusters).get(one, context())).toMatchObject({ name: 'read_web' })
     expect(await servicesHandlers(clusters).inspect(one, context())).toHaveProperty('Spec.TaskTemplate')

@@ -6,15 +6,15 @@ import { sampleState } from '../state/samples.ts'
 import type { Accepted, StepSighting } from '../../main/core/actions/accepted.ts'
 import { toolsWith, type AllTools } from '../actions/toolsFixture.ts'
 import { previewAction, runAction } from '../actions/runAction.ts'
-import { swarmStandIn, type SwarmScene, type SwarmStandIn } from './swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
 
 /** An engine that is closed with the test. */
-export async function made(scene: Partial<SwarmScene> = {}): Promise<SwarmStandIn> {
-  const standIn = await swarmStandIn(scene)
-  onTestFinished(() => standIn.close())
-  return standIn
+export async function made(scene: FakeSwarmOptions = {}): Promise<FakeSwarm> {
+  const fake = await fakeSwarm(scene)
+  onTestFinished(() => fake.close())
+  return fake
 }
 
 /** Where nothing else is given, no key is kept; the connection led to swarm1 before. */
@@ -32,10 +32,10 @@ const toolsOf = (given: Partial<AllTools>): AllTools =>
     ...given,
   })
 
-export const run = (on: SwarmStandIn, input: ActionInput, given: Partial<AllTools> = {}): Promise<Accepted> =>
+export const run = (on: FakeSwarm, input: ActionInput, given: Partial<AllTools> = {}): Promise<Accepted> =>
   runAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
 export const preview = (
-  on: SwarmStandIn,
+  on: FakeSwarm,
   input: ActionInput,
   given: Partial<AllTools> = {},
 ): Promise<ActionPreview> =>
@@ -43,7 +43,7 @@ export const preview = (
 
 /** Everything that is seen until it ends. */
 export async function follow(
-  on: SwarmStandIn,
+  on: FakeSwarm,
   accepted: Accepted,
   ending: AbortSignal = signal,
 ): Promise<StepSighting[]> {
@@ -57,4 +57,4 @@ export async function follow(
 export const texts = ({ consequences }: Pick<ActionPreview, 'consequences'>): string[] =>
   consequences.map(({ text }) => text)
 /** The changes of the swarm object that were sent. */
-export const updates = (on: SwarmStandIn) => on.sent('/swarm/update')
+export const updates = (on: FakeSwarm) => on.postsTo('/swarm/update')

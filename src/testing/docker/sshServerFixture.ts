@@ -1,38 +1,11 @@
 // An SSH server for tests, in this process: what sshd does not do on demand (questions, several host keys, silence).
 import { once } from 'node:events'
-import http from 'node:http'
 import net from 'node:net'
 import ssh2, { type AuthContext, type ServerChannel } from 'ssh2'
 import { endpoint, type Endpoint, type EndpointInput } from '../../shared/model/connection.ts'
 import { hostKeyOf } from '../../main/core/ssh/hostKeys.ts'
+import type { FakeEngine } from '../engine/fakeEngine.ts'
 import { keyPair } from './keyPairFixture.ts'
-
-export interface FakeEngine {
-  readonly server: http.Server
-  /** What `GET /version` says; changeable while it runs. */
-  version: Record<string, unknown>
-  readonly requests: string[]
-}
-
-/** Answers what a link asks of an engine: /version, /_ping and /info. */
-export function fakeEngine(): FakeEngine {
-  const engine: FakeEngine = {
-    version: { Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' },
-    requests: [],
-    server: http.createServer((request, response) => {
-      engine.requests.push(request.url ?? '')
-      if (request.url === '/version') response.end(JSON.stringify(engine.version))
-      else if (request.url === '/_ping') response.end('OK')
-      else if (request.url?.endsWith('/info'))
-        response.end(
-          JSON.stringify({ Name: 'fake', Swarm: { LocalNodeState: 'locked', ControlAvailable: false } }),
-        )
-      else if (request.url?.includes('/events')) response.writeHead(200).flushHeaders()
-      else response.writeHead(404).end('{"message":"page not found"}')
-    }),
-  }
-  return engine
-}
 
 export interface SshServer {
   readonly port: number

@@ -13,7 +13,7 @@ import { fakeHost, type FakeHost } from './fakeHost.ts'
 import { localDeps } from './hostFixture.ts'
 import { openStore, type Store } from '../../main/core/store/store.ts'
 import { emptyClusterState, type ClusterState } from '../../main/core/state/clusterState.ts'
-import { fakeEngine, type FakeEngine } from '../state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../engine/fakeEngine.ts'
 import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
 import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
 import type { PresentWay } from '../../main/core/nodeLinks/nodeWays.ts'
@@ -70,7 +70,7 @@ export async function threeNodes(): Promise<ThreeNodes> {
   const engines = new Map<string, FakeEngine>()
   for (const node of ['n1', 'n2', 'n3']) {
     const info = { Name: node, Swarm: { NodeID: node, LocalNodeState: 'active' } }
-    engines.set(node, await fakeEngine({ '/info': info, '/_ping': 'OK' }))
+    engines.set(node, await fakeEngine(bodiesByPath({ '/info': info, '/_ping': 'OK' })))
   }
   const engineOf = (node: string): Engine => engines.get(node)?.engine ?? expect.fail(`no node ${node}`)
   let store = await openStoreIn(folder)

@@ -1,4 +1,4 @@
-// For tests: actions on the nodes of a stand-in swarm, run and followed. What is opened here is closed with the test.
+// Runs node actions against a fake swarm and follows their steps.
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
@@ -6,7 +6,8 @@ import type { Accepted, StepSighting } from '../../main/core/actions/accepted.ts
 import type { ActionTools } from '../../main/core/actions/tools.ts'
 import { runAction } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/toolsFixture.ts'
-import { rawNode, swarmStandIn, type SwarmStandIn } from './swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../engine/fakeSwarm.ts'
+import { rawNode } from '../engine/swarmObjects.ts'
 
 const never = new AbortController().signal
 
@@ -19,16 +20,12 @@ export const managers = () => [
 ]
 
 /** A swarm that lasts as long as the test. */
-export async function made(...args: Parameters<typeof swarmStandIn>): Promise<SwarmStandIn> {
-  const swarm = await swarmStandIn(...args)
+export async function made(...args: Parameters<typeof fakeSwarm>): Promise<FakeSwarm> {
+  const swarm = await fakeSwarm(...args)
   onTestFinished(() => swarm.close())
   return swarm
 }
-export const run = (
-  on: SwarmStandIn,
-  input: ActionInput,
-  tools: Partial<ActionTools> = {},
-): Promise<Accepted> =>
+export const run = (on: FakeSwarm, input: ActionInput, tools: Partial<ActionTools> = {}): Promise<Accepted> =>
   runAction(action.parse(input), {
     engine: on.engine,
     tools: toolsWith({ picture: async () => on.tools.state(), ...tools }),
@@ -36,7 +33,7 @@ export const run = (
   })
 /** Takes all steps; `onSight` may stop them. */
 export async function taken(
-  on: SwarmStandIn,
+  on: Pick<FakeSwarm, 'tools'>,
   { follow }: Accepted,
   onSight: (sighting: StepSighting, stop: () => void) => void = () => {},
 ): Promise<StepSighting> {
@@ -56,8 +53,8 @@ export const states = ({ steps }: StepSighting): string[] =>
 /** A machine whose engine is in the swarm until it is told to leave. */
 export async function machine(nodeId: string, onLeave: () => void, isManager = false) {
   let isIn = true
-  const own = await made([])
-  own.before = ({ path, method }) => {
+  const own = await made({ nodes: [] })
+  own.intercept = ({ path, method }) => {
     if (path === '/info') {
       const present = { NodeID: nodeId, LocalNodeState: 'active', ControlAvailable: isManager }
       return { body: { Swarm: isIn ? present : { NodeID: '', LocalNodeState: 'inactive' } } }

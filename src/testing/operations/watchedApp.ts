@@ -7,7 +7,7 @@ import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { connectionDraft } from '../../shared/model/connection.ts'
 import type { App } from '../../main/app.ts'
 import { keychain, testApp } from '../appFixture.ts'
-import { swarmStandIn, type SwarmStandIn } from '../cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../engine/fakeSwarm.ts'
 
 export const context: HandlerContext = {
   signal: new AbortController().signal,
@@ -34,7 +34,7 @@ export const answerOf =
 
 export interface WatchedApp {
   readonly app: App
-  readonly standIn: SwarmStandIn
+  readonly fake: FakeSwarm
   readonly connectionId: string
   /** All that anybody could see: answers, refusals, operations. */
   readonly seen: unknown[]
@@ -49,16 +49,14 @@ export interface WatchedApp {
 }
 
 /** Opens the application in a folder of its own, connected to the stand-in, which answers as given. */
-export async function watchedApp(
-  instead: NonNullable<SwarmStandIn['scene']['instead']>,
-): Promise<WatchedApp> {
-  const standIn = await swarmStandIn()
-  standIn.scene.instead = instead
+export async function watchedApp(intercept: FakeSwarm['intercept']): Promise<WatchedApp> {
+  const fake = await fakeSwarm()
+  fake.intercept = intercept
   const seen: unknown[] = []
   const app = await testApp({ user: 'ana', secrets: keychain })
   const draft = connectionDraft.parse({
     name: 'prod',
-    endpoint: { kind: 'local', socket: standIn.socketPath },
+    endpoint: { kind: 'local', socket: fake.socketPath },
   })
   const connectionId = (await app.handlers.connections.add(draft, context)).id
   void (async () => {
@@ -74,7 +72,7 @@ export async function watchedApp(
   }
   return {
     app,
-    standIn,
+    fake,
     connectionId,
     seen,
     logged: app.logged,
@@ -91,7 +89,7 @@ export async function watchedApp(
     },
     close: async () => {
       await app.close()
-      await standIn.close()
+      await fake.close()
     },
   }
 }

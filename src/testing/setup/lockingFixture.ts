@@ -1,10 +1,7 @@
-// For tests: what the stand-in of an engine lacks for a swarm that locks itself: autolock that is turned on later, and the
-// certificate on a machine's disk, which names its swarm.
+// A locked engine does not report its swarm, so setup reads the swarm ID from the node certificate on disk.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { vi } from 'vitest'
-import { z } from 'zod'
-import { FakeSwarmApi, type FakeMachine } from '../state/fakeSwarmApi.ts'
+import type { FakeMachine } from '../engine/machinesApi.ts'
 
 const folder = join(import.meta.dirname, '../data')
 const read = (...path: readonly string[]): string => readFileSync(join(folder, ...path), 'utf8')
@@ -17,23 +14,9 @@ function linesOf(fixture: string): string {
   return lines.filter((line) => line.startsWith('certificate ')).join('\n')
 }
 
-/** Until `vi.restoreAllMocks`. Swarms that are made by request get the id that the certificate names. */
-export function teachAutolock(): void {
-  // oxlint-disable-next-line typescript/unbound-method -- applied to each engine's own below
-  const { answer } = FakeSwarmApi.prototype
-  vi.spyOn(FakeSwarmApi.prototype, 'answer').mockImplementation(function (this: FakeSwarmApi, ...request) {
-    const [machine, method, path] = request
-    const asked = `${method} ${path}`
-    if (asked === 'POST /swarm/update') {
-      Object.assign(machine.swarm ?? {}, { unlockKey: `SWMKEY-1-${machine.name}` })
-      return {}
-    }
-    const said = answer.apply(this, request)
-    if (asked === 'POST /swarm/init') Object.assign(machine.swarm ?? {}, { id: ours.swarmId })
-    if (asked !== 'GET /swarm') return said
-    const EncryptionConfig = { AutoLockManagers: machine.swarm?.unlockKey !== '' }
-    return { ...z.looseObject({}).parse(said), Version: { Index: 1 }, Spec: { EncryptionConfig } }
-  })
+/** Gives new swarms the ID in the sample certificate. */
+export function matchCertificate(machines: Iterable<FakeMachine>): void {
+  for (const machine of machines) machine.newSwarmId = ours.swarmId
 }
 
 /** Its engine starts again and is locked; root may read the certificate there. */

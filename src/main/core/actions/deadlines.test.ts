@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { engineAt } from '../../../testing/docker/engineStandIn.ts'
+import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import { drainSighting } from './followDrain.ts'
 import { removalSighting } from './followRemoval.ts'

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { drainSighting, followDrain } from './followDrain.ts'
 import { removalSighting } from './followRemoval.ts'
 import { follow } from './follow.ts'
@@ -11,13 +11,13 @@ import type { Sighting } from './sighting.ts'
 
 test('a lost link is waited out, and said once', async () => {
   let asked = 0
-  const standIn = await standInEngine(({ path }) => (path === '/tasks' ? { body: [] } : undefined))
+  const fake = await fakeEngine(({ path }) => (path === '/tasks' ? { body: [] } : undefined))
   const seen: Sighting[] = []
   const surroundings = {
     engine: async () => {
       asked += 1
       if (asked <= 2) throw new AppError('link.lost', 'The link to lab is lost.')
-      return standIn.engine
+      return fake.engine
     },
     nodes: () => new Map(),
   }
@@ -30,7 +30,7 @@ test('a lost link is waited out, and said once', async () => {
     undefined,
     'The link is back',
   ])
-  await standIn.close()
+  await fake.close()
 })
 
 test('a connection to a manager that was demoted shows nothing any more, also where it still answers once', async () => {
@@ -44,13 +44,13 @@ test('a connection to a manager that was demoted shows nothing any more, also wh
     [true, 'node1 is a worker; this connection needs another manager'],
     [false, 'node1 is a worker'],
   ] as const) {
-    const standIn = await standInEngine(() => ({ body: lastWord }))
-    const surroundings = { engine: () => Promise.resolve(standIn.engine), nodes: () => new Map() }
+    const fake = await fakeEngine(() => ({ body: lastWord }))
+    const surroundings = { engine: () => Promise.resolve(fake.engine), nodes: () => new Map() }
     const seen: Sighting[] = []
     const signal = new AbortController().signal
     for await (const each of follow({ ...what, connected }, 'node1', surroundings, signal)) seen.push(each)
     expect(seen).toMatchObject([{ state: 'converged', detail }])
-    await standIn.close()
+    await fake.close()
   }
 })
 
@@ -93,19 +93,19 @@ test('a drain names the jobs that it does not stop', async () => {
     DesiredState: 'complete',
     Status: { State: 'running' },
   }
-  const standIn = await standInEngine(({ path }) => {
+  const fake = await fakeEngine(({ path }) => {
     if (path === '/tasks') return { body: [task] }
     if (path === '/services') return { body: [{ ID: 'j', Spec: { Name: 'backup' } }] }
     return { body: { ID: 'n3', Spec: { Availability: 'drain' }, Description: { Hostname: 'node3' } } }
   })
   const drain = followDrain('n3')
-  const look = () => drain.look(standIn.engine, new Map(), new AbortController().signal)
+  const look = () => drain.look(fake.engine, new Map(), new AbortController().signal)
   expect((await look()).detail).toBe('1 task has yet to leave node3; the job backup runs to its end first')
   await look()
-  expect(standIn.requests.filter(({ path }) => path === '/services')).toHaveLength(1)
+  expect(fake.requests.filter(({ path }) => path === '/services')).toHaveLength(1)
   task.Status.State = 'complete'
   expect(await look()).toMatchObject({ state: 'converged', progress: { done: 1, total: 1 } })
-  await standIn.close()
+  await fake.close()
 })
 
 const operation = (id: string, detail: string): Operation => ({

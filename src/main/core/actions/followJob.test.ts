@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
-import { standInEngine, type Answer, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
 import { JobRun, type JobLook } from './followJob.ts'
 import { followService } from './followService.ts'
@@ -129,8 +129,8 @@ describe('deadlines', () => {
 })
 
 describe('following the change of a job', () => {
-  let standIn: EngineStandIn
-  afterEach(() => standIn.close())
+  let fake: FakeEngine
+  afterEach(() => fake.close())
 
   const rawTask = (ID: string, iteration: number, exitCode: number) => ({
     ID,
@@ -144,17 +144,17 @@ describe('following the change of a job', () => {
       ContainerStatus: { ContainerID: 'c', ExitCode: exitCode },
     },
   })
-  async function look(tasks: readonly object[], log: () => Answer = () => ({ body: '' })) {
+  async function look(tasks: readonly object[], log: () => FakeResponse = () => ({ body: '' })) {
     const Spec = {
       Name: 'job',
       Mode: { ReplicatedJob: { TotalCompletions: 1 } },
       TaskTemplate: { RestartPolicy: { Condition: 'none' } },
     }
     const service = { ID: 'job', Version: { Index: 1 }, Spec, JobStatus: { JobIteration: { Index: 2 } } }
-    standIn = await standInEngine(({ path }) =>
+    fake = await fakeEngine(({ path }) =>
       path.endsWith('/logs') ? log() : { body: path === '/tasks' ? tasks : service },
     )
-    return followService('job', false).look(standIn.engine, nodes, new AbortController().signal)
+    return followService('job', false).look(fake.engine, nodes, new AbortController().signal)
   }
 
   test.each([0, 1])('ignores an earlier run that exited with code %i', async (exitCode) => {
@@ -168,6 +168,6 @@ describe('following the change of a job', () => {
     }))
     expect(seen).toMatchObject({ state: 'failed', exitCode: 3 })
     expect(seen.log.at(-1)).toContain('no disk')
-    expect(standIn.requests.at(-1)?.path).toBe('/tasks/new/logs')
+    expect(fake.requests.at(-1)?.path).toBe('/tasks/new/logs')
   })
 })

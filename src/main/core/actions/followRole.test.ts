@@ -1,21 +1,21 @@
 // A promotion that does not come to its end by itself.
 import { afterEach, expect, test, vi } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { followRole } from './followRole.ts'
 import type { Sighting } from './sighting.ts'
 
 const never = new AbortController().signal
-let standIn: EngineStandIn | undefined
+let fake: FakeEngine | undefined
 afterEach(async () => {
   vi.useRealTimers()
-  await standIn?.close()
+  await fake?.close()
 })
 
 /** Follows the promotion of node2, with one look so many seconds after the one before. */
 async function looking() {
   vi.useFakeTimers({ toFake: ['Date'] })
   const now: { state: string; reachability?: string } = { state: 'ready' }
-  const engine = await standInEngine(() => ({
+  const engine = await fakeEngine(() => ({
     body: {
       ID: 'id2',
       Spec: { Role: 'manager', Availability: 'active' },
@@ -24,7 +24,7 @@ async function looking() {
       ...(now.reachability === undefined ? {} : { ManagerStatus: { Reachability: now.reachability } }),
     },
   }))
-  standIn = engine
+  fake = engine
   const follower = followRole('id2', 'manager', false)
   const after = (seconds: number): Promise<Sighting> => {
     vi.setSystemTime(Date.now() + seconds * 1000)

@@ -9,7 +9,7 @@ import { endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 
 let folder = ''
 let engine: FakeEngine
@@ -20,7 +20,7 @@ const never = new AbortController().signal
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-conn-'))
   socket = toSocketPath(join(folder, 'engine.sock'), process.platform)
-  engine = fakeEngine()
+  engine = new FakeEngine(handshake)
 })
 afterEach(async () => {
   for (const connection of open.splice(0)) await connection.close()
@@ -87,7 +87,7 @@ it('skips the backoff after a wake, but does not retry a failure that needs the 
   const startDemo = () => Promise.reject(new AppError('timeout', 'No answer.'))
   const waiting = connection({ onResume, startDemo }, { kind: 'demo' })
   await start()
-  engine.version = { Version: '19.03', ApiVersion: '1.40' }
+  engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   const refused = connection({ onResume })
   await expect(refused.ready(never)).rejects.toMatchObject({ code: 'docker.tooOld' })
   await expect(waiting.ready(never)).rejects.toMatchObject({ code: 'timeout' })
@@ -100,7 +100,7 @@ it('skips the backoff after a wake, but does not retry a failure that needs the 
 
 it('says why it failed, and tries again by itself only where that can help', async () => {
   await start()
-  engine.version = { Version: '19.03', ApiVersion: '1.40' }
+  engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   const old = connection()
   await expect(old.ready(never)).rejects.toMatchObject({ code: 'docker.tooOld' })
   expect(old.state).toMatchObject({ state: 'failed', nextTryAt: null, lastLiveAt: null })
@@ -135,7 +135,7 @@ it('loses an engine that stops, refuses what is asked of it meanwhile, and comes
   await reached(link, (state) => state.state === 'reconnecting')
   expect(() => link.engine()).toThrow(expect.objectContaining({ code: 'link.lost' }))
   await expect(link.ready(never)).rejects.toMatchObject({ code: 'link.lost' })
-  engine = fakeEngine()
+  engine = new FakeEngine(handshake)
   await start()
   link.retryNow()
   await reached(link, (state) => state.state === 'connected')
@@ -148,8 +148,8 @@ it('gives up on what cannot help, and begins anew when it is asked to', async ()
   await link.ready(never)
   await stop()
   await reached(link, (state) => state.state === 'reconnecting')
-  engine = fakeEngine()
-  engine.version = { Version: '19.03', ApiVersion: '1.40' }
+  engine = new FakeEngine(handshake)
+  engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   await start()
   link.retryNow()
   const given = await reached(link, (state) => state.state === 'failed')
@@ -158,7 +158,7 @@ it('gives up on what cannot help, and begins anew when it is asked to', async ()
     lastLiveAt: expect.any(String),
     error: { code: 'docker.tooOld' },
   })
-  engine.version = { Version: '28.5.1', ApiVersion: '1.51' }
+  engine.stub('/version', { body: { Version: '28.5.1', ApiVersion: '1.51' } })
   expect((await link.ready(never)).engineVersion).toBe('28.5.1')
 })
 
@@ -179,7 +179,7 @@ it('does not break a silent stream by asking whether the engine is there', async
   let ended = false
   events.on('close', () => (ended = true)).on('error', () => {})
   await new Promise((resolve) => setTimeout(resolve, 6000))
-  expect(engine.requests.filter((path) => path === '/_ping').length).toBeGreaterThan(2)
+  expect(engine.urls().filter((path) => path === '/_ping').length).toBeGreaterThan(2)
   expect([ended, link.state.state]).toEqual([false, 'connected'])
 })
 

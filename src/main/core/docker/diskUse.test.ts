@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest'
 import { diskUse, type DiskUseOf } from './diskUse.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 it('counts for one at a time, as engines do, and shares the next count among those who wait', async () => {
   let isCounting = false
   const succeeded: (string | null)[] = []
-  const engine = await standInEngine(async ({ query }) => {
+  const engine = await fakeEngine(async ({ query }) => {
     if (isCounting) return { status: 500, body: { message: 'a disk usage operation is already running' } }
     isCounting = true
     await new Promise((resolve) => setTimeout(resolve, 50))

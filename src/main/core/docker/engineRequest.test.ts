@@ -1,14 +1,14 @@
 import { afterEach, expect, it } from 'vitest'
 import { engineRequest } from './engineRequest.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 const { signal } = new AbortController()
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 it('sends no body where there is none, whatever the query', async () => {
-  standIn = await standInEngine(() => ({ body: {} }))
-  const { engine, requests } = standIn
+  fake = await fakeEngine(() => ({ body: {} }))
+  const { engine, requests } = fake
   const query = { force: 1 }
   await engineRequest(engine, { method: 'POST', path: '/swarm/leave', query, about: 'the swarm' }, signal)
   await engineRequest(engine, { method: 'POST', path: '/swarm/unlock', about: 'the swarm' }, signal)
@@ -17,10 +17,10 @@ it('sends no body where there is none, whatever the query', async () => {
 })
 
 it('sends the body that is given beside the query', async () => {
-  standIn = await standInEngine(() => ({ body: {} }))
+  fake = await fakeEngine(() => ({ body: {} }))
   const body = { Name: 'app' }
   const request = { method: 'POST', path: '/networks/create', query: { a: 'b' }, body, about: 'app' } as const
-  await engineRequest(standIn.engine, request, signal)
-  expect(standIn.requests[0]).toMatchObject({ body, path: '/networks/create' })
-  expect(standIn.requests[0]?.query.get('a')).toBe('b')
+  await engineRequest(fake.engine, request, signal)
+  expect(fake.requests[0]).toMatchObject({ body, path: '/networks/create' })
+  expect(fake.requests[0]?.query.get('a')).toBe('b')
 })

@@ -3,12 +3,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
 import {
-  standInEngine,
-  type Answer,
-  type EngineStandIn,
-  type Recorded,
-} from '../../../testing/docker/engineStandIn.ts'
-import { FakeMachines } from '../../../testing/state/fakeMachines.ts'
+  fakeEngine,
+  type FakeEngine,
+  type FakeRequest,
+  type FakeResponse,
+} from '../../../testing/engine/fakeEngine.ts'
+import { FakeMachines } from '../../../testing/engine/fakeMachines.ts'
 import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readStanding } from './membership.ts'
 
 const { signal } = new AbortController()
@@ -62,7 +62,7 @@ describe('on an engine', () => {
   it('a join that the engine goes on with ends with the error it ends in, or with the time', async () => {
     const two = await engineOf('m2')
     const options = { remoteAddrs: ['10.0.0.99:2377'], joinToken: token, limitMs: 700 }
-    machines.meddle = (request) => {
+    machines.onRequest = (request) => {
       const machine = machines.machine('m2')
       if (request === 'm2 GET /info' && machine.state === 'pending') machine.state = 'error'
     }
@@ -70,7 +70,7 @@ describe('on an engine', () => {
       code: 'engine.failed',
       message: 'Joining the swarm: half way.',
     })
-    machines.meddle = () => {}
+    machines.onRequest = () => {}
     await leaveSwarm(two, { force: true }, signal)
     await expect(joinSwarm(two, options, signal)).rejects.toMatchObject({ code: 'timeout' })
     expect((await readStanding(two, signal)).state).toBe('pending')
@@ -78,10 +78,10 @@ describe('on an engine', () => {
 })
 
 describe('what is sent', () => {
-  let stand: EngineStandIn
+  let stand: FakeEngine
   const active = { Swarm: { NodeID: 'n1', LocalNodeState: 'active' } }
-  const open = async (answer: (request: Recorded) => Answer | undefined): Promise<void> => {
-    stand = await standInEngine((request) => (request.path === '/info' ? { body: active } : answer(request)))
+  const open = async (answer: (request: FakeRequest) => FakeResponse | undefined): Promise<void> => {
+    stand = await fakeEngine((request) => (request.path === '/info' ? { body: active } : answer(request)))
   }
   const refuse = (message: string) => open(() => ({ status: 503, body: { message } }))
   afterEach(() => stand.close())
@@ -106,7 +106,7 @@ describe('what is sent', () => {
     )
     await leaveSwarm(stand.engine, { force: true }, signal)
     const sent = stand.requests.filter(({ method }) => method === 'POST')
-    const bodyOf = ({ path, body }: Recorded): unknown => (path === '/swarm/leave' ? 'none is read' : body)
+    const bodyOf = ({ path, body }: FakeRequest): unknown => (path === '/swarm/leave' ? 'none is read' : body)
     expect(sent.map((each) => [each.path, each.query.toString(), bodyOf(each)])).toEqual([
       [
         '/swarm/init',
@@ -195,7 +195,7 @@ describe('what is sent', () => {
       await stand.close()
     }
     for (const LocalNodeState of ['error', 'pending']) {
-      stand = await standInEngine(({ path }) => ({
+      stand = await fakeEngine(({ path }) => ({
         body: path === '/info' ? { Swarm: { LocalNodeState, Error: words } } : '',
       }))
       await refused(() => joinSwarm(stand.engine, options, signal))

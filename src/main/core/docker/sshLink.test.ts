@@ -15,11 +15,11 @@ import { trustHostKey } from '../ssh/hostKeys.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import {
   endpointAt,
-  fakeEngine,
   fingerprintIn,
   startSshServer,
   type SshServer,
 } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from './testConnection.ts'
 
 let home = ''
@@ -96,7 +96,7 @@ describe('a server that asks', () => {
     ['me', '123456'],
   )
   it('has its questions shown and answered', async () => {
-    const server = await serve({ login, engine: fakeEngine() })
+    const server = await serve({ login, engine: new FakeEngine(handshake) })
     const link = connect(to(server, interactive))
     const question = await asked(link)
     expect(question).toMatchObject({
@@ -144,7 +144,7 @@ describe('a server that asks', () => {
   it('gets the password for its one hidden question', async () => {
     const server = await serve({
       login: questions([{ prompt: 'Password: ', echo: false }], ['swarm']),
-      engine: fakeEngine(),
+      engine: new FakeEngine(handshake),
     })
     const target = to(server, { auth: { kind: 'password' } })
     expect((await connect(target, 'swarm').ready(new AbortController().signal)).engineVersion).toBe('28.5.1')
@@ -157,7 +157,7 @@ describe('a server that asks', () => {
     writeFileSync(join(home, 'key'), pair.private)
     let keyShown = false
     const server = await serve({
-      engine: fakeEngine(),
+      engine: new FakeEngine(handshake),
       login: (context) => {
         if (context.method === 'publickey') {
           if (!context.signature) return context.accept()
@@ -180,7 +180,7 @@ describe('a server that asks', () => {
 describe('a server with several host keys', () => {
   const login = (context: AuthContext): void => context.accept()
   it('shows the one that known_hosts holds', async () => {
-    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: fakeEngine() })
+    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     await trustHostKey(
       { host: '127.0.0.1', port: server.port, key: server.hostKeys[1]!, remember: 'app' },
       deps,
@@ -194,7 +194,7 @@ describe('a server with several host keys', () => {
     expect(found).toMatchObject({ via: 'ssh-stream', swarm: 'locked', nodeName: 'fake' })
   })
   it('is accepted when any of them is the pinned one', async () => {
-    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: fakeEngine() })
+    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const target = to(server, { ...interactive, hostKey: pin(line) })
       expect((await testConnection(target, { hops: [] }, deps, new AbortController().signal)).swarm).toBe(
@@ -203,7 +203,7 @@ describe('a server with several host keys', () => {
     }
   })
   it('is accepted where another saved connection is pinned to any of them', async () => {
-    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: fakeEngine() })
+    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const pinnedElsewhere = (host: string, port: number): string[] =>
         host === '127.0.0.1' && port === server.port ? [pin(line)] : []
@@ -214,7 +214,7 @@ describe('a server with several host keys', () => {
     }
   })
   it('is only unknown where what others are pinned to is another machine’s, and known_hosts comes first', async () => {
-    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: fakeEngine() })
+    const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     const { signal } = new AbortController()
     const tried = (pinned: string): Promise<unknown> =>
       testConnection(
@@ -242,19 +242,19 @@ describe('a server with several host keys', () => {
 })
 
 it('uses one connection for everything', async () => {
-  const engine = fakeEngine()
+  const engine = new FakeEngine(handshake)
   const server = await serve({ login: (context) => context.accept(), engine })
   const { docker } = await connect(to(server, interactive)).ready(new AbortController().signal)
   await Promise.all(Array.from({ length: 20 }, () => docker.info()))
   expect(server.clients()).toBe(1)
-  expect(engine.requests).toContain('/v1.51/info')
+  expect(engine.urls()).toContain('/v1.51/info')
 })
 
 it('finds a rootless engine by the docker context of the login', async () => {
   const socket = '/run/user/7/docker.sock'
   const server = await serve({
     login: (context) => context.accept(),
-    engine: fakeEngine(),
+    engine: new FakeEngine(handshake),
     socket,
     command: (line) => ({
       stdout: line.includes('docker context inspect') ? `unix://${socket}\n` : '',
@@ -289,7 +289,7 @@ it.skipIf(isWindows)('runs docker also where only a login shell finds it', async
 
 describe('a ProxyCommand of the ssh configuration', () => {
   const led = async (command: string): Promise<Endpoint> => {
-    const server = await serve({ login: (context) => context.accept(), engine: fakeEngine() })
+    const server = await serve({ login: (context) => context.accept(), engine: new FakeEngine(handshake) })
     mkdirSync(join(home, '.ssh'))
     writeFileSync(
       join(home, '.ssh', 'config'),
@@ -375,7 +375,7 @@ describe('a server that takes no key', () => {
     writeFileSync(join(home, '.ssh', 'id_ed25519'), pair.private)
     const methods: string[] = []
     const server = await serve({
-      engine: fakeEngine(),
+      engine: new FakeEngine(handshake),
       login: (context) => {
         methods.push(context.method)
         if (context.method !== 'keyboard-interactive')
@@ -395,7 +395,7 @@ describe('a server that takes no key', () => {
     else context.reject(['password'])
   })
   it('has the password asked for where that is all it takes', async () => {
-    const server = await serve({ engine: fakeEngine(), login: password })
+    const server = await serve({ engine: new FakeEngine(handshake), login: password })
     const link = connect(to(server, auto))
     const question = await asked(link)
     expect(question.prompts).toEqual([{ text: `Password of me@127.0.0.1:${server.port}`, echo: false }])

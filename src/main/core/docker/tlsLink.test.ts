@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { fakeEngine } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { openTls } from './tlsLink.ts'
 import { testConnection } from './testConnection.ts'
 
@@ -102,7 +102,7 @@ describe.skipIf(!hasOpenssl)('an engine on TCP with TLS', () => {
     return typeof address === 'object' && address ? address.port : 0
   }
   const engineAs = (name: string, requestCert = true): Promise<number> => {
-    const engine = fakeEngine()
+    const engine = new FakeEngine(handshake)
     const pem = {
       key: readFileSync(at(`${name}.key`)),
       cert: readFileSync(at(`${name}.pem`)),

@@ -1,6 +1,6 @@
 import { hostname, release, tmpdir } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from './openHost.ts'
 
@@ -10,7 +10,7 @@ const dockerDesktop = { Name: 'docker-desktop', KernelVersion: '6.10.14-linuxkit
 
 async function localHost(platform: NodeJS.Platform, info: object) {
   const version = { Version: '26.1.0', ApiVersion: '1.45', MinAPIVersion: '1.24' }
-  const engine = await standInEngine(({ path }) => ({ body: path === '/info' ? info : version }))
+  const engine = await fakeEngine(({ path }) => ({ body: path === '/info' ? info : version }))
   const host = openHost({ ...localDeps(tmpdir()), platform })(
     { kind: 'local', socket: engine.socketPath },
     { hops: [] },

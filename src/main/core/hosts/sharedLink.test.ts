@@ -5,13 +5,14 @@ import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { fakeEngine, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { hostAt } from '../../../testing/docker/hostFixture.ts'
 
 const never = new AbortController().signal
 
 it('a terminal lives on when the engine has closed the connections that nobody used', async () => {
-  const engine = fakeEngine()
+  const engine = new FakeEngine(handshake)
   const kept = new Set<Socket>()
   let isStale = false
   engine.server.prependListener('request', ({ socket }) => {

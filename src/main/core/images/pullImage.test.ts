@@ -1,13 +1,13 @@
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { pullImage } from './pullImage.ts'
 
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 const pull = async (...lines: readonly unknown[]): Promise<void> => {
-  standIn = await standInEngine(() => ({ lines }))
-  await pullImage(standIn.engine, 'web:1', async () => null, new AbortController().signal)
+  fake = await fakeEngine(() => ({ lines }))
+  await pullImage(fake.engine, 'web:1', async () => null, new AbortController().signal)
 }
 
 it('a pull that fails on its way has failed, though it began well', async () => {

@@ -1,23 +1,23 @@
 // Looking images up with a login that is missing, wrong or expired.
 import { afterEach, expect, test } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { resolveImage } from './resolveImage.ts'
 
 const digest = `sha256:${'a'.repeat(64)}`
 const { signal } = new AbortController()
-let standIn: EngineStandIn | null = null
-afterEach(() => standIn?.close())
+let fake: FakeEngine | null = null
+afterEach(() => fake?.close())
 
 /** A registry that lets in who has no login, or the right one, as told. */
 async function registry(lets: (login: string | null) => boolean) {
-  standIn = await standInEngine(({ path, registryAuth }) =>
+  fake = await fakeEngine(({ path, registryAuth }) =>
     path.startsWith('/distribution/')
       ? lets(registryAuth ?? null)
         ? { body: { Descriptor: { digest }, Platforms: [] } }
         : { status: 401, body: { message: 'unauthorized: authentication required' } }
       : undefined,
   )
-  return standIn.engine
+  return fake.engine
 }
 
 test('an image that all may read is looked up without a login that expired, and no service is given that', async () => {
@@ -42,8 +42,8 @@ test('a private image says whether its login is refused or there is none', async
 
 test('an image that its registry does not have is told from one that cannot be looked up', async () => {
   let answer = { status: 404, body: { message: 'manifest unknown: manifest unknown' } }
-  standIn = await standInEngine(({ path }) => (path.startsWith('/distribution/') ? answer : undefined))
-  const { engine } = standIn
+  fake = await fakeEngine(({ path }) => (path.startsWith('/distribution/') ? answer : undefined))
+  const { engine } = fake
   expect(await resolveImage(engine, 'ghcr.io/a/b:9', undefined, signal)).toMatchObject({
     missing: 'ghcr.io has no image ghcr.io/a/b:9',
   })

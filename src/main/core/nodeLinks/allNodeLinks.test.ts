@@ -109,7 +109,7 @@ it('shows all links, and again with each change', async () => {
 
 it('lets a test be given up, and the link is then as it was', async () => {
   ground.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
-  ground.engines.get('n2')!.answers.set('/info', { Name: 'x', Swarm: { NodeID: 'n2' } })
+  ground.engines.get('n2')!.stub('/info', { body: { Name: 'x', Swarm: { NodeID: 'n2' } } })
   const stop = new AbortController()
   const testing = ground.links.test(id, 'n2', stop.signal)
   stop.abort(new Error('enough'))

@@ -30,7 +30,7 @@ describe('testing', () => {
   it('says what the login may do there', async () => {
     expect((await ground.one('n2')).state).toMatchObject({
       state: 'ready',
-      engineVersion: '20.10.24',
+      engineVersion: '26.1',
       root: 'sudo',
     })
   })

@@ -1,7 +1,7 @@
 // What fills a disk, as engines of both shapes and a shell count it.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { readDisk } from './readDisk.ts'
 
@@ -9,22 +9,24 @@ const never = new AbortController().signal
 const id = 'a'.repeat(64)
 let engine: FakeEngine
 beforeEach(async () => {
-  engine = await fakeEngine({
-    '/info': { DockerRootDir: '/data/docker' },
-    '/system/df': {
-      LayersSize: 3000,
-      Images: [],
-      Containers: [{ Id: id, Names: ['/shop_api.1'], SizeRw: 10 }, { Id: 'b'.repeat(64) }],
-      Volumes: [
-        { Name: 'db', UsageData: { Size: 4000 } },
-        { Name: 'spare', UsageData: { Size: -1 } },
-      ],
-      BuildCache: [
-        { Size: 50, Shared: false },
-        { Size: 900, Shared: true },
-      ],
-    },
-  })
+  engine = await fakeEngine(
+    bodiesByPath({
+      '/info': { DockerRootDir: '/data/docker' },
+      '/system/df': {
+        LayersSize: 3000,
+        Images: [],
+        Containers: [{ Id: id, Names: ['/shop_api.1'], SizeRw: 10 }, { Id: 'b'.repeat(64) }],
+        Volumes: [
+          { Name: 'db', UsageData: { Size: 4000 } },
+          { Name: 'spare', UsageData: { Size: -1 } },
+        ],
+        BuildCache: [
+          { Size: 50, Shared: false },
+          { Size: 900, Shared: true },
+        ],
+      },
+    }),
+  )
 })
 afterEach(() => engine.close())
 

@@ -3,7 +3,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeEngine, Refusal, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import {
+  bodiesByPath,
+  errorResponse,
+  fakeEngine,
+  type FakeEngine,
+} from '../../../testing/engine/fakeEngine.ts'
 import { fakeNodeLinks } from '../../../testing/docker/fakeNodeLinks.ts'
 import { certificateDates } from './nodeCertificate.ts'
 import { readMachine } from './readMachine.ts'
@@ -38,17 +43,19 @@ const shellOf = (script: string, asRoot: boolean) => {
 
 let engine: FakeEngine
 beforeEach(async () => {
-  engine = await fakeEngine({
-    '/version': {},
-    '/info': {
-      KernelVersion: '6.1.0',
-      Driver: 'overlay2',
-      DockerRootDir: '/data/docker',
-      SystemTime: '2026-01-31T10:00:00.123456789Z',
-      Containers: 5,
-      ContainersRunning: 3,
-    },
-  })
+  engine = await fakeEngine(
+    bodiesByPath({
+      '/version': {},
+      '/info': {
+        KernelVersion: '6.1.0',
+        Driver: 'overlay2',
+        DockerRootDir: '/data/docker',
+        SystemTime: '2026-01-31T10:00:00.123456789Z',
+        Containers: 5,
+        ContainersRunning: 3,
+      },
+    }),
+  )
 })
 afterEach(() => engine.close())
 
@@ -69,7 +76,7 @@ describe('a machine', () => {
   })
   it('tells by how much its clock is off', async () => {
     const ahead = new Date(Date.now() + 90_000).toISOString()
-    engine.answers.set('/info', { SystemTime: ahead })
+    engine.stub('/info', { body: { SystemTime: ahead } })
     const { clockOffsetMs } = await readMachine(fakeHost({ engine: engine.engine }), never)
     expect(clockOffsetMs).toBeGreaterThan(89_000)
     expect(clockOffsetMs).toBeLessThan(91_000)
@@ -129,8 +136,8 @@ describe('the certificates', () => {
     )
 
   it('come one after the other; a node without a link says why', async () => {
-    engine.answers.set('/nodes', [node('n2', tls('a')), node('n1', tls('a'))])
-    engine.answers.set('/swarm', { TLSInfo: tls('a') })
+    engine.stub('/nodes', { body: [node('n2', tls('a')), node('n1', tls('a'))] })
+    engine.stub('/swarm', { body: { TLSInfo: tls('a') } })
     const stop = new AbortController()
     const seen: NodeCertificate[][] = []
     const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run: shellOf }) })
@@ -154,8 +161,8 @@ describe('the certificates', () => {
     ])
   })
   it('are read again once their node is signed anew', async () => {
-    engine.answers.set('/nodes', [node('n1', tls('old'))])
-    engine.answers.set('/swarm', { TLSInfo: tls('old', 'new') })
+    engine.stub('/nodes', { body: [node('n1', tls('old'))] })
+    engine.stub('/swarm', { body: { TLSInfo: tls('old', 'new') } })
     let reads = 0
     const run = () => ((reads += 1) === 1 ? { stdout: pem } : { code: 1 })
     const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
@@ -163,15 +170,15 @@ describe('the certificates', () => {
     const seen: NodeCertificate[] = []
     for await (const [one] of read(links, stop.signal)) {
       if (one) seen.push(one)
-      if (one?.until) engine.answers.set('/nodes', [node('n1', tls('old', 'new'))])
+      if (one?.until) engine.stub('/nodes', { body: [node('n1', tls('old', 'new'))] })
       if (one?.error) stop.abort()
     }
     expect(seen.find(({ until }) => until !== null)?.currentRoot).toBe(false)
     expect(seen.at(-1)).toMatchObject({ currentRoot: true, error: { code: 'engine.notFound' } })
   })
   it('are read again after a while, sooner where that failed, though nobody signed anew', async () => {
-    engine.answers.set('/nodes', [node('n1', tls('a'))])
-    engine.answers.set('/swarm', { TLSInfo: tls('a') })
+    engine.stub('/nodes', { body: [node('n1', tls('a'))] })
+    engine.stub('/swarm', { body: { TLSInfo: tls('a') } })
     let reads = 0
     // Away at first, then there, then away again.
     const run = () => ((reads += 1) === 2 ? { stdout: pem } : { code: 1 })
@@ -186,12 +193,12 @@ describe('the certificates', () => {
     const renamed = { ID: 'n1', Description: { Hostname: 'renamed', TLSInfo: tls('a') } }
     for await (const [one] of read(links, never, { failedMs: 50 })) {
       if (one?.hostname === 'renamed') break
-      if (one?.until) setTimeout(() => engine.answers.set('/nodes', [renamed]), 300)
+      if (one?.until) setTimeout(() => engine.stub('/nodes', { body: [renamed] }), 300)
     }
     expect(reads).toBe(2)
   })
   it('are not to be had from a manager that names no nodes', async () => {
-    engine.answers.set('/nodes', new Refusal(503, 'The swarm does not have a leader.'))
+    engine.stub('/nodes', errorResponse(503, 'The swarm does not have a leader.'))
     await expect(read(fakeNodeLinks(), never).next()).rejects.toMatchObject({ code: 'swarm.noQuorum' })
   })
 })

@@ -7,7 +7,8 @@ import ssh2 from 'ssh2'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
-import { endpointAt, fakeEngine, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 
 let home = ''
@@ -53,7 +54,7 @@ async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Pr
 async function offered(right: { readonly public: string }, agent: string): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
-    engine: fakeEngine(),
+    engine: new FakeEngine(handshake),
     login: (context) => {
       if (context.method !== 'publickey') return context.reject(['publickey'])
       const key = context.key.data.toString('base64')

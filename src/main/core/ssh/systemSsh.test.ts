@@ -13,7 +13,8 @@ import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { osLogin } from './sshConfig.ts'
-import { endpointAt, fakeEngine } from '../../../testing/docker/sshServerFixture.ts'
+import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
+import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 
 const sshd = '/usr/sbin/sshd'
@@ -87,7 +88,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     )
     await start('bastion', [...plain, 'MaxStartups 3:100:3'], plainKey)
     await start('inner', [...plain, 'MaxStartups 100'], [...plainKey, 'ProxyJump bastion'])
-    const engine = fakeEngine()
+    const engine = new FakeEngine(handshake)
     await new Promise<void>((resolve) => engine.server.listen(join(home, 'docker.sock'), resolve))
     cleanUp.push(() => engine.server.close())
   })

@@ -3,7 +3,13 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
-import { fakeEngine, FakeLink, Refusal, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import {
+  bodiesByPath,
+  errorResponse,
+  fakeEngine,
+  type FakeEngine,
+} from '../../../testing/engine/fakeEngine.ts'
+import { FakeLink } from '../../../testing/state/fakeLink.ts'
 import { glance } from './health/glance.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
@@ -30,7 +36,9 @@ let feed: ClusterFeed
 let ending: AbortController
 
 beforeEach(async () => {
-  fake = await fakeEngine({ ...well, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) })
+  fake = await fakeEngine(
+    bodiesByPath({ ...well, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) }),
+  )
   link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})
   ending = new AbortController()
@@ -41,7 +49,7 @@ afterEach(async () => {
   await fake.close()
 })
 
-const streams = (): string[] => fake.requests.filter((each) => each.startsWith('/events'))
+const streams = (): string[] => fake.urls().filter((each) => each.startsWith('/events'))
 
 function collect(): ClusterChange[] {
   const changes: ClusterChange[] = []
@@ -69,17 +77,20 @@ describe('the live picture', () => {
     link.connect()
     await feed.synced(ending.signal)
     await eventually(
-      () => expect(fake.requests.filter((each) => each.startsWith('/services')).length).toBeGreaterThan(2),
+      () => expect(fake.urls().filter((each) => each.startsWith('/services')).length).toBeGreaterThan(2),
       8000,
     )
-    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
-    expect(fake.requests.some((each) => each.startsWith('/tasks?filters={"service":['))).toBe(true)
+    expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.urls().some((each) => each.startsWith('/tasks?filters={"service":['))).toBe(true)
   })
 
   it('gives the services of a swarm whose tasks take long before these are read', async () => {
     const changes = collect()
     const late = Promise.withResolvers<unknown>()
-    fake.answers.set('/tasks', late.promise)
+    fake.stub(
+      '/tasks',
+      late.promise.then((body) => ({ body })),
+    )
     link.connect()
     const early = await feed.current(ending.signal)
     expect([...early.services.values()]).toMatchObject([{ name: 'read_web', health: 'running' }])
@@ -92,20 +103,17 @@ describe('the live picture', () => {
 
   it('asks a large swarm for its tasks only once its services are given', async () => {
     const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
-    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
-    fake.answers.set(
-      '/services',
-      web.map((each) => ({ ...each, ServiceStatus: counts })),
-    )
+    fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, Nodes: 500 } } })
+    fake.stub('/services', { body: web.map((each) => ({ ...each, ServiceStatus: counts })) })
     let askedBefore: readonly string[] | undefined
     feed.onDifference((change) => {
-      if (change.services?.length === 1) askedBefore ??= [...fake.requests]
+      if (change.services?.length === 1) askedBefore ??= fake.urls()
     })
     link.connect()
     expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
     expect(askedBefore).toContain('/services?status=true')
     expect(askedBefore).not.toContain('/tasks')
-    expect(fake.requests).toContain('/tasks')
+    expect(fake.urls()).toContain('/tasks')
   })
 
   describe('of a large swarm that nobody asks for', () => {
@@ -115,9 +123,9 @@ describe('the live picture', () => {
         const node = nodes[at % nodes.length]
         return { ...node, ID, Status: { ...node?.Status, State: ID === down ? 'down' : 'ready' } }
       })
-      fake.answers.set('/nodes', all)
+      fake.stub('/nodes', { body: all })
     }
-    const asked = (): string[] => fake.requests.filter((each) => each.startsWith('/tasks'))
+    const asked = (): string[] => fake.urls().filter((each) => each.startsWith('/tasks'))
     beforeEach(() => {
       const ServiceStatus = { RunningTasks: 300, DesiredTasks: 300 }
       const settled = Array.from({ length: 80 }, (_, at) => ({
@@ -125,8 +133,8 @@ describe('the live picture', () => {
         ID: `settled${at}`,
         ServiceStatus,
       }))
-      fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, Nodes: 500 } })
-      fake.answers.set('/services', [...settled, ...web])
+      fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, Nodes: 500 } } })
+      fake.stub('/services', { body: [...settled, ...web] })
       serve(null)
     })
 
@@ -167,7 +175,7 @@ describe('the live picture', () => {
     const changed = structuredClone(web)
     for (const each of changed) Object.assign(each.Spec.Labels, { changed: 'yes' })
     for (const each of changed) each.Version.Index += 1
-    fake.answers.set('/services', changed)
+    fake.stub('/services', { body: changed })
     fake.emit(event('update', webId))
     const took = await eventually(
       () => expect(feed.state.services.get(webId)?.labels).toHaveProperty('changed'),
@@ -186,8 +194,8 @@ describe('the live picture', () => {
     const ended = structuredClone(tasks.filter((t) => t.ServiceID === webId))
     for (const each of ended.slice(1))
       Object.assign(each, { DesiredState: 'shutdown', Status: { State: 'failed' } })
-    fake.answers.set('/tasks', ended)
-    fake.answers.set('/services', changed)
+    fake.stub('/tasks', { body: ended })
+    fake.stub('/services', { body: changed })
     await eventually(() => expect(feed.state.services.get(webId)?.health).toBe('degraded'))
   })
 
@@ -202,7 +210,7 @@ describe('the live picture', () => {
     await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'link.lost' })
     expect(feed.state.services.size).toBe(1)
     await eventually(() => expect(changes.at(-1)?.link).toMatchObject({ state: 'reconnecting' }))
-    fake.answers.set('/services', [])
+    fake.stub('/services', { body: [] })
     link.connect()
     expect((await feed.synced(ending.signal)).services.size).toBe(0)
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, services: [] }))
@@ -216,11 +224,11 @@ describe('the live picture', () => {
     const heard = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
     await eventually(() => expect(streams()).toHaveLength(1))
     await pause(200)
-    fake.answers.set('/nodes', nodes.slice(0, 2))
+    fake.stub('/nodes', { body: nodes.slice(0, 2) })
     fake.dropStreams()
     await eventually(() => expect(feed.state.nodes.size).toBe(2))
     expect(streams()[1]).toContain(heard)
-    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
     expect(feed.state.problem).toBeNull()
   })
 
@@ -228,23 +236,23 @@ describe('the live picture', () => {
     link.connect()
     await feed.synced(ending.signal)
     const cutting = setInterval(() => fake.dropStreams(), 10)
-    const before = fake.requests.filter((each) => each.startsWith('/services')).length
+    const before = fake.urls().filter((each) => each.startsWith('/services')).length
     await pause(4000)
     clearInterval(cutting)
     // 0.3, 0.6, 1.2 and 2.4 s: four waits at most fit in, where a fixed one of 0.3 s fits a dozen times.
     expect(streams().length).toBeGreaterThan(2)
     expect(streams().length).toBeLessThan(7)
-    expect(fake.requests.filter((each) => each === '/tasks')).toHaveLength(1)
-    expect(fake.requests.filter((each) => each.startsWith('/services')).length).toBeGreaterThan(before)
+    expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
+    expect(fake.urls().filter((each) => each.startsWith('/services')).length).toBeGreaterThan(before)
     expect(feed.state).toMatchObject({ synced: true, problem: null })
   })
 
   it('says why there is nothing to show, and recovers by itself', async () => {
-    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } })
+    fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } } })
     link.connect()
     await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
     expect(feed.state.problem?.code).toBe('swarm.locked')
-    fake.answers.set('/info', info)
+    fake.stub('/info', { body: info })
     await eventually(() => expect(feed.state).toMatchObject({ problem: null, synced: true }))
   })
 
@@ -252,11 +260,11 @@ describe('the live picture', () => {
     const none = { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'inactive', ControlAvailable: false } }
 
     it('goes from no swarm to the live picture at once, and answers nobody with what was before', async () => {
-      fake.answers.set('/info', none)
+      fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
-      fake.answers.set('/info', info)
+      fake.stub('/info', { body: info })
       feed.reread()
       expect((await feed.synced(ending.signal)).nodes.size).toBe(3)
       await eventually(() => expect(changes.at(-1)).toMatchObject({ problem: null, synced: true }))
@@ -266,7 +274,7 @@ describe('the live picture', () => {
       link.connect()
       await feed.synced(ending.signal)
       const changes = collect()
-      fake.answers.set('/info', none)
+      fake.stub('/info', { body: none })
       feed.reread()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       expect(feed.state).toMatchObject({ synced: false, info: null })
@@ -275,7 +283,7 @@ describe('the live picture', () => {
     })
 
     it('answers those who wait where the problem stays the same', async () => {
-      fake.answers.set('/info', none)
+      fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       feed.reread()
@@ -283,16 +291,16 @@ describe('the live picture', () => {
     })
 
     it('says a problem that stays once, not with every look', async () => {
-      fake.answers.set('/info', none)
+      fake.stub('/info', { body: none })
       link.connect()
       await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
       await eventually(() => expect(changes).toHaveLength(1))
       for (let look = 0; look < 3; look += 1) {
-        const asked = fake.requests.filter((each) => each === '/info').length
+        const asked = fake.urls().filter((each) => each === '/info').length
         feed.refresh()
         await eventually(
-          () => expect(fake.requests.filter((each) => each === '/info').length).toBeGreaterThan(asked),
+          () => expect(fake.urls().filter((each) => each === '/info').length).toBeGreaterThan(asked),
           1000,
         )
       }
@@ -302,7 +310,7 @@ describe('the live picture', () => {
     it('does nothing while the link is away: connecting reads whole anyway', async () => {
       feed.reread()
       await pause(50)
-      expect(fake.requests).toEqual([])
+      expect(fake.urls()).toEqual([])
     })
   })
 
@@ -311,12 +319,12 @@ describe('the live picture', () => {
     feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })
     link.connect()
     await feed.synced(ending.signal)
-    const lost = new Refusal(503, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
-    fake.answers.set('/services', lost)
-    fake.answers.set('/swarm', lost)
+    const lost = errorResponse(503, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
+    fake.stub('/services', lost)
+    fake.stub('/swarm', lost)
     await eventually(() => expect(feed.state.problem?.code).toBe('swarm.noQuorum'))
     expect(feed.state.nodes.size).toBe(3)
-    fake.answers.set('/info', { ...info, Swarm: { ...info.Swarm, ControlAvailable: false } })
+    fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, ControlAvailable: false } } })
     feed.refresh()
     await eventually(() => expect(feed.state.problem?.message).toMatch(/^The engine on .* is restarting/))
     expect(feed.state.nodes.size).toBe(3)
@@ -333,9 +341,9 @@ describe('the live picture', () => {
     })()
     const ofWeb = tasks.filter((each) => each.ServiceID === webId)
     await eventually(() => expect(seen).toEqual([ofWeb.length]))
-    fake.answers.set('/tasks', ofWeb.slice(1))
+    fake.stub('/tasks', { body: ofWeb.slice(1) })
     await eventually(() => expect(seen).toEqual([ofWeb.length, ofWeb.length - 1]))
-    fake.answers.set('/services', [])
+    fake.stub('/services', { body: [] })
     fake.emit(event('remove', webId))
     await expect(watching).rejects.toMatchObject({ code: 'engine.notFound' })
   })

@@ -1,22 +1,22 @@
 // How an engine is told that manages a swarm, but has no part in its overlay networks.
 import { afterEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { standInEngine, type Answer, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { lacksOverlays, overlayRefusal } from './overlayPart.ts'
 
 const { signal } = new AbortController()
 const mesh = { Id: 'mesh', Name: 'ingress', Driver: 'overlay', Scope: 'swarm', Ingress: true }
 const managing = { Name: 'node1', Swarm: { LocalNodeState: 'active', ControlAvailable: true } }
 
-let standIn: EngineStandIn | null = null
-afterEach(async () => standIn?.close())
+let fake: FakeEngine | null = null
+afterEach(async () => fake?.close())
 
 async function engine(answers: Readonly<Record<string, () => unknown>>) {
-  standIn = await standInEngine(({ path }): Answer | undefined => {
+  fake = await fakeEngine(({ path }): FakeResponse | undefined => {
     const answer = answers[path]
     return answer === undefined ? undefined : { body: answer() }
   })
-  return standIn.engine
+  return fake.engine
 }
 
 it('is one that is no peer of the ingress network, not even after a while', async () => {
@@ -58,9 +58,9 @@ it('is named where it refuses a network; any other refusal is told as it is', as
     message: 'node1 manages the swarm, but its engine makes no overlay networks.',
     cause: refused,
   })
-  await standIn?.close()
+  await fake?.close()
   expect(await overlayRefusal(await engine(answers([{}])), refused, signal)).toBe(refused)
-  await standIn?.close()
+  await fake?.close()
   const outside = { ...managing, Swarm: { LocalNodeState: 'inactive' } }
   expect(await overlayRefusal(await engine(answers(null, outside)), refused, signal)).toBe(refused)
 })

@@ -1,7 +1,12 @@
 // The read verbs against an engine of its own over a real socket: what they ask, and what they make of refusals.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { pastEvents } from './read/events.ts'
-import { fakeEngine, Refusal, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import {
+  bodiesByPath,
+  errorResponse,
+  fakeEngine,
+  type FakeEngine,
+} from '../../../testing/engine/fakeEngine.ts'
 import { getNode, listNodes } from './read/nodes.ts'
 import events from '../../../testing/data/engine/events.json' with { type: 'json' }
 import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
@@ -19,15 +24,17 @@ const web = services.find((each) => each.Spec.Name === 'read_web')
 let fake: FakeEngine
 
 beforeEach(async () => {
-  fake = await fakeEngine({
-    '/nodes': nodes,
-    '/services': services,
-    '/services/read_web': web,
-    '/networks': [],
-    '/tasks': tasks,
-    '/info': { SystemTime: '2026-01-31T10:00:00.5Z' },
-    '/events': Buffer.from(events.map((each) => JSON.stringify(each)).join('\n')),
-  })
+  fake = await fakeEngine(
+    bodiesByPath({
+      '/nodes': nodes,
+      '/services': services,
+      '/services/read_web': web,
+      '/networks': [],
+      '/tasks': tasks,
+      '/info': { SystemTime: '2026-01-31T10:00:00.5Z' },
+      '/events': Buffer.from(events.map((each) => JSON.stringify(each)).join('\n')),
+    }),
+  )
 })
 afterEach(() => fake.close())
 
@@ -51,18 +58,18 @@ describe('asking for one thing', () => {
   })
 
   it('does not take the first letters of an id for a name, as the engine does', async () => {
-    fake.answers.set(`/nodes/${firstNode?.ID.slice(0, 2)}`, firstNode)
+    fake.stub(`/nodes/${firstNode?.ID.slice(0, 2)}`, { body: firstNode })
     await expect(getNode(fake.engine, firstNode?.ID.slice(0, 2) ?? '', signal)).rejects.toMatchObject({
       code: 'engine.notFound',
     })
-    fake.answers.set(`/nodes/${firstNode?.ID.slice(0, 12)}`, firstNode)
+    fake.stub(`/nodes/${firstNode?.ID.slice(0, 12)}`, { body: firstNode })
     expect(await getNode(fake.engine, firstNode?.ID.slice(0, 12) ?? '', signal)).toMatchObject({
       hostname: 'node1',
     })
   })
 
   it('says so where a name is ambiguous', async () => {
-    fake.answers.set('/nodes/twin', new Refusal(400, 'node twin is ambiguous (2 matches found)'))
+    fake.stub('/nodes/twin', errorResponse(400, 'node twin is ambiguous (2 matches found)'))
     await expect(getNode(fake.engine, 'twin', signal)).rejects.toMatchObject({
       code: 'input.invalid',
       message: 'Several things are called node twin.',
@@ -73,7 +80,7 @@ describe('asking for one thing', () => {
     await expect(getService(fake.engine, 'a/../b c', signal)).rejects.toMatchObject({
       code: 'engine.notFound',
     })
-    expect(fake.requests.at(-1)).toBe('/services/a%2F..%2Fb%20c')
+    expect(fake.urls().at(-1)).toBe('/services/a%2F..%2Fb%20c')
   })
 })
 
@@ -97,19 +104,19 @@ describe('an engine that refuses', () => {
     [500, 'rpc error: code = Unknown desc = The swarm does not have a leader.', 'swarm.noQuorum'],
     [500, 'disk on fire', 'engine.failed'],
   ])('%i %s is %s', async (status, message, code) => {
-    fake.answers.set('/nodes', new Refusal(status, message))
+    fake.stub('/nodes', errorResponse(status, message))
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code })
   })
 
   it('or answers nonsense is said to be not understood', async () => {
-    fake.answers.set('/nodes', [{ nonsense: true }])
+    fake.stub('/nodes', { body: [{ nonsense: true }] })
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code: 'engine.failed' })
   })
 
   it('that is gone is a lost link or an engine that does not run', async () => {
     await fake.close()
     await expect(listNodes(fake.engine, signal)).rejects.toMatchObject({ code: 'docker.notRunning' })
-    fake = await fakeEngine({})
+    fake = await fakeEngine()
   })
 })
 
@@ -121,10 +128,10 @@ describe('a request that is no longer wanted', () => {
 
 describe('tasks of several services', () => {
   it('are read although one of them is gone, which makes the engine refuse the whole filter', async () => {
-    fake.answers.set('/tasks', new Refusal(404, 'service x not found'))
+    fake.stub('/tasks', errorResponse(404, 'service x not found'))
     const asked = services.map(normalizeService)
     expect((await listTasksOf(fake.engine, asked, new Map(), signal)).size).toBe(services.length)
-    expect(fake.requests.filter((each) => each.startsWith('/tasks')).length).toBeGreaterThan(2)
+    expect(fake.urls().filter((each) => each.startsWith('/tasks')).length).toBeGreaterThan(2)
   })
 })
 
@@ -134,6 +141,6 @@ describe('past events', () => {
     expect(events.map((each) => each.at)).toEqual(events.map((each) => each.at).sort())
     expect(since).toBe(events[0]?.at)
     // Up to now by the clock of the manager, not by this machine's.
-    expect(fake.requests).toContain('/events?since=1&until=1769853600.500')
+    expect(fake.urls()).toContain('/events?since=1&until=1769853600.500')
   })
 })

@@ -2,7 +2,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from '../../core/state/clusterFeed.ts'
-import { fakeEngine, FakeLink, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { FakeLink } from '../../../testing/state/fakeLink.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
@@ -61,15 +62,17 @@ let feeds: ClusterFeed[]
 let stop: () => void
 let begun: number
 beforeEach(async () => {
-  fake = await fakeEngine({
-    '/info': info,
-    '/swarm': swarm,
-    '/nodes': nodes,
-    '/services': services,
-    '/networks': networks,
-    '/tasks': [],
-    '/events': Buffer.from(''),
-  })
+  fake = await fakeEngine(
+    bodiesByPath({
+      '/info': info,
+      '/swarm': swarm,
+      '/nodes': nodes,
+      '/services': services,
+      '/networks': networks,
+      '/tasks': [],
+      '/events': Buffer.from(''),
+    }),
+  )
   link = new FakeLink(fake.engine)
   book = activityBook(passingDatabase())
   feeds = []
@@ -97,7 +100,7 @@ const isWatched = async (): Promise<void> => {
 it('says what an update by somebody else changed, without secrets, and leaves out what is no change', async () => {
   link.connect()
   await isWatched()
-  fake.answers.set('/services', [...services.filter(({ ID }) => ID !== web?.ID), updated])
+  fake.stub('/services', { body: [...services.filter(({ ID }) => ID !== web?.ID), updated] })
   fake.emit(event('update', { 'image.old': 'web:1.0', 'image.new': 'web:2.0' }))
   fake.emit(event('update', { 'updatestate.new': 'updating' }))
   await eventually(() => expect(listed()).toHaveLength(1))
@@ -122,22 +125,22 @@ it('makes up for what happened while it did not run: from the engine’s events,
   const aMoment = () => new Promise((resolve) => setTimeout(resolve, 5))
   await aMoment()
   const missed = { ...updated, UpdatedAt: new Date().toISOString(), UpdateStatus: null }
-  fake.answers.set('/services', [...services.filter(({ ID }) => ID !== web?.ID), missed])
+  fake.stub('/services', { body: [...services.filter(({ ID }) => ID !== web?.ID), missed] })
   await aMoment()
   const removed = event('remove', { name: 'old_job' }, 'service', 'gone')
-  fake.answers.set('/events', Buffer.from(`${JSON.stringify(removed)}\n`))
+  fake.stub('/events', { body: Buffer.from(`${JSON.stringify(removed)}\n`) })
   watch()
   await eventually(() => expect(listed().at(-1)?.text).toMatch(/^updated: image web:1.0 → web:2.0/))
   expect(book.list(swarm.ID, { name: 'old_job', limit: 5 }).at(-1)).toMatchObject({ text: 'removed' })
 })
 
 it('knows how long a task ran and that it ran out of memory, and its restarts also after a restart', async () => {
-  fake.answers.set('/tasks', [killed])
+  fake.stub('/tasks', { body: [killed] })
   link.connect()
   const exits = (): SwarmEvent[] =>
     book.list(swarm.ID, { name: 'read_web', limit: 10 }).filter(({ type }) => type === 'task')
   await eventually(() => expect(exits()[0]?.text).toBe('ran out of memory after 43 s on node1'))
-  fake.answers.set('/tasks', [])
+  fake.stub('/tasks', { body: [] })
   const next = new ClusterFeed(link, () => {}, { exitsOf: (swarmId) => book.exitsOf(swarmId) })
   feeds.push(next)
   await next.synced(AbortSignal.timeout(10_000))

@@ -2,14 +2,14 @@
 import { afterEach, expect, it } from 'vitest'
 import { recordIn, recordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from './appSpec.ts'
 import { changeApp, previewChange } from './changeApp.ts'
 
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 it('a variable that the last build read asks for the next one', async () => {
   const Labels = recordLabel({
@@ -21,16 +21,16 @@ it('a variable that the last build read asks for the next one', async () => {
   })
   const Env = ['PORT=3000', 'API_URL=https://old.example', 'GREETING=hello']
   const spec = { Name: 'shop', Labels, TaskTemplate: { ContainerSpec: { Env } }, Mode: { Replicated: {} } }
-  standIn = await standInEngine(({ method }) =>
+  fake = await fakeEngine(({ method }) =>
     method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} },
   )
   const tools = toolsWith({ picture: async () => emptyClusterState({ state: 'idle' }), figures: () => [] })
   const { signal } = new AbortController()
   const env = { API_URL: 'https://new.example', GREETING: 'good day' }
   const wish = { kind: 'app.settings', app: 'shop', env } as const
-  const { consequences } = await previewChange(standIn.engine, wish, tools, signal)
+  const { consequences } = await previewChange(fake.engine, wish, tools, signal)
   expect(consequences.map(({ text }) => text)).toContain('API_URL needs a new build.')
-  await changeApp(standIn.engine, wish, tools, signal)
-  const changed = recordIn(labelsOf(rawSpec.parse(standIn.requests.at(-1)?.body)))
+  await changeApp(fake.engine, wish, tools, signal)
+  const changed = recordIn(labelsOf(rawSpec.parse(fake.requests.at(-1)?.body)))
   expect(changed?.unbuilt).toEqual(['API_URL'])
 })

@@ -4,15 +4,15 @@ import { recordLabel } from '../../../shared/apps/appRecord.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { runBeside } from './beside.ts'
 import { followVersion } from './followVersion.ts'
 
-let standIn: EngineStandIn | undefined
+let fake: FakeEngine | undefined
 afterEach(async () => {
   vi.useRealTimers()
-  await standIn?.close()
+  await fake?.close()
 })
 
 const at = '2026-12-01T10:00:00.000Z'
@@ -49,7 +49,7 @@ async function until(isSo: () => boolean): Promise<void> {
 
 it('is removed, and the error names both ports', async () => {
   let created: unknown = null
-  const own = await standInEngine(({ method, path, body }) => {
+  const own = await fakeEngine(({ method, path, body }) => {
     if (path === '/services/shop') return { body: { ID: 'live', Version: { Index: 1 }, Spec: live } }
     if (path === '/services/create') {
       created = body
@@ -60,7 +60,7 @@ it('is removed, and the error names both ports', async () => {
     if (path === '/tasks') return { body: [task] }
     return path === '/containers/c1/json' ? { body: { State: { Pid: 7 } } } : undefined
   })
-  standIn = own
+  fake = own
   const around: StepTools = {
     engine: async () => own.engine,
     state: () => emptyClusterState({ state: 'idle' }),
@@ -101,14 +101,14 @@ it('is removed, and the error names both ports', async () => {
 it('tells while it starts that its health check fails, from the second time on', async () => {
   const failed = { ExitCode: 1, Output: '404' }
   let log = [failed]
-  const own = await standInEngine(({ path }) => {
+  const own = await fakeEngine(({ path }) => {
     if (path === '/services/next') return { body: { ID: 'next', Version: { Index: 1 }, Spec: live } }
     if (path === '/tasks') return { body: [task] }
     return path === '/containers/c1/json'
       ? { body: { State: { Pid: 7, Health: { Status: 'starting', Log: log } } } }
       : undefined
   })
-  standIn = own
+  fake = own
   const host = fakeHost({ engine: own.engine, run: () => ({ stdout: listening }) })
   const ending = new AbortController()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })

@@ -6,7 +6,7 @@ import { proxySettings } from '../../../shared/model/proxy.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { proxyLabels } from '../../../shared/apps/proxyService.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { engineAt, standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { engineAt, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { contextOfFiles } from '../images/buildContext.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/sceneFixture.ts'
@@ -52,7 +52,7 @@ function preview(
   return previewDeploy(engine, wish(part), tools, new AbortController().signal)
 }
 
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 test('a domain needs a Traefik, which comes first where its settings are given', async () => {
@@ -132,7 +132,7 @@ test('where nothing else is said, a new app gets a domain beneath that of Traefi
     Version: { Index: 1 },
     Spec: { Name: 'traefik', Mode: {}, TaskTemplate: { ContainerSpec } },
   }
-  stand = await standInEngine(({ path }) => (path === `/services/${traefik.id}` ? { body } : undefined))
+  stand = await fakeEngine(({ path }) => (path === `/services/${traefik.id}` ? { body } : undefined))
   const told = async (part: object) =>
     (await preview({ address: undefined, ...part }, stand?.engine, [traefik])).consequences.map(
       ({ text }) => text,
@@ -148,7 +148,7 @@ test('an app joins overlay networks of the swarm, and no others', async () => {
     { Id: 'n2', Name: 'ingress', Ingress: true, ...swarm },
     { Id: 'n3', Name: 'bridge', Scope: 'local', Driver: 'bridge' },
   ]
-  stand = await standInEngine(({ path }) => (path === '/networks' ? { body } : undefined))
+  stand = await fakeEngine(({ path }) => (path === '/networks' ? { body } : undefined))
   const { engine } = stand
   const on = (...networks: string[]) => preview({ address: { domains: [] }, networks }, engine)
   const { consequences, commands } = await on('shop_backend')

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { jobSpec, runBefore } from './runBefore.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 test('the job has all that the app has, but for its health check, its names and its restarts', () => {
   const template = {
@@ -44,7 +44,7 @@ test.each([
   'a job that stays %s times out and is removed',
   async (State, minutes, message) => {
     const advance = mockClock()
-    const fake = await standInEngine(({ path }) => {
+    const fake = await fakeEngine(({ path }) => {
       if (path.endsWith('/logs')) return { body: Buffer.alloc(0) }
       if (path !== '/tasks') return { body: { ID: 'job' } }
       advance(minutes * 60_000)

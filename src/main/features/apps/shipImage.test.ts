@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { pushToRegistry } from './shipImage.ts'
 
 it('pushes again if a cleanup of the registry deleted layers during the push', async () => {
@@ -7,7 +7,7 @@ it('pushes again if a cleanup of the registry deleted layers during the push', a
     { errorDetail: { message: 'blob unknown to registry' } },
     { aux: { Digest: 'sha256:abc' } },
   ]
-  const fake = await standInEngine(() => ({ body: responses.shift() }))
+  const fake = await fakeEngine(() => ({ body: responses.shift() }))
   onTestFinished(() => fake.close())
   const push = pushToRegistry(fake.engine, '127.0.0.1:27271/shop:1', null, new AbortController().signal)
   let step = await push.next()

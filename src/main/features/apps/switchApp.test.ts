@@ -3,14 +3,14 @@ import { afterEach, expect, it } from 'vitest'
 import { recordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { nodeOf } from '../../../testing/services/sceneFixture.ts'
 import { versionLabels } from './appSpec.ts'
 import { switchApp } from './switchApp.ts'
 
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 const at = '2026-12-01T10:00:00.000Z'
 const [now, before] = ['b09e3d4a7f15', '74a2f1c03b9e'].map((commit) => ({
@@ -31,11 +31,11 @@ const spec = {
 }
 
 async function switchBack(hasImage: boolean): Promise<unknown> {
-  const own = await standInEngine(({ path, method }) => {
+  const own = await fakeEngine(({ path, method }) => {
     if (path.startsWith('/images/')) return hasImage ? { body: {} } : undefined
     return method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} }
   })
-  standIn = own
+  fake = own
   const node = nodeOf('node1', { labels: { [versionLabels('shop', before?.commit ?? '')]: '1' } })
   const commits = {
     app: 'shop',
@@ -67,5 +67,5 @@ it('starts tasks of that version where its image is, and keeps auto-deploy from 
 
 it('says that it has to be built again where every node has removed it', async () => {
   await expect(switchBack(false)).rejects.toMatchObject({ hint: 'Build this version again.' })
-  expect(standIn?.requests.every(({ method }) => method === 'GET')).toBe(true)
+  expect(fake?.requests.every(({ method }) => method === 'GET')).toBe(true)
 })

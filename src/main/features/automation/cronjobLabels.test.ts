@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import * as raw from '../../core/state/read/rawService.ts'
 import { sampleService } from '../../../testing/state/samples.ts'
-import { engineAt } from '../../../testing/docker/engineStandIn.ts'
+import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { findCronjobLabels } from '../stacks/findOthers.ts'
 import { proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
 

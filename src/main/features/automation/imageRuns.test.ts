@@ -10,7 +10,7 @@ import type { OperationState } from '../../../shared/model/operation.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import { automationBook, type AutomationBook } from './automationBook.ts'
 import { imageRuleTools, MAX_REJECTED_IMAGES, withImageMemory } from './imageRuns.ts'
@@ -23,7 +23,7 @@ const { signal } = new AbortController()
 
 let dataDir: string
 let store: Store
-let engine: EngineStandIn
+let engine: FakeEngine
 let book: AutomationBook
 let service: { Spec: RawSpec; PreviousSpec: RawSpec | null; UpdateStatus: { State: string } | null }
 let tasks: Array<{ image: string; state: string }>
@@ -69,7 +69,7 @@ beforeEach(async () => {
   tasks = []
   registry = { 'web:1.0': 'a', 'web:2.0': '2a' }
   duringLookup = () => {}
-  engine = await standInEngine(({ path, body }) => {
+  engine = await fakeEngine(({ path, body }) => {
     if (path.endsWith('/update')) {
       deploy(imageOf(rawSpec.parse(body)))
       return { body: {} }

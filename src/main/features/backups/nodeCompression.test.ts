@@ -1,8 +1,6 @@
 // Runs the node's scripts in this machine's shell, with a fake `docker`. The engine's API is a fake, too.
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -12,6 +10,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
+import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { compressedExec, type NodeCompressor } from './nodeCompression.ts'
 import { readArchive } from './volumeFiles.ts'
@@ -24,12 +23,7 @@ describe.skipIf(isWindows)('compression on the node', () => {
   let host: Host
   let shell: Shell
   let engine: Engine
-  let apiRequests: number
-  const server = createServer(({ url = '' }, response) => {
-    const isArchive = url.includes('/archive')
-    if (isArchive) apiRequests += 1
-    response.end(isArchive ? archive : '{"Version":"28.5.1","ApiVersion":"1.51"}')
-  })
+  let fake: FakeEngine
   const program = (name: string, script: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\ncd "${folder}" || exit 99\n${script}\n`, { mode: 0o755 })
   /** Not every machine has zstd, so the fake prints a prepared stream. */
@@ -45,16 +39,16 @@ describe.skipIf(isWindows)('compression on the node', () => {
       onBytes: (more: number) => (bytes += more),
     }
     const stored = await buffer(readArchive(engine, 'holder', options, signal))
+    const apiRequests = fake.requests.filter(({ path }) => path.endsWith('/archive')).length
     return { isWhole: zstdDecompressSync(stored).equals(archive), bytes, apiRequests }
   }
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'swarmdeck-compress-'))
-    apiRequests = 0
-    const socket = join(folder, 'engine.sock')
-    await once(server.listen(socket), 'listening')
+    fake = await fakeEngine(handshake)
+    fake.stub('/containers/holder/archive', { body: archive })
     const deps = { ...localDeps(folder), env: { PATH: `${folder}:${process.env['PATH']}` } }
-    host = openHost(deps)({ kind: 'local', socket }, { hops: [] })
+    host = openHost(deps)({ kind: 'local', socket: fake.socketPath }, { hops: [] })
     shell = await host.shell(signal)
     engine = await host.engine(signal)
     writeFileSync(join(folder, 'archive'), archive)
@@ -63,8 +57,7 @@ describe.skipIf(isWindows)('compression on the node', () => {
   })
   afterEach(async () => {
     await host.close()
-    server.closeAllConnections()
-    await once(server.close(), 'close')
+    await fake.close()
     rmSync(folder, { recursive: true, force: true })
   })
 

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
 import { ScaledServices } from '../operations/quitCleanup.ts'
@@ -33,7 +33,7 @@ const action: planning.RestoreAction = {
 
 const idleJob = serviceOf('web', { restart: 'none', labels: { 'swarmdeck.run-once': 'true' }, running: 0 })
 
-let fake: EngineStandIn
+let fake: FakeEngine
 let replicas: number
 let scaled: ScaledServices
 
@@ -56,7 +56,7 @@ const planFor = (user: Service) =>
 beforeEach(async () => {
   replicas = 1
   scaled = new ScaledServices()
-  fake = await standInEngine(({ method, path, body }) => {
+  fake = await fakeEngine(({ method, path, body }) => {
     if (path === '/services/id-web/update') replicas = replicasOf(rawSpec.parse(body)) ?? 0
     const Spec = {
       Name: 'web',

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { inspect } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { putFiles } from './volumeFiles.ts'
 
 it.each([
@@ -15,7 +15,7 @@ it.each([
   ],
   ['invalid hardlink "/volume/payroll" -> "../x"', 'status 500'],
 ])('reports an unpack error without file names: %s', async (message, reason) => {
-  const fake = await standInEngine(() => ({ status: 500, body: { message } }))
+  const fake = await fakeEngine(() => ({ status: 500, body: { message } }))
   onTestFinished(() => fake.close())
   const upload = { container: 'holder', path: '/', data: Readable.from([Buffer.from('tar')]) }
   const error = await putFiles(fake.engine, upload, new AbortController().signal).catch(

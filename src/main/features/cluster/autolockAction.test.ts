@@ -8,7 +8,7 @@ import {
   startingSpec,
   unlockKey,
   workerNode,
-} from '../../../testing/cluster/swarmStandIn.ts'
+} from '../../../testing/engine/swarmObjects.ts'
 
 const kept = new Map<string, string>()
 /** Those of before, beside the kept one. */
@@ -41,7 +41,7 @@ describe('autolock', () => {
   it('is turned on, its key kept only on request', async () => {
     const on = await made()
     const accepted = await run(on, { kind: 'swarm.autolock', on: true }, tools)
-    expect(on.scene.spec).toEqual(autolocked())
+    expect(on.spec).toEqual(autolocked())
     expect(kept.size).toBe(0)
     expect(accepted).toMatchObject({
       follow: { detail: 'Autolock is on' },
@@ -55,7 +55,7 @@ describe('autolock', () => {
 
   it('is on even where its key cannot be kept', async () => {
     const on = await made({
-      instead: ({ path }) =>
+      intercept: ({ path }) =>
         path === '/swarm/unlockkey' ? { status: 500, body: { message: 'no' } } : undefined,
     })
     const accepted = await run(on, { kind: 'swarm.autolock', on: true, keepKey: true }, tools)
@@ -107,7 +107,7 @@ describe('autolock', () => {
     expect(texts(await preview(on, { kind: 'swarm.autolock', on: true }, tools))).toContain(
       'The new key takes the place of the one that Swarmdeck still keeps.',
     )
-    on.scene.unlockKey = nextUnlockKey
+    on.unlockKey = nextUnlockKey
     await run(on, { kind: 'swarm.autolock', on: true }, tools)
     expect(kept.get('swarm1')).toBe(nextUnlockKey)
     expect(beside).toEqual([unlockKey])
@@ -117,7 +117,7 @@ describe('autolock', () => {
     const on = await made({
       spec: autolocked(),
       unlockKey,
-      instead: ({ path }) => (path === '/nodes' ? { status: 500, body: { message: 'no' } } : undefined),
+      intercept: ({ path }) => (path === '/nodes' ? { status: 500, body: { message: 'no' } } : undefined),
     })
     kept.set('swarm1', unlockKey)
     const accepted = await run(on, { kind: 'swarm.autolock', on: false }, tools)
@@ -154,7 +154,7 @@ describe('autolock', () => {
       'The unlock key is kept, and the one before: node2 is away and still needs the key so far',
     ])
     expect([kept.get('swarm1'), beside]).toEqual([nextUnlockKey, [unlockKey]])
-    on.scene.nodes = [managerNode('node1'), managerNode('node2')]
+    on.nodes.set('node2', managerNode('node2'))
     await run(on, rotation, tools)
     expect(beside).toEqual([])
   })

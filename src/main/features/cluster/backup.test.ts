@@ -6,24 +6,25 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { clusterActions } from './actions.ts'
-import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { managerNode } from '../../../testing/engine/swarmObjects.ts'
 
 const signal = new AbortController().signal
 const machine = 'service systemd\nunit docker.service\nstate 100\n'
-let standIn: SwarmStandIn
+let fake: FakeSwarm
 let hosts: Map<string, FakeHost>
 beforeEach(async () => {
-  standIn = await swarmStandIn({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
-  const host = () => fakeHost({ engine: standIn.engine, run: () => ({ stdout: machine }) })
+  fake = await fakeSwarm({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
+  const host = () => fakeHost({ engine: fake.engine, run: () => ({ stdout: machine }) })
   hosts = new Map(['node1', 'node2', 'node3'].map((id) => [id, host()]))
 })
-afterEach(() => standIn.close())
+afterEach(() => fake.close())
 
 const backUp = (connection: string): Promise<Accepted> =>
   clusterActions['swarm.backup'].run(
     { kind: 'swarm.backup', node: 'node1', consent: false },
     {
-      engine: standIn.engine,
+      engine: fake.engine,
       tools: toolsWith({
         connection: { id: connection, name: connection },
         picture: async () => sampleState({}),
@@ -34,7 +35,7 @@ const backUp = (connection: string): Promise<Accepted> =>
   )
 function begun({ follow }: Accepted) {
   if (follow.kind !== 'steps') throw new Error('not in steps')
-  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
   return follow.run(around, signal)[Symbol.asyncIterator]()
 }
 

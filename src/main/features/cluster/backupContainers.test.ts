@@ -3,10 +3,11 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import type { Recorded } from '../../../testing/docker/engineStandIn.ts'
+import type { FakeRequest } from '../../../testing/engine/fakeEngine.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { managerNode } from '../../../testing/engine/swarmObjects.ts'
 import { plainStopping } from './backupContainers.ts'
 import { backupPreview } from './backupPreview.ts'
-import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
 
 const signal = new AbortController().signal
 const containers = [
@@ -14,26 +15,26 @@ const containers = [
   { Id: 'c2', Names: ['/web.1.x'], Labels: { 'com.docker.swarm.task.id': 't1' } },
   { Id: 'c3', Names: ['/try'], Labels: null },
 ]
-const answer = ({ path }: Recorded) => {
+const answer = ({ path }: FakeRequest) => {
   if (path === '/containers/json') return { body: containers }
   if (path === '/nodes/node2') return { body: managerNode('node2') }
   if (path === '/tasks' || path === '/services') return { body: [] }
   const id = /^\/containers\/(\w+)\/json$/.exec(path)?.[1]
   return id === undefined ? undefined : { body: { HostConfig: { AutoRemove: id === 'c3' } } }
 }
-let standIn: SwarmStandIn
+let fake: FakeSwarm
 beforeEach(async () => {
-  standIn = await swarmStandIn({
+  fake = await fakeSwarm({
     nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)),
-    instead: answer,
+    intercept: answer,
   })
 })
-afterEach(() => standIn.close())
+afterEach(() => fake.close())
 
 const texts = (all: readonly Consequence[]): string[] => all.map(({ text }) => text)
 
 it('they are named, and those that a stop deletes apart', async () => {
-  const said = await plainStopping(async () => standIn.engine, 'node1', signal)
+  const said = await plainStopping(async () => fake.engine, 'node1', signal)
   expect(texts(said)).toEqual([
     '1 container of no service stops on node1: proxy.',
     'try ends and is deleted.',
@@ -41,9 +42,8 @@ it('they are named, and those that a stop deletes apart', async () => {
 })
 
 it('a machine without any has nothing to say', async () => {
-  standIn.scene.instead = ({ path }) =>
-    path === '/containers/json' ? { body: containers.slice(1, 2) } : undefined
-  expect(await plainStopping(async () => standIn.engine, 'node1', signal)).toEqual([])
+  fake.intercept = ({ path }) => (path === '/containers/json' ? { body: containers.slice(1, 2) } : undefined)
+  expect(await plainStopping(async () => fake.engine, 'node1', signal)).toEqual([])
 })
 
 it('where the node cannot be asked, they are mentioned all the same', async () => {
@@ -53,11 +53,11 @@ it('where the node cannot be asked, they are mentioned all the same', async () =
 
 it.each(['node1', 'node2'])('the preview of a backup of %s has them, and is a warning then', async (node) => {
   const preview = await backupPreview(
-    standIn.engine,
+    fake.engine,
     async () => sampleState({}),
     { kind: 'swarm.backup', node, consent: false },
     signal,
-    { nodeHost: async () => fakeHost({ engine: standIn.engine }) },
+    { nodeHost: async () => fakeHost({ engine: fake.engine }) },
   )
   expect(texts(preview.consequences)).toContain(`1 container of no service stops on ${node}: proxy.`)
   expect(preview.destructive).toBe(true)

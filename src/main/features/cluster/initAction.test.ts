@@ -26,7 +26,7 @@ describe('making a swarm', () => {
       autolock: true,
       availability: 'drain',
     })
-    expect(on.sent('/swarm/init')[0]?.body).toMatchObject({
+    expect(on.postsTo('/swarm/init')[0]?.body).toMatchObject({
       AdvertiseAddr: '10.0.0.11',
       ListenAddr: '0.0.0.0:2377',
       DataPathPort: 4790,
@@ -44,7 +44,7 @@ describe('making a swarm', () => {
   })
 
   it('is refused on a manager that waits for a leader, as one that is in a swarm', async () => {
-    const on = await made({ instead: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
+    const on = await made({ intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
     await expect(run(on, init)).rejects.toMatchObject({ message: 'node1 is in a swarm already.' })
   })
 
@@ -52,7 +52,7 @@ describe('making a swarm', () => {
     const on = await made({ state })
     await expect(run(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
     await expect(preview(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
-    expect(on.sent('/swarm/init')).toEqual([])
+    expect(on.postsTo('/swarm/init')).toEqual([])
   })
 
   it('says before what it means, and that live-restore keeps it from being', async () => {
@@ -64,7 +64,7 @@ describe('making a swarm', () => {
       'Its managers are locked whenever their engine starts.',
       '2 containers that run here go on.',
     ])
-    on.scene.liveRestore = true
+    on.liveRestore = true
     await expect(preview(on, init)).rejects.toMatchObject({ code: 'engine.invalid' })
   })
 })

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
-import { tokens } from '../../../testing/cluster/swarmStandIn.ts'
+import { tokens } from '../../../testing/engine/swarmObjects.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -16,7 +16,7 @@ describe('joining a swarm', () => {
   it('is done when the engine says so, as what the token makes of it', async () => {
     const on = await made({ state: 'inactive' })
     const accepted = await run(on, join)
-    expect(on.sent('/swarm/join')[0]?.body).toMatchObject({
+    expect(on.postsTo('/swarm/join')[0]?.body).toMatchObject({
       RemoteAddrs: ['10.0.0.1:2377'],
       JoinToken: tokens.Worker,
     })
@@ -39,22 +39,22 @@ describe('joining a swarm', () => {
   ])('is refused with %i %s as %s', async (status, message, code) => {
     const on = await made({
       state: 'inactive',
-      instead: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
+      intercept: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
     })
     await expect(run(on, join)).rejects.toMatchObject({ code })
-    expect(on.scene.state).toBe('inactive')
+    expect(on.state).toBe('inactive')
   })
 
   it('leaves no machine behind that goes on trying after a refusal', async () => {
     const on = await made({ state: 'inactive' })
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path !== '/swarm/join') return undefined
-      on.scene.state = 'error'
+      on.state = 'error'
       return { status: 500, body: { message: 'manager stopped: something' } }
     }
     await expect(run(on, join)).rejects.toMatchObject({ code: 'engine.failed' })
-    expect(on.sent('/swarm/leave')[0]?.query.get('force')).toBe('1')
-    expect(on.scene.state).toBe('inactive')
+    expect(on.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    expect(on.state).toBe('inactive')
   })
 
   it.each(['active', 'locked', 'error'] as const)('is refused on an engine that is %s', async (state) => {
@@ -68,7 +68,7 @@ describe('joining a swarm', () => {
     const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
     await expect(run(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
     await expect(preview(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    expect(on.sent('/swarm/join')).toEqual([])
+    expect(on.postsTo('/swarm/join')).toEqual([])
   })
 
   describe('that takes longer than the engine answers', () => {
@@ -81,9 +81,9 @@ describe('joining a swarm', () => {
     }
     const slow = async () => {
       const on = await made({ state: 'inactive' })
-      on.scene.instead = ({ path }) => {
+      on.intercept = ({ path }) => {
         if (path !== '/swarm/join') return undefined
-        on.scene.state = 'pending'
+        on.state = 'pending'
         return goesOn
       }
       return { on, accepted: await run(on, join) }
@@ -91,7 +91,7 @@ describe('joining a swarm', () => {
 
     it('is followed until it is in', async () => {
       const { on, accepted } = await slow()
-      setTimeout(() => Object.assign(on.scene, { state: 'active', manager: true }), 100)
+      setTimeout(() => Object.assign(on, { state: 'active', manager: true }), 100)
       const seen = await follow(on, accepted)
       expect(seen[0]).toMatchObject({ state: 'running', steps: [{ state: 'running' }] })
       expect(seen.at(-1)).toMatchObject({
@@ -112,14 +112,14 @@ describe('joining a swarm', () => {
         message:
           'node1 got no answer from 10.0.0.1:2377. The attempt was taken back: the machine is in no swarm.',
       })
-      expect(on.scene.state).toBe('inactive')
+      expect(on.state).toBe('inactive')
     })
 
     it('ends with the engine’s reason where it gives up', async () => {
       const { on, accepted } = await slow()
-      Object.assign(on.scene, { state: 'error', error: 'remote CA does not match fingerprint' })
+      Object.assign(on, { state: 'error', error: 'remote CA does not match fingerprint' })
       await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
-      expect(on.scene.state).toBe('inactive')
+      expect(on.state).toBe('inactive')
     })
 
     it('is taken back when it is stopped', async () => {
@@ -130,7 +130,7 @@ describe('joining a swarm', () => {
         state: 'stopped',
         detail: 'Stopped: the machine is in no swarm, as before',
       })
-      expect(on.scene.state).toBe('inactive')
+      expect(on.state).toBe('inactive')
     })
   })
 })

@@ -5,7 +5,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import type { Accepted } from '../../core/actions/accepted.ts'
 import { keysWith, made, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
-import { managerNode, workerNode } from '../../../testing/cluster/swarmStandIn.ts'
+import { managerNode, workerNode } from '../../../testing/engine/swarmObjects.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -26,7 +26,7 @@ describe('leaving a swarm', () => {
       'Images and volumes stay on node1.',
     ])
     const accepted = await run(on, leave())
-    expect(on.sent('/swarm/leave')[0]?.query.has('force')).toBe(false)
+    expect(on.postsTo('/swarm/leave')[0]?.query.has('force')).toBe(false)
     expect(accepted.follow).toMatchObject({ detail: expect.stringContaining('until it is removed there') })
   })
 
@@ -37,7 +37,7 @@ describe('leaving a swarm', () => {
       code: 'swarm.lastManager',
       details: { forcible: true, workers: 1 },
     })
-    expect(on.sent('/swarm/leave')).toEqual([])
+    expect(on.postsTo('/swarm/leave')).toEqual([])
     const picture = async (): Promise<ClusterState> => sampleState({ services: [sampleService()] })
     const shown = await preview(on, leave(true), { unlockKeys, picture })
     expect(shown).toMatchObject({ title: 'End the swarm?', typedName: 'prod', destructive: true })
@@ -50,7 +50,7 @@ describe('leaving a swarm', () => {
       'Images and volumes stay on node1.',
     ])
     await run(on, leave(true), { unlockKeys })
-    expect(on.sent('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    expect(on.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
     expect(forgotten).toEqual(['swarm1'])
   })
 
@@ -59,7 +59,7 @@ describe('leaving a swarm', () => {
     const elsewhere = (swarmId: string) => (swarmId === 'swarm1' ? [{ name: 'prod', engine: null }] : [])
     const { forgotten, unlockKeys } = forgetting()
     await run(on, leave(true), { unlockKeys, elsewhere })
-    expect(on.scene.state).toBe('inactive')
+    expect(on.state).toBe('inactive')
     expect(forgotten).toEqual([])
   })
 
@@ -116,7 +116,7 @@ describe('leaving a swarm', () => {
     expect(texts(shown)[0]).toBe('What only node1 holds of the swarm is lost.')
     expect(shown.typedName).toBe('prod')
     await run(on, leave(true))
-    expect(on.scene.state).toBe('inactive')
+    expect(on.state).toBe('inactive')
   })
 
   it('of a manager that nobody leads needs force too', async () => {
@@ -124,7 +124,7 @@ describe('leaving a swarm', () => {
       status: 500,
       body: { message: 'rpc error: code = Unknown desc = The swarm does not have a leader.' },
     }
-    const on = await made({ instead: ({ path }) => (path === '/nodes' ? nobody : undefined) })
+    const on = await made({ intercept: ({ path }) => (path === '/nodes' ? nobody : undefined) })
     await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
     expect((await preview(on, leave(true))).typedName).toBe('prod')
   })
@@ -144,15 +144,15 @@ describe('leaving a swarm', () => {
     const refusal = { code: 'input.invalid', field: 'typedName', hint: 'Type prod to confirm.' }
     await expect(atScreen()).rejects.toMatchObject(refusal)
     await expect(atScreen('node1')).rejects.toMatchObject(refusal)
-    expect(on.sent('/swarm/leave')).toEqual([])
+    expect(on.postsTo('/swarm/leave')).toEqual([])
     await atScreen('prod')
-    expect(on.scene.state).toBe('inactive')
+    expect(on.state).toBe('inactive')
   })
 
   it('of a manager that answers nothing but waits for a leader says how it can leave', async () => {
     const on = await made({ nodes: [managerNode('node1')] })
     let answer: () => void = () => {}
-    on.scene.instead = ({ path }) =>
+    on.intercept = ({ path }) =>
       path === '/swarm/leave'
         ? new Promise((resolve) => {
             answer = () => resolve({ body: '' })
@@ -163,7 +163,7 @@ describe('leaving a swarm', () => {
       code: 'timeout',
       hint: expect.stringContaining('restart the engine there'),
     })
-    await vi.waitFor(() => expect(on.sent('/swarm/leave')).toHaveLength(1), 20_000)
+    await vi.waitFor(() => expect(on.postsTo('/swarm/leave')).toHaveLength(1), 20_000)
     await vi.advanceTimersByTimeAsync(25_000)
     await leaving
     answer()
@@ -173,7 +173,7 @@ describe('leaving a swarm', () => {
     const on = await made({ state: 'pending', manager: false })
     expect(texts(await preview(on, leave()))[0]).toBe('node1 gives up joining.')
     await run(on, leave())
-    expect(on.scene.state).toBe('inactive')
+    expect(on.state).toBe('inactive')
   })
 
   it('is nothing for a machine in no swarm', async () => {

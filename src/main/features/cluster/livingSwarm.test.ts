@@ -3,14 +3,14 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { readStanding } from '../../core/docker/membership.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { livingSwarm } from './livingSwarm.ts'
-import { swarmStandIn, type SwarmScene, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
-let here: SwarmStandIn
-let prod: SwarmStandIn
+let here: FakeSwarm
+let prod: FakeSwarm
 beforeEach(async () => {
-  here = await swarmStandIn({ state: 'inactive' })
-  prod = await swarmStandIn()
+  here = await fakeSwarm({ state: 'inactive' })
+  prod = await fakeSwarm()
 })
 afterEach(async () => {
   await here.close()
@@ -20,7 +20,7 @@ afterEach(async () => {
 interface Scene {
   readonly advertise?: string
   /** Of the engine behind the other connection; null where that is not connected. */
-  readonly other?: Partial<SwarmScene> | null
+  readonly other?: FakeSwarmOptions | null
   /** Whether both connections lead to one engine. */
   readonly same?: boolean
   /** A manager seen over this connection that sees a leader. */
@@ -29,7 +29,7 @@ interface Scene {
 }
 
 async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm }: Scene) {
-  Object.assign(prod.scene, other)
+  Object.assign(prod, other)
   const standing = { ...(await readStanding(here.engine, signal)), engineId: same === true ? '' : 'spare' }
   const { unlockKeys } = toolsWith({})
   const tools = toolsWith({

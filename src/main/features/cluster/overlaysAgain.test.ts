@@ -6,7 +6,7 @@ import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
 import { overlaysAgain } from './overlaysAgain.ts'
-import { swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
 const machine: RaftMachine = {
@@ -21,28 +21,28 @@ const machine: RaftMachine = {
   addresses: [],
   saved: null,
 }
-let standIn: SwarmStandIn
+let fake: FakeSwarm
 let starts: number
 beforeEach(async () => {
-  standIn = await swarmStandIn({ overlays: false })
+  fake = await fakeSwarm({ overlays: false })
   starts = 0
 })
-afterEach(() => standIn.close())
+afterEach(() => fake.close())
 
 async function taken(mayStop: boolean): Promise<Outcome> {
   const onStart = (): void => {
     starts += 1
-    standIn.scene.overlays = starts === 2
+    fake.overlays = starts === 2
   }
   const run = (script: string) => ({ stdout: restartAnswer(script, onStart) })
-  const host = fakeHost({ engine: standIn.engine, run })
+  const host = fakeHost({ engine: fake.engine, run })
   const { step } = overlaysAgain({
     name: 'node1',
     host: async () => host,
     stopped: () => machine,
     mayStop: async () => mayStop,
   })
-  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
   const taking = step.take(around, signal)
   for (;;) {
     const next = await taking.next()

@@ -3,12 +3,13 @@
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
-import { rawNode, swarmStandIn, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 
-let swarm: SwarmStandIn | undefined
+let swarm: FakeSwarm | undefined
 afterEach(() => swarm?.close())
 const never = new AbortController().signal
 const now = '10.0.0.4'
@@ -16,9 +17,9 @@ const renewal = { kind: 'swarm.renewAddress', node: 'node1' } as const
 
 /** node1 was restored from 10.0.0.1; `worker` is all else there is. */
 async function restored(worker: boolean) {
-  const on = await swarmStandIn([rawNode('node1', 'leader'), ...(worker ? [rawNode('node2')] : [])])
+  const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), ...(worker ? [rawNode('node2')] : [])] })
   swarm = on
-  on.before = ({ path }) =>
+  on.intercept = ({ path }) =>
     path === '/info'
       ? {
           body: {
@@ -32,7 +33,7 @@ async function restored(worker: boolean) {
           },
         }
       : undefined
-  on.after = () => {
+  on.onChange = () => {
     for (const node of on.nodes.values()) {
       if (node.Spec.Role === 'worker') delete node.ManagerStatus
       else node.ManagerStatus ??= { Reachability: 'reachable', Addr: `${now}:2377` }
@@ -58,7 +59,7 @@ async function taken(
   if (last === undefined) throw new Error('nothing was seen')
   return last
 }
-const roles = ({ nodes }: SwarmStandIn): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
+const roles = ({ nodes }: FakeSwarm): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
 
 it('is demoted and promoted by a worker that is a manager for that time, led there by a detour', async () => {
   const scene = await restored(true)
@@ -114,7 +115,7 @@ it('times out and restores the roles if the demoted node still acts as a manager
   const advance = mockClock()
   const scene = await restored(true)
   await scene.accepted
-  scene.on.before = ({ path }) => {
+  scene.on.intercept = ({ path }) => {
     if (path !== '/info') return undefined
     advance(11 * 60_000)
     return {

@@ -6,24 +6,24 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
-import { swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
 const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true } as const
-let standIn: SwarmStandIn
+let fake: FakeSwarm
 let host: FakeHost
 const tools = toolsWith({ nodeHost: async () => host })
 
 beforeEach(async () => {
-  standIn = await swarmStandIn({ state: 'error', manager: false, error: 'listen tcp :2377: in use' })
-  host = fakeHost({ engine: standIn.engine, run: (script) => ({ stdout: restartAnswer(script) }) })
+  fake = await fakeSwarm({ state: 'error', manager: false, error: 'listen tcp :2377: in use' })
+  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: restartAnswer(script) }) })
 })
-afterEach(() => standIn.close())
+afterEach(() => fake.close())
 
 it('is restarted by its machine itself; what it says then is told', async () => {
   const { follow } = await startEngine(action, tools, signal)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
-  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
   let last: StepSighting | undefined
   for await (const sighting of follow.run(around, signal)) last = sighting
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('listen tcp :2377') })
@@ -37,7 +37,7 @@ it('is told of before, with what else stops there', async () => {
 })
 
 it.each(['active', 'locked'] as const)('is left alone where it is %s by then', async (state) => {
-  standIn.scene.state = state
+  fake.state = state
   await expect(startEngine(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
   await expect(startEnginePreview(action, tools, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
 })

@@ -12,7 +12,8 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { restore } from './restoreSwarm.ts'
-import { managerNode, swarmStandIn, type SwarmStandIn } from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { managerNode } from '../../../testing/engine/swarmObjects.ts'
 
 const archive = gzipSync('a state')
 const sha256 = createHash('sha256').update(archive).digest('hex')
@@ -38,7 +39,7 @@ const certificate = readFileSync(
   'utf8',
 )
 
-let standIn: SwarmStandIn
+let fake: FakeSwarm
 let host: FakeHost
 /** What the machine’s job says when it is asked. */
 let status = ''
@@ -54,16 +55,16 @@ beforeEach(async () => {
   asked = []
   afterKeep = 'started'
   elsewhere = []
-  standIn = await swarmStandIn({ state: 'inactive', nodes: [managerNode('node1')] })
-  standIn.scene.instead = ({ path }) => {
+  fake = await fakeSwarm({ state: 'inactive', nodes: [managerNode('node1')] })
+  fake.intercept = ({ path }) => {
     if (path === '/services') return { body: [] }
     if (path !== '/swarm/init') return undefined
     asked.push('force a new cluster')
     return undefined
   }
-  host = fakeHost({ engine: standIn.engine, run: (script) => ({ stdout: answer(script) }) })
+  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: answer(script) }) })
 })
-afterEach(() => standIn.close())
+afterEach(() => fake.close())
 
 function answer(script: string): string {
   if (script.startsWith('root=')) return machine
@@ -106,9 +107,9 @@ async function taken(
       },
     },
   })
-  const { follow } = await restore(standIn.engine, { kind: 'swarm.restore', backup: 'b1' }, tools, never)
+  const { follow } = await restore(fake.engine, { kind: 'swarm.restore', backup: 'b1' }, tools, never)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
-  const around = { engine: async () => standIn.engine, state: () => sampleState({}) }
+  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
   const end = new AbortController()
   let last: StepSighting | undefined
   let log = ''
@@ -151,7 +152,7 @@ it('stopped while the engine starts has the machine undo it itself', async () =>
 })
 
 it('puts back what was there where the engine refuses to go on alone', async () => {
-  standIn.scene.instead = ({ path }) =>
+  fake.intercept = ({ path }) =>
     path === '/swarm/init'
       ? { status: 400, body: { message: 'must specify a listening address' } }
       : undefined
@@ -161,15 +162,15 @@ it('puts back what was there where the engine refuses to go on alone', async () 
 })
 
 describe('while the swarm of the backup still works', () => {
-  let prod: SwarmStandIn
+  let prod: FakeSwarm
   beforeEach(async () => {
-    prod = await swarmStandIn()
+    prod = await fakeSwarm()
     elsewhere = [{ name: 'prod', engine: prod.engine }]
   })
   afterEach(() => prod.close())
   /** As its engine answers GET /info. */
   const managedAt = (address: string): void => {
-    prod.scene.instead = ({ path }) =>
+    prod.intercept = ({ path }) =>
       path === '/info'
         ? {
             body: {
@@ -188,7 +189,7 @@ describe('while the swarm of the backup still works', () => {
 
   it('makes a copy on a spare machine, and sends none of its nodes there', async () => {
     managedAt('10.0.0.9')
-    standIn.scene.nodes = [managerNode('node1'), managerNode('node9')]
+    fake.nodes.set('node9', managerNode('node9'))
     const { log } = await taken()
     expect(asked).toContain('force a new cluster')
     expect(log).toContain('prod sees its leader. Its nodes stay there')

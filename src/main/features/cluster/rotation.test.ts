@@ -1,7 +1,7 @@
 // Rotating join tokens and the CA: nothing else changes, and it is said before what holds it up.
 import { describe, expect, it } from 'vitest'
 import { made, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
-import { managerNode, startingSpec } from '../../../testing/cluster/swarmStandIn.ts'
+import { managerNode, startingSpec } from '../../../testing/engine/swarmObjects.ts'
 
 describe('rotating', () => {
   it.each([
@@ -23,7 +23,7 @@ describe('rotating', () => {
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ForceRotate: 2, New: 1 } },
     })
     const accepted = await run(on, { kind: 'swarm.rotateCa' })
-    expect(on.scene.spec['CAConfig']).toEqual({ NodeCertExpiry: 7776e12, ForceRotate: 3, New: 1 })
+    expect(on.spec['CAConfig']).toEqual({ NodeCertExpiry: 7776e12, ForceRotate: 3, New: 1 })
     expect(accepted.follow).toEqual({ kind: 'caRotates', round: 3, issuerBefore: 'issuer' })
   })
 

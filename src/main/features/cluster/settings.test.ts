@@ -4,7 +4,7 @@ import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { swarmSettings } from '../../../shared/model/swarm.ts'
 import { made, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
 import { durationInWords, settingsOf } from './swarmSettings.ts'
-import { startingSpec } from '../../../testing/cluster/swarmStandIn.ts'
+import { startingSpec } from '../../../testing/engine/swarmObjects.ts'
 
 const was = swarmSettings.parse(settingsOf(startingSpec()))
 
@@ -19,7 +19,7 @@ describe('changing the settings', () => {
       keepOldSnapshots: 2,
     }
     const accepted = await run(on, { kind: 'swarm.settings', settings, from: was })
-    expect(on.scene.spec).toEqual({
+    expect(on.spec).toEqual({
       ...startingSpec(),
       Orchestration: { TaskHistoryRetentionLimit: 3, FutureField: [1, null] },
       Raft: { SnapshotInterval: 500, KeepOldSnapshots: 2, ElectionTick: 10, HeartbeatTick: 1 },
@@ -37,14 +37,14 @@ describe('changing the settings', () => {
       settings: { ...was, certificateSeconds: 5 * 365 * 86_400 },
       from: was,
     })
-    expect(on.scene.spec).toMatchObject({ CAConfig: { NodeCertExpiry: 157_680_000_000_000_000 } })
+    expect(on.spec).toMatchObject({ CAConfig: { NodeCertExpiry: 157_680_000_000_000_000 } })
   })
 
   it('keeps what someone else changed meanwhile, and refuses what both changed', async () => {
     const on = await made()
-    on.scene.spec = { ...startingSpec(), Orchestration: { TaskHistoryRetentionLimit: 9 } }
+    on.spec = { ...startingSpec(), Orchestration: { TaskHistoryRetentionLimit: 9 } }
     await run(on, { kind: 'swarm.settings', settings: { ...was, heartbeatSeconds: 7 }, from: was })
-    expect(on.scene.spec).toMatchObject({
+    expect(on.spec).toMatchObject({
       Orchestration: { TaskHistoryRetentionLimit: 9 },
       Dispatcher: { HeartbeatPeriod: 7e9 },
     })
@@ -61,16 +61,16 @@ describe('changing the settings', () => {
   it('reads again and re-applies where it came too late', async () => {
     const on = await made()
     let once = true
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path === '/swarm/update' && once) {
         once = false
-        on.scene.version += 1
-        on.scene.spec = { ...startingSpec(), Labels: { by: 'another' } }
+        on.version += 1
+        on.spec = { ...startingSpec(), Labels: { by: 'another' } }
       }
       return undefined
     }
     await run(on, { kind: 'swarm.settings', settings: { ...was, taskHistory: 3 }, from: was })
-    expect(on.scene.spec).toMatchObject({
+    expect(on.spec).toMatchObject({
       Labels: { by: 'another' },
       Orchestration: { TaskHistoryRetentionLimit: 3 },
     })
@@ -84,7 +84,7 @@ describe('changing the settings', () => {
     })
     const from = { ...was, externalCas: [{ protocol: 'cfssl' as const, url: old.URL, caCert: 'PEM' }] }
     const added = { protocol: 'cfssl' as const, url: 'https://new.example/', caCert: '' }
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path === '/swarm' && updates(on).length > 0) {
         const filled = { Protocol: 'cfssl', URL: added.url, CACert: 'FILLED IN' }
         const spec = { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ExternalCAs: [old, filled] } }
@@ -150,7 +150,7 @@ describe('changing the settings', () => {
   it('passes on why the engine refuses', async () => {
     const message = 'rpc error: code = InvalidArgument desc = minimum certificate expiry time is: 1h0m0s'
     const on = await made({
-      instead: ({ path }) => (path === '/swarm/update' ? { status: 400, body: { message } } : undefined),
+      intercept: ({ path }) => (path === '/swarm/update' ? { status: 400, body: { message } } : undefined),
     })
     await expect(
       run(on, { kind: 'swarm.settings', settings: { ...was, certificateSeconds: 3600 } }),

@@ -7,32 +7,28 @@ import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { readSurvivor, type Survivor } from './survivor.ts'
-import {
-  swarmStandIn,
-  unlockKey,
-  type SwarmScene,
-  type SwarmStandIn,
-} from '../../../testing/cluster/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
+import { unlockKey } from '../../../testing/engine/swarmObjects.ts'
 
 const { signal } = new AbortController()
 const noRoot = new AppError('host.rootNeeded', 'ops may not run commands as root on node1.')
-let standIn: SwarmStandIn
-afterEach(() => standIn.close())
+let fake: FakeSwarm
+afterEach(() => fake.close())
 
 interface Scene {
   /** What the look at the disk prints; an error where nothing can be run there. */
   readonly disk: string | AppError
   readonly kept?: string
   readonly typed?: string
-  readonly engine?: Partial<SwarmScene>
+  readonly engine?: FakeSwarmOptions
   /** Another manager that sees a leader. */
   readonly other?: string
 }
 
 async function survivor({ disk, kept, typed, engine, other }: Scene): Promise<Survivor> {
-  standIn = await swarmStandIn({ error: 'The swarm does not have a leader.', ...engine })
+  fake = await fakeSwarm({ error: 'The swarm does not have a leader.', ...engine })
   const host: Host = fakeHost({
-    engine: standIn.engine,
+    engine: fake.engine,
     run: () => {
       if (disk instanceof AppError) throw disk
       return { stdout: disk }
@@ -45,7 +41,7 @@ async function survivor({ disk, kept, typed, engine, other }: Scene): Promise<Su
     unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', kept: () => kept ?? null },
   })
   const action = { kind: 'swarm.forceNew', ...(typed === undefined ? {} : { key: typed }) } as const
-  return readSurvivor(standIn.engine, action, tools, signal)
+  return readSurvivor(fake.engine, action, tools, signal)
 }
 
 describe('a manager that runs without a leader', () => {
@@ -59,7 +55,7 @@ describe('a manager that runs without a leader', () => {
       message: expect.stringContaining('cannot be told whether autolock is on'),
       hint: expect.stringContaining('sudo without a password'),
     })
-    expect(standIn.sent('/swarm/init')).toEqual([])
+    expect(fake.postsTo('/swarm/init')).toEqual([])
   })
 
   it('goes on without a key where its disk says that autolock is off, whatever is kept', async () => {
@@ -71,7 +67,7 @@ describe('a manager that runs without a leader', () => {
       code: 'input.invalid',
       field: 'key',
     })
-    await standIn.close()
+    await fake.close()
     expect((await survivor({ disk: 'member\nlocked\n', kept: unlockKey })).key).toBe(unlockKey)
   })
 })
@@ -108,7 +104,7 @@ describe('an engine that takes no part in its swarm', () => {
 
   it('steps out of its swarm only where its engine has to be started again', async () => {
     expect((await survivor({ disk: diskIn(2028) })).outside).toBe(false)
-    await standIn.close()
+    await fake.close()
     expect((await survivor({ disk: `${diskIn(2028)}locked\n`, kept: unlockKey })).outside).toBe(true)
   })
 })

@@ -1,7 +1,7 @@
 // The swarm as such, read from an engine that answers as a real one did.
 import { afterEach, describe, expect, it } from 'vitest'
 import { swarmDetails as detailsModel } from '../../../shared/model/swarm.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarmWhole.json' with { type: 'json' }
@@ -11,12 +11,12 @@ import { keepPresentKey, readUnlockKey } from './unlockKey.ts'
 
 const signal = new AbortController().signal
 const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 /** What GET answers by path; undefined is a 404. */
 async function engineWith(answers: Readonly<Record<string, unknown>>) {
-  standIn = await standInEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     const all: Record<string, unknown> = {
       '/info': info,
       '/swarm': swarm,
@@ -26,7 +26,7 @@ async function engineWith(answers: Readonly<Record<string, unknown>>) {
     const body = all[path]
     return body === undefined ? undefined : { body }
   })
-  return standIn.engine
+  return fake.engine
 }
 const keeping = (...keys: string[]) => ({ all: () => keys })
 const autolocked = { ...swarm, Spec: { ...swarm.Spec, EncryptionConfig: { AutoLockManagers: true } } }
@@ -80,7 +80,7 @@ describe('the details of a swarm', () => {
     const key = { '/swarm': autolocked, '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-new' } }
     const same = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-new'), signal)
     expect(same).toMatchObject({ autolock: true, unlockKeyKept: true })
-    await standIn?.close()
+    await fake?.close()
     const other = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-old'), signal)
     expect(other.unlockKeyKept).toBe(false)
   })

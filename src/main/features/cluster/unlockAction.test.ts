@@ -1,7 +1,7 @@
 // Unlocking the connected engine: which keys are tried, and that it is done once the swarm has a leader.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { follow, keysWith, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
-import { nextUnlockKey, unlockKey } from '../../../testing/cluster/swarmStandIn.ts'
+import { nextUnlockKey, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 
 afterEach(() => void vi.useRealTimers())
 
@@ -39,17 +39,17 @@ describe('unlocking', () => {
   it('takes the kept one where none is given', async () => {
     const on = await locked()
     await run(on, { kind: 'swarm.unlock' }, keeping(unlockKey))
-    expect(on.sent('/swarm/unlock')[0]?.body).toEqual({ UnlockKey: unlockKey })
+    expect(on.postsTo('/swarm/unlock')[0]?.body).toEqual({ UnlockKey: unlockKey })
   })
 
   it('tries the keys that are kept one after the other: it may have been away when the key was rotated', async () => {
     const on = await locked()
     await run(on, { kind: 'swarm.unlock' }, keeping(nextUnlockKey, unlockKey))
-    expect(on.sent('/swarm/unlock').map(({ body }) => body)).toEqual([
+    expect(on.postsTo('/swarm/unlock').map(({ body }) => body)).toEqual([
       { UnlockKey: nextUnlockKey },
       { UnlockKey: unlockKey },
     ])
-    expect(on.scene.state).toBe('active')
+    expect(on.state).toBe('active')
   })
 
   it('says that a wrong key is wrong, whose ever it is', async () => {
@@ -63,7 +63,7 @@ describe('unlocking', () => {
       code: 'swarm.unlockKeyWrong',
       message: 'The kept key does not open this swarm (any more).',
     })
-    expect(on.scene.state).toBe('locked')
+    expect(on.state).toBe('locked')
   })
 
   it('needs a key', async () => {
@@ -74,7 +74,7 @@ describe('unlocking', () => {
     })
     await expect(preview(on, { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'input.invalid' })
     await expect(run(on, { kind: 'swarm.unlock', key: 'SWMKEY-1-…' })).rejects.toMatchObject({ field: 'key' })
-    expect(on.sent('/swarm/unlock')).toEqual([])
+    expect(on.postsTo('/swarm/unlock')).toEqual([])
   })
 
   it.each([
@@ -88,39 +88,39 @@ describe('unlocking', () => {
   it('is tried again where the engine is still busy with the key before', async () => {
     const on = await locked()
     let stumbles = 1
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path !== '/swarm/unlock' || stumbles === 0) return undefined
       stumbles -= 1
       return { status: 500, body: { message: 'swarm component could not be started: context canceled' } }
     }
     const accepted = await run(on, unlocking)
-    expect(on.sent('/swarm/unlock')).toHaveLength(2)
+    expect(on.postsTo('/swarm/unlock')).toHaveLength(2)
     expect((await follow(on, accepted)).at(-1)?.state).toBe('converged')
   })
 
   it('is refused at once where the engine fails for another reason', async () => {
     const on = await locked()
-    on.scene.instead = ({ path }) =>
+    on.intercept = ({ path }) =>
       path === '/swarm/unlock' ? { status: 500, body: { message: 'no space left on device' } } : undefined
     await expect(run(on, unlocking)).rejects.toMatchObject({
       message: expect.stringContaining('no space left on device'),
     })
-    expect(on.sent('/swarm/unlock')).toHaveLength(1)
+    expect(on.postsTo('/swarm/unlock')).toHaveLength(1)
   })
 
   it('is done although the engine does not answer before the swarm has a leader', async () => {
     const on = await locked()
     let answer: () => void = () => {}
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path !== '/swarm/unlock') return undefined
-      on.scene.state = 'pending'
+      on.state = 'pending'
       return new Promise((resolve) => {
         answer = () => resolve({ body: '' })
       })
     }
     const accepted = await run(on, unlocking)
     expect(accepted.follow.kind).toBe('steps')
-    setTimeout(() => Object.assign(on.scene, { state: 'active', manager: true }), 500)
+    setTimeout(() => Object.assign(on, { state: 'active', manager: true }), 500)
     const seen = await follow(on, accepted)
     expect(seen[0]?.detail).toBe('Unlocked; waiting for the swarm to have a leader')
     expect(seen.at(-1)?.state).toBe('converged')
@@ -130,15 +130,15 @@ describe('unlocking', () => {
   it('waits for a busy engine that seemed unlocked before it had looked at the key', async () => {
     const on = await locked()
     let look: () => void = () => {}
-    on.scene.instead = ({ path }) => {
+    on.intercept = ({ path }) => {
       if (path !== '/swarm/unlock') return undefined
-      on.scene.state = 'pending'
+      on.state = 'pending'
       return new Promise((resolve) => {
         look = () => resolve(undefined)
       })
     }
     const accepted = await run(on, unlocking)
-    on.scene.state = 'locked'
+    on.state = 'locked'
     setTimeout(() => look(), 500)
     expect((await follow(on, accepted)).at(-1)).toMatchObject({
       state: 'converged',
@@ -149,7 +149,7 @@ describe('unlocking', () => {
   it('is done where nobody leads for long, and says what is missing', async () => {
     const on = await locked()
     const accepted = await run(on, unlocking)
-    on.scene.state = 'pending'
+    on.state = 'pending'
     const began = Date.now()
     vi.useFakeTimers({ toFake: ['Date'], now: began })
     setTimeout(() => vi.setSystemTime(began + 31_000), 50)
@@ -162,7 +162,7 @@ describe('unlocking', () => {
   it('does not call it done where the engine falls back into being locked', async () => {
     const on = await locked()
     const accepted = await run(on, unlocking)
-    on.scene.state = 'locked'
+    on.state = 'locked'
     await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.unlockKeyWrong' })
   })
 })

@@ -1,30 +1,24 @@
 // Building and pushing through the Engine API: what is sent, what is said, and what a failure is called.
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextOfFiles } from './buildContext.ts'
-import { standInEngine, type Answer, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { buildImage } from './buildImage.ts'
 import { buildOn, pushFrom } from './buildStream.ts'
 import { imagesUsed } from './dockerfile.ts'
 import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
 
-let standIn: EngineStandIn | null = null
+let fake: FakeEngine | null = null
 afterEach(async () => {
-  await standIn?.close()
-  standIn = null
+  await fake?.close()
+  fake = null
 })
 const { signal } = new AbortController()
 const pushing = async (body: unknown, login: string | null = null, status = 200) => {
-  const answer: Answer = { status, body }
-  standIn = await standInEngine(() => answer)
+  const answer: FakeResponse = { status, body }
+  fake = await fakeEngine(() => answer)
   const said: string[] = []
-  const push = pushFrom(
-    standIn.engine,
-    'registry.lab:5000/shop/web:1',
-    login,
-    (line) => said.push(line),
-    signal,
-  )
+  const push = pushFrom(fake.engine, 'registry.lab:5000/shop/web:1', login, (line) => said.push(line), signal)
   return { digest: await push, said }
 }
 
@@ -37,12 +31,12 @@ describe('a push', () => {
   it('goes to the registry of the name with its login, and answers the digest', async () => {
     const { digest } = await pushing({ aux: { Digest: 'sha256:abc', Tag: '1' } }, 'bG9naW4')
     expect(digest).toBe('sha256:abc')
-    expect(standIn?.requests[0]).toMatchObject({
+    expect(fake?.requests[0]).toMatchObject({
       method: 'POST',
       path: '/images/registry.lab:5000/shop/web/push',
       registryAuth: 'bG9naW4',
     })
-    expect(standIn?.requests[0]?.query.get('tag')).toBe('1')
+    expect(fake?.requests[0]?.query.get('tag')).toBe('1')
   })
 
   it.each([
@@ -66,7 +60,7 @@ describe('a push', () => {
 })
 
 it('what is built from is asked for before anything is sent, and named where it is not there', async () => {
-  standIn = await standInEngine(() => undefined)
+  fake = await fakeEngine(() => undefined)
   const context = contextOfFiles([{ path: 'app/Dockerfile', text: 'FROM x', encoding: 'utf8' }])
   const tools = toolsWith({ context: () => context, logins: async () => null })
   const action = {
@@ -79,24 +73,24 @@ it('what is built from is asked for before anything is sent, and named where it 
     image: 'a:1',
     push: false,
   } as const
-  await expect(buildImage(standIn.engine, action, tools, signal)).rejects.toMatchObject({
+  await expect(buildImage(fake.engine, action, tools, signal)).rejects.toMatchObject({
     field: 'dockerfile',
     hint: 'Name one that is there: app/Dockerfile.',
   })
-  expect(standIn.requests).toEqual([])
+  expect(fake.requests).toEqual([])
 })
 
 describe('a build', () => {
   const build = (secrets: Readonly<Record<string, string>> = {}, pullBases = async () => {}) => {
-    if (standIn === null) throw new Error('there is no engine')
+    if (fake === null) throw new Error('there is no engine')
     const context = contextOfFiles([{ path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' }])
     const what = { context, dockerfile: 'Dockerfile', target: '', args: {}, image: 'a:1', logins: new Map() }
-    return buildOn(standIn.engine, { ...what, secrets, node: 'node1', pullBases }, () => {}, signal)
+    return buildOn(fake.engine, { ...what, secrets, node: 'node1', pullBases }, () => {}, signal)
   }
 
   it('pulls what it begins from where the engine has no sessions, and refuses secrets', async () => {
     const done: string[] = []
-    standIn = await standInEngine(({ path, query }) => {
+    fake = await fakeEngine(({ path, query }) => {
       if (path !== '/build') return undefined
       done.push(`built with session ${query.get('session')}`)
       return { body: { id: 'moby.image.id', aux: { ID: 'sha256:abc' } } }
@@ -125,7 +119,7 @@ describe('a build', () => {
     ],
   ])('that cannot ask a registry ("%s") names it and the node', async (why, message, hint) => {
     const said = `failed to solve: r.test/a:1: failed to resolve source metadata for r.test/a:1: failed to do request: Head "https://r.test/v2/a/manifests/1": ${why}`
-    standIn = await standInEngine(({ path }) =>
+    fake = await fakeEngine(({ path }) =>
       path === '/build' ? { body: { errorDetail: { message: said }, error: said } } : undefined,
     )
     await expect(build()).rejects.toMatchObject({ message, hint: expect.stringMatching(hint) })

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { fakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { connected, sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { MachineWatch } from './machineWatch.ts'
@@ -12,7 +12,7 @@ const ready = (id: string) => sampleNode({ id })
 const down = (id: string) => sampleNode({ id, hostname: id, state: 'down', message: 'heartbeat failure' })
 
 it('says of a node that is down what answers there', async () => {
-  const engine = await fakeEngine({})
+  const engine = await fakeEngine()
   const machines: Record<string, () => Promise<Host>> = {
     off: async () => {
       throw new AppError('ssh.unreachable', 'It does not answer.')
@@ -52,8 +52,8 @@ it('finds the clock that is wrong, also where this machine’s own is', async ()
   const engines = await Promise.all(
     Object.entries(aheadBy).map(async ([id, ms]) => {
       const info = () => ({ SystemTime: new Date(Date.now() + ms).toISOString() })
-      const engine = await fakeEngine({ '/version': {} })
-      engine.answers.set('/info', info())
+      const engine = await fakeEngine(bodiesByPath({ '/version': {} }))
+      engine.stub('/info', { body: info() })
       return [id, engine] as const
     }),
   )
@@ -71,7 +71,9 @@ it('finds the clock that is wrong, also where this machine’s own is', async ()
 })
 
 it('knows which kernels lack ip_vs, and tells of it where a service counts on the routing mesh', async () => {
-  const engine = await fakeEngine({ '/version': {}, '/info': { SystemTime: new Date().toISOString() } })
+  const engine = await fakeEngine(
+    bodiesByPath({ '/version': {}, '/info': { SystemTime: new Date().toISOString() } }),
+  )
   const run = () => ({ stdout: 'ipvs:no\n' })
   const watch = new MachineWatch(async () => fakeHost({ engine: engine.engine, run }))
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' })]

@@ -1,18 +1,18 @@
 // Removing a network can be taken back only where that makes the same one again.
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { networkScene, removeNetwork } from './networkActions.ts'
 import { removeNetworkPreview } from './networkPreviews.ts'
 
 const { signal } = new AbortController()
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 const pool = { Subnet: '10.9.0.0/24', Gateway: '10.9.0.1' }
 const overlay = { Id: 'n1', Name: 'front', Driver: 'overlay', Scope: 'swarm', IPAM: { Config: [pool] } }
 
 async function removed(network: object) {
-  stand = await standInEngine(({ method, path }) => {
+  stand = await fakeEngine(({ method, path }) => {
     if (method === 'DELETE') return { status: 204, body: '' }
     return { body: path === '/services' ? [] : network }
   })

@@ -3,13 +3,13 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vite
 import type { NodeReading } from '../../../shared/model/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeEngine, type FakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
 import { askNodes } from './askNodes.ts'
 
 let fake: FakeEngine
 beforeAll(async () => {
-  fake = await fakeEngine({})
+  fake = await fakeEngine()
 })
 afterAll(() => fake.close())
 beforeEach(() => {

@@ -3,17 +3,17 @@ import { expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { made, managers, run, three } from '../../../testing/nodes/nodeActionFixture.ts'
-import { rawNode } from '../../../testing/nodes/swarmStandIn.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
 /** Three managers, the third of which came back so many milliseconds ago. */
 async function returned(ago: number) {
   const back = rawNode('node3', 'manager')
   back.UpdatedAt = new Date(Date.now() - ago).toISOString()
-  return { back, on: await made([rawNode('node1', 'leader'), rawNode('node2', 'manager'), back]) }
+  return { back, on: await made({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), back] }) }
 }
 
 test('promoting changes the role alone, at the version it was read at', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const accepted = await run(on, { kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' })
   expect(on.nodes.get('id-node2')?.Spec).toEqual({
     Role: 'manager',
@@ -30,9 +30,9 @@ test('promoting changes the role alone, at the version it was read at', async ()
 })
 
 test('a role that another changed meanwhile is read again, and refused where it is no longer what was seen', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   let once = true
-  on.before = ({ path }) => {
+  on.intercept = ({ path }) => {
     const node = on.nodes.get('id-node2')
     if (!path.endsWith('/update') || !once || node === undefined) return
     once = false
@@ -47,14 +47,14 @@ test('a role that another changed meanwhile is read again, and refused where it 
 })
 
 test('the same role again sends nothing', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const accepted = await run(on, { kind: 'node.role', node: 'node2', role: 'worker' })
   expect(accepted).toMatchObject({ follow: { kind: 'nothing' }, undo: null })
   expect(on.changes()).toEqual([])
 })
 
 test('a demotion that breaks the quorum sends nothing unless forced', async () => {
-  const on = await made(managers())
+  const on = await made({ nodes: managers() })
   const dead = on.nodes.get('id-node3')
   if (dead !== undefined) dead.Status.State = 'down'
   const demotion = { kind: 'node.role', node: 'node2', role: 'worker' } as const
@@ -69,8 +69,8 @@ test.each([
   ['attempting to demote the last manager of the swarm', 'swarm.lastManager'],
   ["can't find manager in raft memberlist", 'engine.conflict', 404],
 ])('the engine’s own refusal (%s) is told as %s', async (message, code, status = 400) => {
-  const on = await made(managers())
-  on.before = ({ path }) =>
+  const on = await made({ nodes: managers() })
+  on.intercept = ({ path }) =>
     path.endsWith('/update')
       ? { status, body: { message: `rpc error: code = FailedPrecondition desc = ${message}` } }
       : undefined
@@ -78,8 +78,8 @@ test.each([
 })
 
 test('a promotion that the engine made but gave up on answering is nobody else’s change', async () => {
-  const on = await made([rawNode('node1', 'leader'), rawNode('node2')])
-  on.before = ({ method, path }) => {
+  const on = await made({ nodes: [rawNode('node1', 'leader'), rawNode('node2')] })
+  on.intercept = ({ method, path }) => {
     if (method !== 'POST' || !path.endsWith('/update')) return undefined
     const node = on.nodes.get('id-node2')
     if (node !== undefined) node.Spec = { ...node.Spec, Role: 'manager' }
@@ -102,9 +102,9 @@ test('the leader is demoted once a manager that has only just come back knows th
 })
 
 test('the leader stays where a manager that would stay knows no other, though it is called reachable', async () => {
-  const on = await made(managers())
-  const strange = await made([])
-  strange.before = () => ({
+  const on = await made({ nodes: managers() })
+  const strange = await made({ nodes: [] })
+  strange.intercept = () => ({
     status: 500,
     body: { message: 'rpc error: code = Unknown desc = The swarm does not have a leader.' },
   })
@@ -122,10 +122,10 @@ test('the leader stays where a manager that would stay knows no other, though it
 
 test('the leader stays there also where a shortened id names it', async () => {
   const leader = { ...rawNode('node1', 'leader'), ID: 'x7yb8n3kq0c4w5m1' }
-  const on = await made([leader, rawNode('node2', 'manager')])
-  const strange = await made([])
-  strange.before = () => ({ status: 500, body: { message: 'The swarm does not have a leader.' } })
-  on.before = ({ path }) => (path === '/nodes/x7yb8n3kq0c4' ? { body: leader } : undefined)
+  const on = await made({ nodes: [leader, rawNode('node2', 'manager')] })
+  const strange = await made({ nodes: [] })
+  strange.intercept = () => ({ status: 500, body: { message: 'The swarm does not have a leader.' } })
+  on.intercept = ({ path }) => (path === '/nodes/x7yb8n3kq0c4' ? { body: leader } : undefined)
   const nodeHost: ActionTools['nodeHost'] = async () => fakeHost({ engine: strange.engine })
   const demotion = { kind: 'node.role', node: 'x7yb8n3kq0c4', role: 'worker' } as const
   await expect(run(on, demotion, { nodeHost })).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
@@ -142,7 +142,7 @@ test('another manager is demoted at once', async () => {
 test('the leader stays where the manager that had come back is lost again', async () => {
   const { on, back } = await returned(0)
   let lists = 0
-  on.before = ({ path }) => {
+  on.intercept = ({ path }) => {
     if (path === '/nodes' && ++lists === 5) {
       back.Status.State = 'down'
       back.UpdatedAt = '2026-01-01T00:00:00Z'
@@ -155,7 +155,7 @@ test('the leader stays where the manager that had come back is lost again', asyn
 })
 
 test('demoting the node of the connection cannot be undone through it', async () => {
-  const on = await made(managers())
+  const on = await made({ nodes: managers() })
   const accepted = await run(on, { kind: 'node.role', node: 'node1', role: 'worker' })
   expect(accepted).toMatchObject({ follow: { kind: 'roleSettles', connected: true }, undo: null })
 })

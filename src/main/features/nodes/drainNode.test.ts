@@ -2,16 +2,17 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { made, run, states, taken, three } from '../../../testing/nodes/nodeActionFixture.ts'
-import { rawService, rawTask, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import type { FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 
 const draining = { kind: 'node.drain', node: 'node3', scaleUpFirst: true } as const
 
 test('a plain drain is set at once and waits until the node is empty, counting its tasks', async () => {
-  const on = await made(
-    three(),
-    [rawService('web', 2)],
-    [rawTask('web', 1, 'node3'), rawTask('web', 2, 'node1')],
-  )
+  const on = await made({
+    nodes: three(),
+    services: [rawService('web', 2)],
+    tasks: [rawTask('web', 1, 'node3'), rawTask('web', 2, 'node1')],
+  })
   const accepted = await run(on, { kind: 'node.drain', node: 'node3', from: 'active' })
   expect(on.nodes.get('id-node3')?.Spec.Availability).toBe('drain')
   expect(accepted).toMatchObject({
@@ -29,9 +30,13 @@ test('a plain drain is set at once and waits until the node is empty, counting i
 })
 
 /** One service whose only task is on node3; what is asked for elsewhere starts on node2. */
-async function lonely(): Promise<SwarmStandIn> {
-  const on = await made(three(), [rawService('web', 1)], [rawTask('web', 1, 'node3')])
-  on.after = () => {
+async function lonely(): Promise<FakeSwarm> {
+  const on = await made({
+    nodes: three(),
+    services: [rawService('web', 1)],
+    tasks: [rawTask('web', 1, 'node3')],
+  })
+  on.onChange = () => {
     const replicas = on.services.get('id-web')?.Spec.Mode.Replicated.Replicas ?? 0
     const isDrained = on.nodes.get('id-node3')?.Spec.Availability === 'drain'
     const first = rawTask('web', 1, isDrained ? 'node1' : 'node3')
@@ -73,8 +78,7 @@ test('an answer that was lost does not raise a service twice', async () => {
   const on = await lonely()
   const accepted = await run(on, draining)
   let isLost = true
-  const flaky: SwarmStandIn = {
-    ...on,
+  const flaky: Pick<FakeSwarm, 'tools'> = {
     tools: {
       ...on.tools,
       engine: async (signal) => {
@@ -87,12 +91,12 @@ test('an answer that was lost does not raise a service twice', async () => {
       },
     },
   }
-  on.before = ({ method, path }) => {
+  on.intercept = ({ method, path }) => {
     // Carried out, but whoever asked never hears of it.
     if (method !== 'POST' || path !== '/services/id-web/update' || on.changes().length !== 2) return undefined
     const service = on.services.get('id-web')
     if (service !== undefined) service.Spec.Mode.Replicated.Replicas = 2
-    on.after({ method, path, query: new URLSearchParams(), registryAuth: undefined, body: undefined })
+    on.onChange()
     return { status: 503, body: { message: 'The swarm does not have a leader.' } }
   }
   const seen: string[] = []

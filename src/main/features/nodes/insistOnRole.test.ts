@@ -1,19 +1,20 @@
 // A leader that is demoted as part of a step, while another manager is not at rest.
 import { afterEach, expect, test, vi } from 'vitest'
 import { insistOnRole } from './changeRole.ts'
-import { rawNode, swarmStandIn, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
-let swarm: SwarmStandIn | undefined
+let swarm: FakeSwarm | undefined
 afterEach(async () => {
   vi.useRealTimers()
   await swarm?.close()
 })
 
-const demoting = (on: SwarmStandIn) =>
+const demoting = (on: FakeSwarm) =>
   insistOnRole(on.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
 
 /** Demotes node1, which leads, with the clock running fast but slow enough for the stand-in to answer in time. */
-async function demoted(on: SwarmStandIn): Promise<{ readonly said: string[]; readonly seconds: number }> {
+async function demoted(on: FakeSwarm): Promise<{ readonly said: string[]; readonly seconds: number }> {
   vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
   const began = Date.now()
   const said: string[] = []
@@ -34,9 +35,9 @@ async function demoted(on: SwarmStandIn): Promise<{ readonly said: string[]; rea
 }
 
 test('waits no longer than 45 s for a manager that something goes on changing, and never calls the engine silent', async () => {
-  const on = await swarmStandIn([rawNode('node1', 'leader'), rawNode('node2', 'manager')])
+  const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager')] })
   swarm = on
-  on.before = () => {
+  on.intercept = () => {
     const other = on.nodes.get('id-node2')
     if (other !== undefined) other.UpdatedAt = new Date().toISOString()
   }
@@ -48,11 +49,9 @@ test('waits no longer than 45 s for a manager that something goes on changing, a
 })
 
 test('is refused at once where it would break the quorum', async () => {
-  const on = await swarmStandIn([
-    rawNode('node1', 'leader'),
-    rawNode('node2', 'manager'),
-    rawNode('node3', 'manager'),
-  ])
+  const on = await fakeSwarm({
+    nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), rawNode('node3', 'manager')],
+  })
   swarm = on
   const [, , down] = [...on.nodes.values()]
   if (down !== undefined) down.Status.State = 'down'

@@ -7,7 +7,7 @@ import type { SpecFacts } from '../services/specFacts.ts'
 import { made, run, states, taken, three } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
 import { asking, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
-import { rawService, rawTask } from '../../../testing/nodes/swarmStandIn.ts'
+import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 
 const nodes = [nodeOf('node1'), nodeOf('node2')]
 function ask(
@@ -100,11 +100,11 @@ test('counts those that are gone, and does not list a hundred', () => {
 
 /** Services a and b, with one task each on node1. */
 const oneOfEach = () =>
-  made(
-    three(),
-    [rawService('a', 1), rawService('b', 1)],
-    [rawTask('a', 1, 'node1'), rawTask('b', 1, 'node1')],
-  )
+  made({
+    nodes: three(),
+    services: [rawService('a', 1), rawService('b', 1)],
+    tasks: [rawTask('a', 1, 'node1'), rawTask('b', 1, 'node1')],
+  })
 
 test('spreading anew restarts one after the other, and stops between two', async () => {
   const on = await oneOfEach()

@@ -11,18 +11,19 @@ import {
   taken,
   three,
 } from '../../../testing/nodes/nodeActionFixture.ts'
-import { rawNode, type SwarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import type { FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
 afterEach(() => void vi.useRealTimers())
 
 /** Three managers, the third of which the others hear no more. */
-async function oneDown(): Promise<SwarmStandIn> {
-  const on = await made(managers())
+async function oneDown(): Promise<FakeSwarm> {
+  const on = await made({ nodes: managers() })
   const down = on.nodes.get('id-node3')
   if (down === undefined) throw new Error('no node3')
   down.Status.State = 'down'
-  on.after = () => {
+  on.onChange = () => {
     if (down.Spec.Role === 'worker') delete down.ManagerStatus
   }
   return on
@@ -83,7 +84,7 @@ test('a manager that is dead is demoted and removed', async () => {
 
 test('an old entry of a machine that joined again is removed, and nobody is told to make that one leave', async () => {
   const old = { ...rawNode('node3'), ID: 'id-old', Status: { State: 'down', Addr: '10.0.0.3' } }
-  const on = await made([...three(), old])
+  const on = await made({ nodes: [...three(), old] })
   const error = new AppError('nodeLink.otherMachine', '10.0.0.3 leads to node3, which is another node.')
   const nodeHost = () => Promise.reject(error)
   const accepted = await run(on, { kind: 'node.remove', node: 'id-old' }, { nodeHost })

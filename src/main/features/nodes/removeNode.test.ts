@@ -11,14 +11,14 @@ import {
   taken,
   three,
 } from '../../../testing/nodes/nodeActionFixture.ts'
-import { rawService, rawTask } from '../../../testing/nodes/swarmStandIn.ts'
+import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
 const silent = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
 afterEach(() => void vi.useRealTimers())
 
 test('a node is emptied, told to leave, waited for and removed', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const { own, host } = await machine('id-node3', () => {
     const node = on.nodes.get('id-node3')
     if (node !== undefined) node.Status.State = 'down'
@@ -42,7 +42,7 @@ test('a node is emptied, told to leave, waited for and removed', async () => {
 })
 
 test('a node that dies before it could be told is removed all the same, and that is said', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   let isUp = true
   const { own, host } = await machine('id-node3', () => {})
   const accepted = await run(on, removal, { nodeHost: async () => (isUp ? host : silent) })
@@ -62,7 +62,7 @@ test('a node that dies before it could be told is removed all the same, and that
 })
 
 test('by force, a node whose link drops on the way is removed without waiting for it to go down', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const { own, host } = await machine('id-node3', () => {})
   let isUp = true
   const accepted = await run(
@@ -91,7 +91,11 @@ test('by force, a node whose link drops on the way is removed without waiting fo
 })
 
 test('stopped in the middle of a removal: the node stays in the swarm, and it is said how', async () => {
-  const on = await made(three(), [rawService('web', 1)], [rawTask('web', 1, 'node3')])
+  const on = await made({
+    nodes: three(),
+    services: [rawService('web', 1)],
+    tasks: [rawTask('web', 1, 'node3')],
+  })
   const { own, host } = await machine('id-node3', () => {})
   const accepted = await run(on, removal, { nodeHost: async () => host })
   const last = await taken(on, accepted, ({ steps }, stop) => {
@@ -106,10 +110,14 @@ test('stopped in the middle of a removal: the node stays in the swarm, and it is
 })
 
 test('stopped after the demotion: that it was a manager is said for as long as it is in the swarm', async () => {
-  const on = await made(managers(), [rawService('web', 1)], [rawTask('web', 1, 'node3')])
+  const on = await made({
+    nodes: managers(),
+    services: [rawService('web', 1)],
+    tasks: [rawTask('web', 1, 'node3')],
+  })
   const node3 = on.nodes.get('id-node3')
   if (node3 === undefined) throw new Error('no node3')
-  on.after = () => {
+  on.onChange = () => {
     if (node3.Spec.Role === 'worker') delete node3.ManagerStatus
   }
   const { host } = await machine('id-node3', () => (node3.Status.State = 'down'))
@@ -130,7 +138,7 @@ test('stopped after the demotion: that it was a manager is said for as long as i
 })
 
 test('without a link it is refused before anything is sent, and by force removed without its knowing', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No way to this node can be guessed.'))
   await expect(run(on, removal, { nodeHost })).rejects.toMatchObject({
     code: 'nodeLink.none',
@@ -143,7 +151,7 @@ test('without a link it is refused before anything is sent, and by force removed
 })
 
 test('a node that has just joined is waited for by its link', async () => {
-  const on = await made(three())
+  const on = await made({ nodes: three() })
   const { host } = await machine('id-node3', () => {})
   let asked = 0
   const nodeHost = async () => {
@@ -156,7 +164,7 @@ test('a node that has just joined is waited for by its link', async () => {
 })
 
 test('the node of the connection is refused', async () => {
-  const on = await made(managers())
+  const on = await made({ nodes: managers() })
   await expect(run(on, { kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'node',

@@ -5,28 +5,23 @@ import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import { previewAction, runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import {
-  rawNode,
-  rawService,
-  rawTask,
-  swarmStandIn,
-  type SwarmStandIn,
-} from '../../../testing/nodes/swarmStandIn.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode, rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 
 const never = new AbortController().signal
-let swarm: SwarmStandIn | undefined
+let swarm: FakeSwarm | undefined
 afterEach(() => swarm?.close())
 
-async function made(...args: Parameters<typeof swarmStandIn>): Promise<SwarmStandIn> {
-  swarm = await swarmStandIn(...args)
+async function made(...args: Parameters<typeof fakeSwarm>): Promise<FakeSwarm> {
+  swarm = await fakeSwarm(...args)
   return swarm
 }
-const tools = (on: SwarmStandIn) =>
+const tools = (on: FakeSwarm) =>
   toolsWith({
     picture: async () => on.tools.state(),
     nodeHost: () => Promise.reject(new AppError('nodeLink.none', 'No way to it is known.')),
   })
-async function said(on: SwarmStandIn, input: ActionInput): Promise<string[]> {
+async function said(on: FakeSwarm, input: ActionInput): Promise<string[]> {
   const seen = await previewAction(action.parse(input), {
     engine: on.engine,
     tools: tools(on),
@@ -39,7 +34,7 @@ const spread = () => [rawTask('web', 1, 'node2'), rawTask('web', 2, 'node3')]
 const drain = (node: string, ...together: string[]): ActionInput => ({ kind: 'node.drain', node, together })
 
 test('draining all nodes says that nothing has a place any more, the same of each', async () => {
-  const on = await made(three(), [rawService('web', 2)], spread())
+  const on = await made({ nodes: three(), services: [rawService('web', 2)], tasks: spread() })
   const last = 'node1, node2 and node3 are the last active nodes.'
   expect(await said(on, drain('node2', 'id-node1', 'id-node3'))).toEqual(
     expect.arrayContaining(['web has no other place for its task.', last]),
@@ -49,7 +44,11 @@ test('draining all nodes says that nothing has a place any more, the same of eac
 })
 
 test('removing several says what would take everything then', async () => {
-  const on = await made([...three(), rawNode('node4')], [rawService('web', 2)], spread())
+  const on = await made({
+    nodes: [...three(), rawNode('node4')],
+    services: [rawService('web', 2)],
+    tasks: spread(),
+  })
   const removal: ActionInput = {
     kind: 'node.remove',
     node: 'node2',
@@ -62,19 +61,23 @@ test('removing several says what would take everything then', async () => {
 test('what one of them takes of the room that is left, the next one does not find', async () => {
   const web = rawService('web', 2)
   web.Spec.TaskTemplate['Placement'] = { MaxReplicas: 1 }
-  const on = await made(three(), [web], spread())
+  const on = await made({ nodes: three(), services: [web], tasks: spread() })
   expect(await said(on, drain('node2', 'node3'))).toContain('1 task moves.')
   expect(await said(on, drain('node3', 'node2'))).toContain('web has no other place for its task.')
 })
 
 test('a service that runs only on them has a gap, which the first of them closes for all', async () => {
-  const on = await made(three(), [rawService('web', 2)], spread())
+  const on = await made({ nodes: three(), services: [rawService('web', 2)], tasks: spread() })
   expect(await said(on, drain('node2', 'node3'))).toContain('web will be down briefly.')
   expect(await said(on, drain('node3', 'node2'))).not.toContain('web will be down briefly.')
 })
 
 test('none lets go of its tasks before the others take nothing new', async () => {
-  const on = await made(three(), [rawService('web', 2)], [rawTask('web', 1, 'node3')])
+  const on = await made({
+    nodes: three(),
+    services: [rawService('web', 2)],
+    tasks: [rawTask('web', 1, 'node3')],
+  })
   const accepted = await runAction(action.parse(drain('node3', 'node2')), {
     engine: on.engine,
     tools: tools(on),

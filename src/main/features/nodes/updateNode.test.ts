@@ -1,12 +1,13 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { rawNode, swarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import { fakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 import { setAvailability, setLabels } from './updateNode.ts'
 
 it('updates a node only if its availability or labels differ', async () => {
-  const swarm = await swarmStandIn([rawNode('node1', 'leader')])
+  const swarm = await fakeSwarm({ nodes: [rawNode('node1', 'leader')] })
   onTestFinished(() => swarm.close())
   const methods: string[] = []
-  swarm.before = ({ method }) => void methods.push(method)
+  swarm.intercept = ({ method }) => void methods.push(method)
   const { signal } = new AbortController()
   for (let run = 0; run < 2; run++) {
     await setAvailability(

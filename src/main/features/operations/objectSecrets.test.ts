@@ -23,12 +23,12 @@ beforeEach(async () => {
 afterEach(() => watched.close())
 
 function accepts(): void {
-  watched.standIn.scene.instead = (request) =>
+  watched.fake.intercept = (request) =>
     request.method === 'POST' ? { status: 201, body: { ID: 'new' } } : answer(request)
 }
 
 function echoes(): void {
-  watched.standIn.scene.instead = (request) =>
+  watched.fake.intercept = (request) =>
     request.method === 'POST'
       ? {
           status: 500,
@@ -74,12 +74,12 @@ it('no value leaves with any action, accepted or refused, and none is written do
   expectNone(watched.logged.join('\n'), forms)
   expectNone(watched.lying(), forms)
   // The engine did get it whole.
-  expect(JSON.stringify(watched.standIn.sent('/secrets/create'))).toContain(base64.text)
+  expect(JSON.stringify(watched.fake.postsTo('/secrets/create'))).toContain(base64.text)
 })
 
 it('a generated value is nowhere but in the engine', async () => {
   await watched.tell({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
-  const body = JSON.stringify(watched.standIn.sent('/secrets/create').at(-1)?.body)
+  const body = JSON.stringify(watched.fake.postsTo('/secrets/create').at(-1)?.body)
   const made = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
   expect(made).toMatch(/^[A-Za-z0-9]{40}$/)
   for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
@@ -88,13 +88,13 @@ it('a generated value is nowhere but in the engine', async () => {
 
 it('a registry’s password lies sealed in the data folder and is nowhere else, also where it was refused', async () => {
   const login = { connectionId, server: 'registry.example.com', username: 'ana', password }
-  watched.standIn.scene.instead = (request) =>
+  watched.fake.intercept = (request) =>
     request.path === '/auth'
       ? { status: 500, body: { message: `unauthorized: ${JSON.stringify(request.body)}` } }
       : answer(request)
   await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
   expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])
-  watched.standIn.scene.instead = (request) =>
+  watched.fake.intercept = (request) =>
     request.path === '/auth' ? { body: { Status: 'Login Succeeded' } } : answer(request)
   await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
   expect(await watched.app.handlers.registries.list(undefined, context)).toMatchObject([
@@ -105,7 +105,7 @@ it('a registry’s password lies sealed in the data folder and is nowhere else, 
   expect(watched.lying()).toContain(sealed(JSON.stringify({ password })).toString('latin1'))
   for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
     expectNone(place, [password])
-  expect(JSON.stringify(watched.standIn.sent('/auth').at(-1)?.body)).toContain(password)
+  expect(JSON.stringify(watched.fake.postsTo('/auth').at(-1)?.body)).toContain(password)
   await watched.app.handlers.registries.logOut({ server: 'registry.example.com' }, context)
   expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])
 })

@@ -5,13 +5,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { swarmSettings } from '../../../shared/model/swarm.ts'
 import { settingsOf } from '../cluster/swarmSettings.ts'
-import {
-  nextUnlockKey,
-  startingSpec,
-  tokens,
-  unlockKey,
-  type SwarmScene,
-} from '../../../testing/cluster/swarmStandIn.ts'
+import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
+import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 import { sealed } from '../../../testing/appFixture.ts'
 import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
 
@@ -27,15 +22,15 @@ beforeEach(async () => {
 })
 afterEach(() => watched.close())
 
-function stands(scene: Partial<SwarmScene>): void {
-  Object.assign(watched.standIn.scene, { state: 'active', manager: true, instead: answer, ...scene })
+function stands(scene: FakeSwarmOptions): void {
+  Object.assign(watched.fake, { state: 'active', manager: true, intercept: answer, ...scene })
 }
 
 /** An engine that refuses every change and repeats what it was given, and the secrets it has. */
-function echoes(scene: Partial<SwarmScene>): void {
+function echoes(scene: FakeSwarmOptions): void {
   stands({
     ...scene,
-    instead: (request) =>
+    intercept: (request) =>
       request.method === 'POST' && request.path !== '/swarm/leave'
         ? {
             status: 500,
@@ -46,7 +41,7 @@ function echoes(scene: Partial<SwarmScene>): void {
 }
 
 const settings = swarmSettings.parse(settingsOf(startingSpec()))
-const every: ReadonlyArray<readonly [Partial<SwarmScene>, ActionInput]> = [
+const every: ReadonlyArray<readonly [FakeSwarmOptions, ActionInput]> = [
   [{ state: 'inactive' }, { kind: 'swarm.init', advertiseAddr: '10.0.0.11', autolock: true }],
   [{ state: 'inactive' }, { kind: 'swarm.join', remoteAddrs: ['10.0.0.1:2377'], joinToken: tokens.Manager }],
   [
@@ -90,7 +85,7 @@ it('no join token and no unlock key leaves with any action, accepted or refused'
   expectNoSecret(JSON.stringify(audit))
   expectNoSecret(watched.logged.join('\n'))
   // The engine did get them whole.
-  expect(JSON.stringify(watched.standIn.sent('/swarm/join'))).toContain(tokens.Manager)
+  expect(JSON.stringify(watched.fake.postsTo('/swarm/join'))).toContain(tokens.Manager)
 })
 
 it('a kept key lies sealed in the data folder, and is forgotten when it opens nothing any more', async () => {

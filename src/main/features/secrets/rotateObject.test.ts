@@ -4,12 +4,12 @@ import { afterEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rotateObject } from './rotateObject.ts'
 import type { RotateAction } from './rotationPlan.ts'
 
 const { signal } = new AbortController()
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 const specBody = z.record(z.string(), z.unknown())
@@ -45,7 +45,7 @@ async function rotate(
   onLook: (service: Kept, looks: number) => void = () => {},
 ) {
   const looks = new Map<string, number>()
-  stand = await standInEngine(({ method, path, body }) => {
+  stand = await fakeEngine(({ method, path, body }) => {
     if (method === 'DELETE') return { status: 204, body: '' }
     if (path === '/secrets/create') return { status: 201, body: { ID: 'id-db_v2' } }
     if (path === '/secrets') return { body: secrets }

@@ -2,14 +2,14 @@
 import { afterEach, expect, test } from 'vitest'
 import { z } from 'zod'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
-import { standInEngine, type EngineStandIn, type Recorded } from '../../../testing/docker/engineStandIn.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
+import { fakeEngine, type FakeEngine, type FakeRequest } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 
 const digest = `sha256:${'b'.repeat(64)}`
 const signal = new AbortController().signal
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 const specBody = z.record(z.string(), z.unknown())
 interface Kept {
@@ -32,8 +32,11 @@ const startingSpec = () => ({
 })
 
 /** @param beforeUpdate runs when an update arrives, as somebody quicker would */
-async function serviceEngine(kept: Kept, beforeUpdate: (kept: Kept, request: Recorded) => void = () => {}) {
-  standIn = await standInEngine((request) => {
+async function serviceEngine(
+  kept: Kept,
+  beforeUpdate: (kept: Kept, request: FakeRequest) => void = () => {},
+) {
+  fake = await fakeEngine((request) => {
     const { method, path, query, body } = request
     if (path === '/services/web' || path === '/services/id-web') {
       if (method === 'DELETE') return { body: '' }
@@ -69,16 +72,16 @@ async function serviceEngine(kept: Kept, beforeUpdate: (kept: Kept, request: Rec
     if (path.startsWith('/distribution/')) return { status: 403, body: { message: 'denied' } }
     return undefined
   })
-  return standIn
+  return fake
 }
 
 const run = (input: ActionInput, login: string | null = null) =>
   runAction(action.parse(input), {
-    engine: standIn!.engine,
+    engine: fake!.engine,
     tools: toolsWith({ logins: async () => login }),
     signal,
   })
-const updates = () => standIn!.requests.filter(({ path }) => path.endsWith('/update'))
+const updates = () => fake!.requests.filter(({ path }) => path.endsWith('/update'))
 
 test('scaling touches the number only: every other field survives, known or not', async () => {
   const kept = { version: 5, spec: startingSpec() }
@@ -159,7 +162,7 @@ test('the newest version is looked for from what runs by then', async () => {
     return 'good:1.1'
   }
   const tools = toolsWith({ logins: async () => null, newestImage })
-  const accepted = await runAction(wish, { engine: standIn!.engine, tools, signal })
+  const accepted = await runAction(wish, { engine: fake!.engine, tools, signal })
   expect(asked).toEqual(['web:1 patch'])
   expect(kept.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: `good:1.1@${digest}` } } })
   expect(accepted.action).toMatchObject({ image: 'good:1.1' })
@@ -264,7 +267,7 @@ test('a service that is not there is named', async () => {
 
 test('labels of a node: what someone else set stays, what both touched is a conflict', async () => {
   let labels: Record<string, string> = { zone: 'a', theirs: 'new' }
-  standIn = await standInEngine(({ path, body }) => {
+  fake = await fakeEngine(({ path, body }) => {
     if (path === '/nodes') return { body: [] }
     if (path === '/nodes/n1/update') {
       labels = z.object({ Labels: z.record(z.string(), z.string()) }).parse(body).Labels
@@ -303,7 +306,7 @@ test('labels of a node: what someone else set stays, what both touched is a conf
 test('a change of a node on which the managers gave up for the moment is made from what is there then', async () => {
   let version = 3
   let asked = 0
-  standIn = await standInEngine(({ path, query }) => {
+  fake = await fakeEngine(({ path, query }) => {
     if (path === '/nodes') return { body: [] }
     if (path !== '/nodes/n1/update') {
       const spec = { Role: 'worker', Availability: 'active' }
@@ -329,7 +332,7 @@ test('a label named __proto__ survives every change of its node', async () => {
   const label = (name: string): unknown => JSON.parse(`{"${name}":"1","zone":"a"}`)
   const spec = { Role: 'worker', Availability: 'active', Labels: label('__proto__') }
   const node = { ID: 'n1', Version: { Index: 3 }, Spec: spec, Description: { Hostname: 'node1' } }
-  standIn = await standInEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     if (path === '/nodes') return { body: [node] }
     return { body: path === '/nodes/n1/update' ? '' : node }
   })
@@ -340,7 +343,7 @@ test('a label named __proto__ survives every change of its node', async () => {
     labels: { zone: 'b' },
     from: { zone: 'a' },
   })
-  const sent = standIn.requests.filter(({ path }) => path === '/nodes/n1/update')
+  const sent = fake.requests.filter(({ path }) => path === '/nodes/n1/update')
   expect(sent.map(({ body }) => JSON.stringify(body))).toEqual([
     '{"Availability":"drain","Labels":{"__proto__":"1","zone":"a"},"Role":"worker"}',
     '{"Availability":"active","Labels":{"__proto__":"1","zone":"b"},"Role":"worker"}',

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { assessData, dataSettings, mayAffectData, type LastLocation } from './assessData.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
 import { byId, nodeOf } from '../../../testing/services/sceneFixture.ts'
@@ -40,10 +40,10 @@ interface Case extends Partial<SpecChange> {
   readonly volumes?: Readonly<Record<string, Record<string, string>>>
 }
 
-let fake: EngineStandIn
+let fake: FakeEngine
 let tasks: readonly object[] = []
 beforeAll(async () => {
-  fake = await standInEngine(() => ({ body: tasks }))
+  fake = await fakeEngine(() => ({ body: tasks }))
 })
 afterAll(() => fake.close())
 

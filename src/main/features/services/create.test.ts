@@ -3,10 +3,10 @@ import { expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 it('gets secrets, logging and a user, as the docker command shown would give them', async () => {
-  const standIn = await standInEngine(({ method, path }) => {
+  const fake = await fakeEngine(({ method, path }) => {
     if (path === '/secrets') return { body: [{ ID: 's1', Spec: { Name: 'key' } }] }
     if (path === '/services') return { body: [] }
     return method === 'POST' ? { status: 201, body: { ID: 'id-web' } } : undefined
@@ -29,9 +29,9 @@ it('gets secrets, logging and a user, as the docker command shown would give the
       '--log-driver local --log-opt max-size=1m web:1',
   ])
   const tools = toolsWith({ logins: async () => null })
-  await runAction(wish, { engine: standIn.engine, tools, signal: new AbortController().signal })
-  await standIn.close()
-  expect(standIn.requests.find(({ path }) => path === '/services/create')?.body).toMatchObject({
+  await runAction(wish, { engine: fake.engine, tools, signal: new AbortController().signal })
+  await fake.close()
+  expect(fake.requests.find(({ path }) => path === '/services/create')?.body).toMatchObject({
     TaskTemplate: {
       ContainerSpec: {
         Image: 'web:1',

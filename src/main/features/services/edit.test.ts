@@ -5,21 +5,21 @@ import { action, commandLine, withoutValues } from '../../../shared/actions/inde
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { corpusFiles, golden } from '../../../testing/compose/corpus/goldens.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { listOf, recordOf, stable, type Json } from '../../../shared/util/json.ts'
 import { serviceChange, type SettingField } from '../../../shared/model/serviceChange.ts'
 import { settingIn, withSetting } from '../../../shared/services/serviceSettings.ts'
 import { canonical } from './canonical.ts'
 
-let standIn: EngineStandIn | undefined
-afterEach(() => standIn?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 const { signal } = new AbortController()
 
 /** An engine with this one service. */
 async function keeping(spec: Json): Promise<{ spec: Json }> {
   const kept = { spec }
   let version = 1
-  standIn = await standInEngine(({ path, body }) => {
+  fake = await fakeEngine(({ path, body }) => {
     if (path.startsWith('/distribution/')) return { status: 403, body: { message: 'denied' } }
     if (path === '/networks') return { body: [{ Id: 'n1', Name: 'back', Scope: 'swarm', Driver: 'overlay' }] }
     if (!path.startsWith('/services/')) return undefined
@@ -34,7 +34,7 @@ async function keeping(spec: Json): Promise<{ spec: Json }> {
 }
 const run = (input: unknown) =>
   runAction(action.parse(input), {
-    engine: standIn!.engine,
+    engine: fake!.engine,
     tools: toolsWith({ logins: async () => null }),
     signal,
   })

@@ -4,13 +4,14 @@ import { sampleService } from '../../../testing/shared/samples.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { backUpVolume } from '../backups/backUpVolume.ts'
-import { rawNode, swarmStandIn } from '../../../testing/nodes/swarmStandIn.ts'
+import { fakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
 const { signal } = new AbortController()
 const drain = { kind: 'node.availability', node: 'node1', availability: 'drain' }
 
 async function setUp(Image: string, isRule = true) {
-  const swarm = await swarmStandIn([rawNode('node1', 'leader')])
+  const swarm = await fakeSwarm({ nodes: [rawNode('node1', 'leader')] })
   onTestFinished(() => swarm.close())
   const TaskTemplate = { ContainerSpec: { Image } }
   const service = {
@@ -32,7 +33,7 @@ async function setUp(Image: string, isRule = true) {
     '/tasks': [task],
   }
   const writes: string[] = []
-  swarm.before = ({ method, path }) => {
+  swarm.intercept = ({ method, path }) => {
     if (method !== 'GET') writes.push(path)
     return path in bodies ? { body: bodies[path] } : undefined
   }

@@ -3,7 +3,7 @@ import { action } from '../../../shared/actions/index.ts'
 import { shortenTimeout } from '../../../testing/actions/deadlinesFixture.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
 it.each([{}, { ruleId: 'rule' }])(
   'sends no update if the registry never responds (caller: %j)',
@@ -14,7 +14,7 @@ it.each([{}, { ruleId: 'rule' }])(
       Mode: { Replicated: {} },
       TaskTemplate: { ContainerSpec: { Image: `web:1@sha256:${'a'.repeat(64)}` } },
     }
-    const fake = await standInEngine(({ path }) =>
+    const fake = await fakeEngine(({ path }) =>
       path.startsWith('/distribution/')
         ? new Promise(() => {})
         : { body: { ID: 'web', Version: { Index: 1 }, Spec } },

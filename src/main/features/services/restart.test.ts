@@ -2,25 +2,22 @@ import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { isStoppable } from '../backups/backUpVolume.ts'
 import { clientsToStop } from '../databases/clients.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService } from '../../../testing/state/samples.ts'
 import { restart } from './restart.ts'
 
-let standIn: EngineStandIn
-const sent = () => standIn.requests.find(({ method }) => method === 'POST')?.body
+let fake: FakeEngine
+const sent = () => fake.requests.find(({ method }) => method === 'POST')?.body
 
 async function run(Mode: object, Condition: string, Labels: object = {}, ruleId?: string) {
   const Spec = { Name: 'report', Labels, Mode, TaskTemplate: { RestartPolicy: { Condition } } }
-  standIn = await standInEngine(() => ({ body: { ID: 'id', Version: { Index: 1 }, Spec } }))
-  onTestFinished(() => standIn.close())
+  fake = await fakeEngine(() => ({ body: { ID: 'id', Version: { Index: 1 }, Spec } }))
+  onTestFinished(() => fake.close())
   const tools = toolsWith({
     caller: { via: 'rest', user: 'tester', ...(ruleId !== undefined && { ruleId }) },
   })
   const signal = new AbortController().signal
-  return restart.run(
-    { kind: 'service.restart', service: 'report' },
-    { engine: standIn.engine, tools, signal },
-  )
+  return restart.run({ kind: 'service.restart', service: 'report' }, { engine: fake.engine, tools, signal })
 }
 const replicas = (Replicas: number) => ({ Replicated: { Replicas } })
 const schedule = { 'swarm.cronjob.schedule': '@daily' }

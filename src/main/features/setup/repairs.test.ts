@@ -1,5 +1,6 @@
 // What a run repairs on machines before they join: offered, chosen, done once.
 import { beforeEach, expect, it } from 'vitest'
+import { errorResponse } from '../../../testing/engine/fakeEngine.ts'
 import type { Finding, Remedy } from '../../../shared/model/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { fakeProbes, finding, soundFacts } from '../../../testing/setup/probesFixture.ts'
@@ -73,7 +74,10 @@ it('Unticked, what is needed holds the run back', async () => {
 })
 
 it('It is done before anything else, with its output in the log, and not again when the run goes on', async () => {
-  ground.machines.machine('m2').fault = { path: /^POST \/swarm\/join/, status: 500, message: 'disk on fire' }
+  ground.machines.machine('m2').fault = {
+    path: /^POST \/swarm\/join/,
+    response: errorResponse(500, 'disk on fire'),
+  }
   const first = await ran(program, id)
   expect(first.operation.steps[0]).toMatchObject({ title: 'Do install on m2', state: 'done' })
   expect(first.operation.log.map(({ text }) => text)).toContain('Unpacking docker.io')

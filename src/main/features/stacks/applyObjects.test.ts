@@ -1,13 +1,13 @@
 // Networks, secrets and configs that are there by the time a deploy creates them.
 import { describe, expect, it } from 'vitest'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 
 const labels = { 'com.docker.stack.namespace': 'shop' }
 
 /** An engine that has the secret shop_key with this value, of the same stack. */
 const engineWith = (data: string) =>
-  standInEngine(({ method, path, body }) => {
+  fakeEngine(({ method, path, body }) => {
     if (path === '/secrets/create') {
       return { status: 409, body: { message: 'secret shop_key already exists' } }
     }
@@ -23,31 +23,29 @@ it.each([
   ['the same value is taken', 'bWluZQ==', 's1'],
   ['another value is refused', 'dGhlaXJz', null],
 ])('of a secret that someone else deployed meanwhile, %s', async (_, theirs, id) => {
-  const standIn = await engineWith(theirs)
+  const fake = await engineWith(theirs)
   const body = { Name: 'shop_key', Labels: labels, Data: 'bWluZQ==' }
   const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' } as const
   const wish = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
-  const applied = applyObject(standIn.engine, wish, 'shop', new AbortController().signal)
+  const applied = applyObject(fake.engine, wish, 'shop', new AbortController().signal)
   if (id === null)
     await expect(applied).rejects.toMatchObject({ code: 'engine.conflict', details: { newName } })
   else expect(await applied).toBe(id)
-  await standIn.close()
+  await fake.close()
 })
 
 describe('a network whose name is taken by now', () => {
   const message = 'network with name shop_report already exists'
   /** @param there the swarm's network of that name; null: only this machine has one */
   async function created(there: object | null): Promise<unknown> {
-    const standIn = await standInEngine(({ method }) => {
+    const fake = await fakeEngine(({ method }) => {
       if (method === 'POST') return { status: 409, body: { message } }
       return there === null ? undefined : { body: there }
     })
     const network = { name: 'shop_report', body: { Driver: 'overlay' } }
     const signal = new AbortController().signal
-    const ended = await createNetwork(standIn.engine, network, 'shop', signal).catch(
-      (error: unknown) => error,
-    )
-    await standIn.close()
+    const ended = await createNetwork(fake.engine, network, 'shop', signal).catch((error: unknown) => error)
+    await fake.close()
     return ended
   }
 

@@ -1,7 +1,7 @@
 // An update that comes too late: the service has another version by the time it arrives.
 import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { applyService, isTaken } from './applyService.ts'
 import { liveService } from './liveStack.ts'
 
@@ -12,7 +12,7 @@ const spec = (image: string, replicas = 1): Json => ({
 })
 const raw = (version: number, now: Json) => ({ ID: 'id-web', Version: { Index: version }, Spec: now })
 
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 /**
@@ -22,7 +22,7 @@ afterEach(() => stand?.close())
 async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
   const coming = [...meanwhile]
   let [version, now] = [1, spec('web:1')]
-  stand = await standInEngine(({ method, path, query }) => {
+  stand = await fakeEngine(({ method, path, query }) => {
     if (method === 'GET') return { body: raw(version, now) }
     if (path !== '/services/id-web/update') return undefined
     const next = coming.shift()

@@ -5,11 +5,11 @@ import { at } from '../../../shared/util/json.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
 import {
-  standInEngine,
-  type Answer,
-  type EngineStandIn,
-  type Recorded,
-} from '../../../testing/docker/engineStandIn.ts'
+  fakeEngine,
+  type FakeEngine,
+  type FakeRequest,
+  type FakeResponse,
+} from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { deploying } from './deploySteps.ts'
 import type { HeldPlan, WantedService } from './heldPlans.ts'
@@ -61,7 +61,7 @@ const held = (services: readonly WantedService[]): HeldPlan => ({
   digests: {},
 })
 
-const open: EngineStandIn[] = []
+const open: FakeEngine[] = []
 afterEach(async () => {
   for (const each of open.splice(0)) await each.close()
 })
@@ -69,23 +69,23 @@ afterEach(async () => {
 /** @param change what POST gets @param replicas of the services as they are listed, which have no task */
 async function deploy(
   services: readonly WantedService[],
-  change: (request: Recorded) => Answer | Promise<Answer>,
+  change: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
   replicas = 0,
   listedNetworks: HeldPlan['listedNetworks'] = [],
 ): Promise<{
   readonly last: StepSighting
   readonly error: unknown
-  readonly standIn: EngineStandIn
+  readonly fake: FakeEngine
   readonly logins: ReadonlyArray<readonly [string, string]>
 }> {
-  const standIn = await standInEngine((request) => {
+  const fake = await fakeEngine((request) => {
     if (request.method === 'POST') return change(request)
     if (request.path === '/services') return { body: services.map(({ name }) => raw(name, null, replicas)) }
     return { body: [] }
   })
-  open.push(standIn)
+  open.push(fake)
   const tools: StepTools = {
-    engine: async () => standIn.engine,
+    engine: async () => fake.engine,
     state: () => emptyClusterState({ state: 'idle' }),
   }
   const seen: StepSighting[] = []
@@ -110,13 +110,13 @@ async function deploy(
   }
   const last = seen.at(-1)
   if (last === undefined) throw new Error('nothing was seen')
-  return { last, error, standIn, logins: given }
+  return { last, error, fake, logins: given }
 }
 
 it('a port goes to another service only after the one that has it gave it up', async () => {
   // As swarmkit does: the update is accepted, and its allocator takes the port away some moments later.
   let isTaken = true
-  const { last, error, standIn } = await deploy(
+  const { last, error, fake } = await deploy(
     [wanted('proxy', 80), wanted('web', null, 80)],
     async ({ path }) => {
       if (path === '/services/id-web/update') {
@@ -133,7 +133,7 @@ it('a port goes to another service only after the one that has it gave it up', a
   )
   expect(error).toBeNull()
   expect(last.state).toBe('converged')
-  const sent = standIn.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
+  const sent = fake.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
   expect(sent[0]).toBe('/services/id-web/update')
 })
 
@@ -175,12 +175,12 @@ it('after a refusal nobody waits for services whose tasks do not run', async () 
 })
 
 it('a service that keeps its login is updated with the one of its spec, another gets the one known here', async () => {
-  const { standIn, logins } = await deploy(
+  const { fake, logins } = await deploy(
     [{ ...wanted('web', null, 80), keepsLogin: true }, wanted('mail', null, 81)],
     () => ({ body: {} }),
   )
   const sent = (name: string) => {
-    const request = standIn.requests.find(({ path }) => path === `/services/id-${name}/update`)
+    const request = fake.requests.find(({ path }) => path === `/services/id-${name}/update`)
     return [request?.registryAuth, request?.query.get('registryAuthFrom')]
   }
   expect(sent('web')).toEqual([undefined, 'spec'])
@@ -190,7 +190,7 @@ it('a service that keeps its login is updated with the one of its spec, another 
 })
 
 it('a login stays with its registry: a service whose image moves to another one gets an empty one', async () => {
-  const { standIn, logins } = await deploy(
+  const { fake, logins } = await deploy(
     [
       {
         ...wanted('web', null, 80),
@@ -204,7 +204,7 @@ it('a login stays with its registry: a service whose image moves to another one 
     ],
     () => ({ body: {} }),
   )
-  const update = standIn.requests.find(({ path }) => path === '/services/id-web/update')
+  const update = fake.requests.find(({ path }) => path === '/services/id-web/update')
   expect(update?.query.has('registryAuthFrom')).toBe(false)
   expect(Buffer.from(update?.registryAuth ?? '', 'base64').toString()).toBe('{}')
   expect(logins).toEqual([['id-web', '']])
@@ -212,14 +212,14 @@ it('a login stays with its registry: a service whose image moves to another one 
 
 it('a network that is listed but that the swarm has just removed is created again', async () => {
   const network = { name: 'shop_default', key: 'default', body: { Driver: 'overlay' } }
-  const { standIn, error } = await deploy(
+  const { fake, error } = await deploy(
     [wanted('web', null)],
     ({ path }) => ({ status: 201, body: { ID: path === '/networks/create' ? 'new' : 'id-web' } }),
     0,
     [network],
   )
   expect(error).toBeNull()
-  const sent = standIn.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
+  const sent = fake.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
   expect(sent).toEqual(['/networks/create', '/services/create'])
 })
 
@@ -243,14 +243,14 @@ it('a failed job fails the deploy with its exit code, and shows while another se
     Spec: { ...job.Spec, Name: 'web', Mode: { Replicated: { Replicas: 1 } } },
   }
   const tasks: object[] = [{ ID: 't', ServiceID: 'id-job', Status }]
-  const standIn = await standInEngine(({ method, path, body }) => {
+  const fake = await fakeEngine(({ method, path, body }) => {
     if (method === 'POST') return { body: { ID: `id-${String(at(body, 'Name'))}` } }
     if (path === '/services') return { body: [job, web] }
     if (path === '/tasks') return { body: tasks }
     return { body: Buffer.from('2001-01-01T00:00:00.000000000Z  no table\n') }
   })
-  open.push(standIn)
-  const tools = { engine: async () => standIn.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  open.push(fake)
+  const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
   const deps = { logins: async () => null, nodeHost: async () => expect.fail('no node is asked') }
   const plan = held([wanted('job', null), wanted('web', null)])
   let last: StepSighting | undefined

@@ -1,12 +1,12 @@
 // Services on `host`: the swarm has a network of that name under an id that GET /networks never lists.
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { canonical } from '../services/canonical.ts'
 import { networkNames, readLiveSwarm } from './liveStack.ts'
 
 const { signal } = new AbortController()
-let standIn: EngineStandIn | null = null
-afterEach(() => standIn?.close())
+let fake: FakeEngine | null = null
+afterEach(() => fake?.close())
 
 const spec = (target: string) => ({ TaskTemplate: { Networks: [{ Target: target }] } })
 const service = (name: string, target: string) => ({
@@ -17,7 +17,7 @@ const service = (name: string, target: string) => ({
 
 /** @param networks what GET /networks/{id} knows besides those listed */
 async function read(networks: Readonly<Record<string, unknown>>) {
-  standIn = await standInEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     const lists: Readonly<Record<string, unknown>> = {
       '/services': [service('one', 'swarm-host'), service('two', 'swarm-host'), service('three', 'front')],
       '/networks': [
@@ -30,8 +30,8 @@ async function read(networks: Readonly<Record<string, unknown>>) {
     const body = lists[path] ?? networks[path]
     return body === undefined ? undefined : { body }
   })
-  const live = await readLiveSwarm(standIn.engine, signal)
-  const looked = standIn.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
+  const live = await readLiveSwarm(fake.engine, signal)
+  const looked = fake.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
   return { live, looked }
 }
 

@@ -2,12 +2,12 @@
 import { afterEach, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { lookAtNodes, type NodeWish } from './lookAtNodes.ts'
 
-let standIn: EngineStandIn
-afterEach(() => standIn.close())
+let fake: FakeEngine
+afterEach(() => fake.close())
 
 const published = (port: number) => ({ PrivatePort: 80, PublicPort: port, Type: 'tcp' })
 const containers = [
@@ -18,13 +18,13 @@ const containers = [
 
 /** Of the nodes only node1 answers; the others stay silent. */
 async function look(volumes: readonly string[], ports: readonly string[], ...others: readonly string[]) {
-  standIn = await standInEngine(({ path }) => ({
+  fake = await fakeEngine(({ path }) => ({
     body: path === '/volumes' ? { Volumes: [{ Name: 'shop_data' }, { Name: 'other' }] } : containers,
   }))
   const host: Host = {
     address: 'node1',
     shell: () => Promise.reject(new Error('there is no shell')),
-    engine: async () => standIn.engine,
+    engine: async () => fake.engine,
     close: async () => {},
   }
   const nodes = ['node1', ...others].map((id) => [id, sampleNode({ id })] as const)
@@ -37,7 +37,7 @@ async function look(volumes: readonly string[], ports: readonly string[], ...oth
     (id) => (id === 'node1' ? Promise.resolve(host) : new Promise(() => {})),
     new AbortController().signal,
   )
-  return { ...seen, took: performance.now() - begun, asked: standIn.requests.map(({ path }) => path) }
+  return { ...seen, took: performance.now() - begun, asked: fake.requests.map(({ path }) => path) }
 }
 
 it('is from one list of containers a node, for volumes and ports alike', async () => {
@@ -53,6 +53,6 @@ it('is waited for a moment only where no volume is asked for, and not at all whe
   expect(asked).toEqual(['/containers/json'])
   expect([volumes.size, holders.size]).toEqual([0, 1])
   expect(took).toBeLessThan(3000)
-  await standIn.close()
+  await fake.close()
   expect((await look([], [])).asked).toEqual([])
 })

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { HeldPlans } from './heldPlans.ts'
 import { revisionTable } from './revisionTable.ts'
@@ -41,8 +41,8 @@ it('a config keeps the name that it was given here, until it holds something els
   const deployed = commit({ 'compose.yml': file('web:1', ''), 'page.txt': 'two' })
 
   const config = { ID: 'c2', Version: { Index: 1 }, Spec: { Name: 'shop_page_v2', Data: btoa('two') } }
-  const standIn = await standInEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
-  closing.push(() => standIn.close())
+  const fake = await fakeEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
+  closing.push(() => fake.close())
   const revisions = revisionTable(openDatabase(folder()))
   const secrets = { keep: async () => {}, one: () => null, forgetAll: () => {} }
   const named = file('web:1', '    name: shop_page_v2\n')
@@ -72,7 +72,7 @@ it('a config keeps the name that it was given here, until it holds something els
     },
   })
   const around = {
-    engine: standIn.engine,
+    engine: fake.engine,
     state: emptyClusterState({ state: 'idle' }),
     logins: async () => null,
     stacks: {

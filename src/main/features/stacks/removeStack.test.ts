@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { removeStack, type RemoveStackAction } from './removeStack.ts'
 import { removeStackPreview } from './removeStackPreview.ts'
@@ -14,7 +14,7 @@ const action: RemoveStackAction = {
   volumes: [{ node: 'n1', name: 'shop_data' }],
 }
 const state = async () => emptyClusterState({ state: 'idle' })
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 const own = { 'com.docker.stack.namespace': 'shop' }
@@ -41,7 +41,7 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
     '/tasks': [],
   }
   let hasRemoved = false
-  stand = await standInEngine(({ method, path, query }) => {
+  stand = await fakeEngine(({ method, path, query }) => {
     // Networks are asked for by their ids once they were removed.
     if (method === 'GET' && query.has('filters') && hasRemoved) return { body: [] }
     if (method === 'GET') return { body: there[path] ?? [] }
@@ -57,7 +57,7 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
   return stand
 }
 
-async function remove({ engine }: EngineStandIn) {
+async function remove({ engine }: FakeEngine) {
   const tools = toolsWith({
     picture: state,
     nodeHost: async () => ({
@@ -104,7 +104,7 @@ it('is done once nobody uses anything of it', async () => {
   expect(last).toMatchObject({ state: 'converged', detail: 'shop is removed' })
 })
 
-const preview = async ({ engine }: EngineStandIn, { volumes } = action) => {
+const preview = async ({ engine }: FakeEngine, { volumes } = action) => {
   const told = await removeStackPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
   return { note: told.note, texts: told.consequences.map(({ text }) => text) }
 }

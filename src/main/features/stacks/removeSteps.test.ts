@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { takeSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
@@ -16,9 +16,9 @@ const wiki = {
     TaskTemplate: { ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'uploads', Target: '/data' }] } },
   },
 }
-let stand: EngineStandIn
+let stand: FakeEngine
 beforeEach(async () => {
-  stand = await standInEngine(({ path }) => {
+  stand = await fakeEngine(({ path }) => {
     if (path === '/services') return { body: [wiki] }
     if (path === '/volumes/gone') return undefined
     return path === '/volumes/stuck'
@@ -103,7 +103,7 @@ it('one that cannot be removed is named by the step', async () => {
 
 it('a network has gone once the connected engine has let go of it, too: only then may its name be used again', async () => {
   const left = [[{ Id: 'n1' }], [{ Id: 'n1' }], []]
-  const engine = await standInEngine(({ method }) =>
+  const engine = await fakeEngine(({ method }) =>
     method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },
   )
   const step = removingNetworks([{ id: 'n1', name: 'shop_default' }], [], { said: [], stays: [] })

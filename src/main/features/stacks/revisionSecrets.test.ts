@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { openDatabase } from '../../core/store/database.ts'
-import { standInEngine } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { refuseIfChanged } from './applyService.ts'
 import { HeldPlans, type HeldPlan } from './heldPlans.ts'
@@ -40,13 +40,13 @@ async function stackOn(live: Live = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revision-'))
   closing.push(() => rmSync(folder, { recursive: true, force: true }))
   const database = openDatabase(folder)
-  const standIn = await standInEngine(({ path }) => ({
+  const fake = await fakeEngine(({ path }) => ({
     body: path.startsWith('/distribution/')
       ? { Descriptor: { digest: live.digest } }
       : ({ '/services': live.services, '/secrets': live.secrets, '/networks': live.networks }[path] ?? []),
   }))
-  const { engine } = standIn
-  closing.push(() => standIn.close())
+  const { engine } = fake
+  closing.push(() => fake.close())
   const sealed = new Map<string, string>()
   const secrets = {
     keep: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),

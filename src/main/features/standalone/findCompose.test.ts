@@ -1,7 +1,7 @@
 // Which Compose is used and as whom, and that it talks to the very engine that is connected.
 import { describe, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { fakeEngine } from '../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { downScript, unpackScript, upScript } from './composeScript.ts'
 import { findCompose } from './findCompose.ts'
 import { projectOf } from './project.ts'
@@ -17,7 +17,7 @@ async function find(
   answer: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
   socket: string | null = '/run/docker.sock',
 ) {
-  const engine = await fakeEngine({ '/info': { ID: 'ABCD' } })
+  const engine = await fakeEngine(bodiesByPath({ '/info': { ID: 'ABCD' } }))
   const host = fakeHost({ run: (_, asRoot) => ({ stdout: said(answer(asRoot)) }) })
   try {
     return { found: await findCompose(engine.engine, host, socket, signal), host }
@@ -117,27 +117,32 @@ describe('projects of an engine', () => {
       ),
       ...more,
     })
-    const engine = await fakeEngine({
-      '/containers/json': [
-        container(
-          {
-            project: 'shop',
-            service: 'web',
-            'project.working_dir': '/srv',
-            'project.config_files': '/srv/a.yml,/srv/b.yml',
-          },
-          {
-            Ports: [
-              { IP: '::', PrivatePort: 80, PublicPort: 8080, Type: 'tcp' },
-              { PrivatePort: 53, Type: 'udp' },
-            ],
-          },
-        ),
-        container({ project: 'shop', service: 'db', oneoff: 'True' }),
-        container({ project: 'aaa', service: 'job' }, { State: 'exited', Status: 'Exited (137) 3 days ago' }),
-        container({}),
-      ],
-    })
+    const engine = await fakeEngine(
+      bodiesByPath({
+        '/containers/json': [
+          container(
+            {
+              project: 'shop',
+              service: 'web',
+              'project.working_dir': '/srv',
+              'project.config_files': '/srv/a.yml,/srv/b.yml',
+            },
+            {
+              Ports: [
+                { IP: '::', PrivatePort: 80, PublicPort: 8080, Type: 'tcp' },
+                { PrivatePort: 53, Type: 'udp' },
+              ],
+            },
+          ),
+          container({ project: 'shop', service: 'db', oneoff: 'True' }),
+          container(
+            { project: 'aaa', service: 'job' },
+            { State: 'exited', Status: 'Exited (137) 3 days ago' },
+          ),
+          container({}),
+        ],
+      }),
+    )
     try {
       expect(await listProjects(engine.engine, signal)).toMatchObject([
         { name: 'aaa', running: 0, containers: [{ state: 'exited', exitCode: 137 }] },

@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import type { Shell } from '../../core/hosts/host.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { upScript } from './composeScript.ts'
 import { keptFor, lend } from './lentLogins.ts'
@@ -20,7 +20,7 @@ const old = { username: 'ops', password: 'expired', serveraddress: 'old.lab' }
 
 let home = ''
 let shell: Shell
-let engine: EngineStandIn
+let engine: FakeEngine
 beforeEach(async () => {
   home = mkdtempSync(join(tmpdir(), 'lent-'))
   mkdirSync(join(home, 'tmp'))
@@ -28,7 +28,7 @@ beforeEach(async () => {
   writeFileSync(join(home, '.docker/cli-plugins/docker-compose'), 'Compose')
   const host = openHost(localDeps(home))({ kind: 'local', socket: join(home, 'no.sock') }, { hops: [] })
   shell = await host.shell(signal)
-  engine = await standInEngine(({ body }) =>
+  engine = await fakeEngine(({ body }) =>
     JSON.stringify(body).includes('expired')
       ? { status: 401, body: { message: 'unauthorized: expired' } }
       : { body: { Status: 'Login Succeeded' } },

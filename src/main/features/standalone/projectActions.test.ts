@@ -3,19 +3,19 @@ import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { projectOf } from './project.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { projectPreview } from './projectPreview.ts'
 import { projectUp } from './projectActions.ts'
 
 const { signal } = new AbortController()
 const action = { kind: 'compose.up', project: 'shop', held: 'id' } as const
-let stand: EngineStandIn
+let stand: FakeEngine
 afterEach(() => stand.close())
 
 /** Starts a project of one image, with a login for registry.lab kept here. */
 async function up(image: string, met = '') {
-  stand = await standInEngine(({ path }) => ({
+  stand = await fakeEngine(({ path }) => ({
     body: path === '/info' ? { ID: 'ABCD' } : path === '/auth' ? { Status: 'Login Succeeded' } : [],
   }))
   const found = 'command=docker compose\nversion=2.40\nid=ABCD\n'

@@ -8,11 +8,11 @@ import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import {
-  standInEngine,
-  type Answer,
-  type EngineStandIn,
-  type Recorded,
-} from '../../../testing/docker/engineStandIn.ts'
+  fakeEngine,
+  type FakeEngine,
+  type FakeRequest,
+  type FakeResponse,
+} from '../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { manager } from '../../../testing/services/sceneFixture.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
@@ -39,7 +39,7 @@ const node = manager('node1')
 const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: new Map([[node.id, node]]) }
 const signal = new AbortController().signal
 
-let stand: EngineStandIn
+let stand: FakeEngine
 let volumes: Set<string>
 let replicas: number
 let isJob: boolean
@@ -74,7 +74,7 @@ beforeEach(async () => {
   containers = []
   noted.clear()
   notedThen = []
-  stand = await standInEngine(answer)
+  stand = await fakeEngine(answer)
 })
 afterEach(() => stand.close())
 
@@ -102,7 +102,7 @@ const service = (): object => ({
   ...(mounted === 'data' ? {} : { UpdateStatus: { State: moved, Message: 'a task failed' } }),
 })
 
-function answer({ method, path, body }: Recorded): Answer | undefined {
+function answer({ method, path, body }: FakeRequest): FakeResponse | undefined {
   const name = path.split('/')[2] ?? ''
   switch (`${method} ${path}`) {
     case 'GET /services':
@@ -353,7 +353,7 @@ it.each([
   const Labels = { 'com.docker.swarm.task.id': 't1' }
   if (path === '/containers/json') containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
   await stand.close()
-  stand = await standInEngine((request) => {
+  stand = await fakeEngine((request) => {
     if (request.path === path) advance(8 * 24 * 60 * 60_000)
     return answer(request)
   })

@@ -5,7 +5,7 @@ import { sampleTask } from '../../../testing/shared/samples.ts'
 import { share, type ShareInput } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { byId, manager, nodeOf } from '../../../testing/services/sceneFixture.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
@@ -20,12 +20,12 @@ const signal = new AbortController().signal
 
 /** The volumes of each node, by name. */
 let volumes: Record<string, Record<string, Options>>
-let stands: Map<string, EngineStandIn>
+let stands: Map<string, FakeEngine>
 beforeEach(async () => {
   volumes = { node1: {}, node2: {}, node3: {} }
   stands = new Map()
   for (const { id, hostname } of nodes) {
-    const stand = await standInEngine(({ path }) => {
+    const stand = await fakeEngine(({ path }) => {
       if (path === '/services') return { body: [service] }
       if (path === '/containers/json') return { body: [] }
       const name = path.replace('/volumes/', '')

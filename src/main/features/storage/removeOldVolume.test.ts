@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { standInEngine, type EngineStandIn } from '../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { removingOld } from './removeOldVolume.ts'
 import { removeVolume } from './volumeVerbs.ts'
 
 const signal = new AbortController().signal
-let stand: EngineStandIn
+let stand: FakeEngine
 let mounted: string
 /** Of the one task's container that has the volume. */
 let container: { State: string; ExitCode: number; Error: string }
@@ -15,7 +15,7 @@ beforeEach(async () => {
   mounted = 'new'
   container = { State: 'exited', ExitCode: 0, Error: '' }
   labels = { 'com.docker.swarm.task.id': 't1' }
-  stand = await standInEngine(({ method, path }) => {
+  stand = await fakeEngine(({ method, path }) => {
     if (method === 'DELETE') return { body: {} }
     if (path === '/services') {
       const Mounts = [{ Type: 'volume', Source: mounted, Target: '/data' }]

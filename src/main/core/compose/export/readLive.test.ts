@@ -1,11 +1,11 @@
 // A live stack whose networks the engine tells in part: the swarm's own `host` is not listed, its address pool not named.
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { exportLive } from './readLive.ts'
 
 const { signal } = new AbortController()
-let standIn: EngineStandIn | null = null
-afterEach(() => standIn?.close())
+let fake: FakeEngine | null = null
+afterEach(() => fake?.close())
 
 const service = {
   ID: 's1',
@@ -22,7 +22,7 @@ const service = {
 }
 
 it('is written with the name of the network, as one that is there already', async () => {
-  standIn = await standInEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     const answers: Readonly<Record<string, unknown>> = {
       '/services': [service],
       '/networks': [{ Id: 'local-host', Name: 'host', Scope: 'local', Driver: 'host' }],
@@ -31,7 +31,7 @@ it('is written with the name of the network, as one that is there already', asyn
     }
     return { body: answers[path] ?? [] }
   })
-  const { source } = await exportLive(standIn.engine, { stack: 'mon' }, signal)
+  const { source } = await exportLive(fake.engine, { stack: 'mon' }, signal)
   expect(source.files[0]?.text).toContain('    networks:\n      - host\n')
   expect(source.files[0]?.text).toContain('\nnetworks:\n  host:\n    external: true\n')
 })
@@ -48,7 +48,7 @@ it('leaves out a subnet that the swarm chose from its default pool', async () =>
   }
   const { TaskTemplate } = service.Spec
   const Spec = { ...service.Spec, TaskTemplate: { ...TaskTemplate, Networks: [{ Target: 'n1' }] } }
-  standIn = await standInEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     const answers: Readonly<Record<string, unknown>> = {
       '/services': [{ ...service, Spec }],
       '/networks': [network],
@@ -56,6 +56,6 @@ it('leaves out a subnet that the swarm chose from its default pool', async () =>
     }
     return { body: answers[path] ?? [] }
   })
-  const { source } = await exportLive(standIn.engine, { stack: 'mon' }, signal)
+  const { source } = await exportLive(fake.engine, { stack: 'mon' }, signal)
   expect(source.files[0]?.text).not.toContain('subnet')
 })

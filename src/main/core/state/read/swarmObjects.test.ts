@@ -1,11 +1,11 @@
 // Who uses a secret, and who would again: a rollback leads a service to what it used before its last update.
 import { afterEach, expect, it } from 'vitest'
-import { standInEngine, type EngineStandIn } from '../../../../testing/docker/engineStandIn.ts'
+import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { goneObjects } from '../../../features/services/rollBack.ts'
 import { listObjects } from './swarmObjects.ts'
 
 const { signal } = new AbortController()
-let stand: EngineStandIn | undefined
+let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
 const using = (secret: string) => ({
@@ -17,7 +17,7 @@ const using = (secret: string) => ({
 const web = { ID: 'w', Spec: using('db_v2'), PreviousSpec: using('db') }
 const swarm = async (...secrets: readonly string[]) => {
   const there = secrets.map((Name) => ({ ID: `id-${Name}`, Spec: { Name } }))
-  stand = await standInEngine(({ path }) => ({ body: path === '/services' ? [web] : there }))
+  stand = await fakeEngine(({ path }) => ({ body: path === '/services' ? [web] : there }))
   return stand.engine
 }
 

@@ -1,7 +1,7 @@
 // A manager that came back with another address, against a machine that is stood in for.
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { goneAddress, refuseGoneAddress } from './goneAddress.ts'
 
 let fake: FakeEngine | undefined
@@ -17,7 +17,7 @@ async function look(own: string, answers = false) {
     ControlAvailable: true,
     RemoteManagers: [{ NodeID: 'n1', Addr: '10.0.0.11:2377' }],
   }
-  fake = await fakeEngine({ '/info': { Name: 'node1', Swarm: swarm } })
+  fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'node1', Swarm: swarm } }))
   const host = fakeHost({
     run: (script) =>
       script.includes('/dev/tcp')

@@ -4,7 +4,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeNodeLinks } from '../../../../testing/docker/fakeNodeLinks.ts'
 import type { KnownNode } from '../../../core/nodeLinks/nodeLinks.ts'
-import { fakeEngine, type FakeEngine } from '../../../../testing/state/fakeEngine.ts'
+import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { failure } from './readRecovery.ts'
 import { readRecovery, seesLeader } from './readRecovery.ts'
 
@@ -23,7 +23,9 @@ afterEach(async () => {
   await Promise.all(engines.splice(0).map((engine) => engine.close()))
 })
 async function engineOf(number: number, more: object = {}): Promise<Engine> {
-  const fake = await fakeEngine({ '/info': { Name: `node${number}`, Swarm: swarmOf(number, more) } })
+  const fake = await fakeEngine(
+    bodiesByPath({ '/info': { Name: `node${number}`, Swarm: swarmOf(number, more) } }),
+  )
   engines.push(fake)
   return fake.engine
 }
@@ -112,10 +114,12 @@ describe('a swarm without quorum', () => {
         Addr: `10.0.0.1${number}:2377`,
       },
     }))
-    const leader = await fakeEngine({
-      '/info': { Name: 'node1', Swarm: swarmOf(1, { Error: '' }) },
-      '/nodes': nodes,
-    })
+    const leader = await fakeEngine(
+      bodiesByPath({
+        '/info': { Name: 'node1', Swarm: swarmOf(1, { Error: '' }) },
+        '/nodes': nodes,
+      }),
+    )
     engines.push(leader)
     const away = new AppError('ssh.unreachable', 'No route.')
     const recovery = await read(leader.engine, { n2: away, n3: away })

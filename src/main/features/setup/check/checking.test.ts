@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { fakeProbes, soundFacts } from '../../../../testing/setup/probesFixture.ts'
 import {

@@ -3,10 +3,11 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { swarmOptions } from '../../../../shared/model/setup.ts'
 import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
 import { owners } from '../../../core/store/secrets.ts'
-import type { FakeMachine } from '../../../../testing/state/fakeSwarmApi.ts'
+import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
   besideSwarm,
   checkedDraft,
@@ -17,7 +18,7 @@ import {
   type FakeProgram,
   type Playground,
 } from '../../../../testing/setup/programFixture.ts'
-import { restartLocked, teachAutolock } from '../../../../testing/setup/lockingFixture.ts'
+import { restartLocked, matchCertificate } from '../../../../testing/setup/lockingFixture.ts'
 
 const names = ['m1', 'm2', 'm3', 'm4']
 const managers = ['m1', 'm2', 'm3']
@@ -26,8 +27,8 @@ const options = swarmOptions.parse({ autolock: true })
 let ground: Playground
 let program: FakeProgram
 beforeEach(async () => {
-  teachAutolock()
   ground = await playground(4)
+  matchCertificate(ground.machines.machines.values())
   program = await ground.start()
 })
 afterEach(() => vi.restoreAllMocks())
@@ -36,7 +37,7 @@ const machine = (name: string): FakeMachine => ground.machines.machine(name)
 const restart = (...all: readonly string[]): void => all.forEach((name) => restartLocked(machine(name)))
 const heldKey = (id: string): string | null => program.store.secrets.one(owners.setupSwarm(id))
 const refuse = (name: string, path: RegExp): void => {
-  machine(name).fault = { path, status: 500, message: 'disk on fire' }
+  machine(name).fault = { path, response: errorResponse(500, 'disk on fire') }
 }
 const leaves = (): readonly string[] => ground.machines.changes.filter((each) => each.endsWith('/leave'))
 const locking = (): Promise<string> => checkedDraft(program, names, 3, { options })
@@ -45,7 +46,7 @@ describe('a swarm that shall lock itself', () => {
   it('does so once every manager is in, and its key is held for the user, sealed', async () => {
     const id = await locking()
     const keys: unknown[] = []
-    ground.machines.meddle = (request) => {
+    ground.machines.onRequest = (request) => {
       if (request.endsWith('/swarm/join')) keys.push(machine('m1').swarm?.unlockKey)
     }
     const done = await ran(program, id)

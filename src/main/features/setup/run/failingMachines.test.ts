@@ -1,6 +1,7 @@
 // Machines that refuse, die or are taken by somebody else in the middle of a run: how it goes on, with them or without.
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
+import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
   checkedDraft,
@@ -26,16 +27,16 @@ beforeEach(async () => {
 
 /** Its next join does not succeed. */
 const refuse = (name: string, message = 'disk on fire'): void => {
-  machines.machine(name).fault = { path: /^POST \/swarm\/join/, status: 500, message }
+  machines.machine(name).fault = { path: /^POST \/swarm\/join/, response: errorResponse(500, message) }
 }
 const run = (gone?: readonly string[]): Promise<Ended> => ran(program, id, gone)
 /** A run in which a machine dies at the first request for which this holds. */
 async function runLosing(name: string, when: (request: string) => boolean): Promise<Ended> {
-  machines.meddle = (request) => {
+  machines.onRequest = (request) => {
     if (when(request)) machines.machine(name).dead = true
   }
   const ended = await run()
-  machines.meddle = () => {}
+  machines.onRequest = () => {}
   expect([ended.operation.state, ended.setup.state]).toEqual(['failed', 'stopped'])
   return ended
 }
@@ -70,7 +71,11 @@ describe('a machine that refuses', () => {
   })
 
   it('has joined once where only its answer was lost', async () => {
-    machines.machine('m4').fault = { path: /^POST \/swarm\/join/, message: '', after: true }
+    machines.machine('m4').fault = {
+      path: /^POST \/swarm\/join/,
+      response: { disconnect: true },
+      after: true,
+    }
     expect((await run()).setup.state).toBe('done')
     expect(machines.changes.filter((change) => change === 'm4 POST /swarm/join')).toHaveLength(1)
   })
@@ -112,11 +117,11 @@ describe('a machine that is in another swarm', () => {
   })
 
   it('since the middle of its join is not taken out of that one by undo', async () => {
-    machines.meddle = (request) => {
+    machines.onRequest = (request) => {
       if (request === 'm3 POST /swarm/join') machines.makeForeign('m3')
     }
     expect((await run()).operation.error?.code).toBe('swarm.already')
-    machines.meddle = () => {}
+    machines.onRequest = () => {}
     expect((await undone(program, id)).setup.state).toBe('undone')
     expect(names.map((name) => machines.machine(name).state)).toEqual([
       'inactive',

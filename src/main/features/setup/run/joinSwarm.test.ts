@@ -1,5 +1,6 @@
 // Machines that are added to a swarm that is there, and taken out of it again.
 import { beforeEach, describe, expect, it } from 'vitest'
+import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
   besideSwarm,
@@ -49,12 +50,15 @@ describe('machines that join a swarm', () => {
     const { program, connectionId } = await besideSwarm(ground)
     const id = await checkedDraft(program, ['m3'], 0, {}, connectionId)
     await ran(program, id)
-    machines.meddle = (request) => {
+    machines.onRequest = (request) => {
       if (/^m3 POST .swarm.leave|^m1 DELETE .nodes/.test(request))
-        machines.machine(request.slice(0, 2)).fault = { path: /./, status: 500, message: 'disk on fire' }
+        machines.machine(request.slice(0, 2)).fault = {
+          path: /./,
+          response: errorResponse(500, 'disk on fire'),
+        }
     }
     expect(stepOf(await undone(program, id), 'm3').state).toBe('failed')
-    machines.meddle = () => {}
+    machines.onRequest = () => {}
     expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker drain'])
     expect((await ran(program, id)).setup.state).toBe('done')
     expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker'])
@@ -108,7 +112,7 @@ describe('a manager that joins a swarm', () => {
     const { program, connectionId } = await besideSwarm(ground)
     const came = await joinByHand(ground, 'm2', role)
     came.updatedAt = new Date(Date.now() - 2000).toISOString()
-    ground.machines.meddle = () => {
+    ground.machines.onRequest = () => {
       const nodes = ground.machines.machine('m3').swarm?.nodes.values() ?? []
       for (const node of nodes) if (node.machine === 'm3') node.updatedAt = new Date().toISOString()
     }

@@ -1,6 +1,6 @@
 // A program that is killed at any write of a run, on machines that are not there, but behave.
 import { describe, expect, it } from 'vitest'
-import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
   checkedDraft,

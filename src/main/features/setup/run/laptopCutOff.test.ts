@@ -1,6 +1,6 @@
 // The laptop's own link is cut in the middle of a run: all machines fall silent at once, and later all answer again.
 import { expect, it } from 'vitest'
-import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { checkedDraft, playground, ran } from '../../../../testing/setup/programFixture.ts'
 
 const names = ['m1', 'm2', 'm3']
@@ -53,13 +53,13 @@ function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
   let changes = 0
   const silence = (): void => machines.machines.forEach((machine) => void (machine.dead = true))
   if (at === 0) silence()
-  machines.meddle = (request) => {
+  machines.onRequest = (request) => {
     const [name = '', method, path = ''] = request.split(' ')
     if (method === 'GET' || path.includes('/exec')) return
     changes += 1
     if (changes !== at) return
     if (when === 'asked') return silence()
-    machines.machine(name).fault = { path: /^/, message: '', after: true }
+    machines.machine(name).fault = { path: /^/, response: { disconnect: true }, after: true }
     // Once this request is done, and before the next one comes.
     queueMicrotask(silence)
   }
@@ -67,6 +67,6 @@ function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
 }
 
 function plugIn(machines: FakeMachines): void {
-  machines.meddle = () => {}
+  machines.onRequest = () => {}
   machines.machines.forEach((machine) => void (machine.dead = false))
 }

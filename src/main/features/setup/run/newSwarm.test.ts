@@ -1,7 +1,8 @@
 // Making a swarm of machines, and taking it back.
 import { beforeEach, describe, expect, it } from 'vitest'
+import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { machineEndpoint } from '../../../../shared/model/setup.ts'
-import type { FakeMachines } from '../../../../testing/state/fakeMachines.ts'
+import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
   caller,
@@ -68,7 +69,10 @@ describe('a new swarm', () => {
   })
 
   it('is saved again where its connection was removed meanwhile', async () => {
-    machines.machine('m2').fault = { path: /^POST \/swarm\/join/, status: 500, message: 'disk on fire' }
+    machines.machine('m2').fault = {
+      path: /^POST \/swarm\/join/,
+      response: errorResponse(500, 'disk on fire'),
+    }
     const id = await checkedDraft(program, names, 3)
     await program.clusters.remove((await ran(program, id)).setup.connectionId ?? '')
     expect((await ran(program, id)).setup.state).toBe('done')
@@ -76,7 +80,10 @@ describe('a new swarm', () => {
   })
 
   it('is made anew where its first machine lost its power in the middle, unless somebody put something in it', async () => {
-    machines.machine('m1').fault = { path: /^POST \/swarm\/init/, status: 500, message: 'the power is gone' }
+    machines.machine('m1').fault = {
+      path: /^POST \/swarm\/init/,
+      response: errorResponse(500, 'the power is gone'),
+    }
     const id = await checkedDraft(program, names, 3)
     expect(stepOf(await ran(program, id), 'Create the swarm').state).toBe('failed')
     // The engine gives a swarm its labels a moment after it has made it.
@@ -90,7 +97,10 @@ describe('a new swarm', () => {
   })
 
   it('keeps the network that it was made with, whatever is chosen before the run goes on', async () => {
-    machines.machine('m2').fault = { path: /^POST \/swarm\/join/, status: 500, message: 'disk on fire' }
+    machines.machine('m2').fault = {
+      path: /^POST \/swarm\/join/,
+      response: errorResponse(500, 'disk on fire'),
+    }
     const id = await checkedDraft(program, names, 3)
     await ran(program, id)
     const { options } = program.setups.get(id).choices

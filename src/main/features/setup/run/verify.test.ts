@@ -1,7 +1,7 @@
 // Who finds whom on the overlay network of a new swarm, and what is done where a way does not work.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
-import type { FakeMachine } from '../../../../testing/state/fakeSwarmApi.ts'
+import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
   checkedDraft,
   playground,

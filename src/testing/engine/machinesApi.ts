@@ -1,6 +1,12 @@
-// For tests: as much of the Engine API as a set-up uses, and the swarms that engines form with it.
+// The part of the Engine API that swarm setup uses, for several engines that join and leave swarms.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
+import { readFilters } from '../../demo/http/filters.ts'
+import { alreadyInSwarm, notManager } from '../../demo/http/swarmRoutes.ts'
+import { Refusal } from '../../demo/refusal.ts'
+import { swarmSpec } from '../../demo/swarm/swarmItself.ts'
+import type { FakeResponse } from './fakeEngine.ts'
+import { checkVersion } from './fakeSwarm.ts'
 import type { ShellOptions } from '../../main/core/hosts/host.ts'
 
 export interface FakeNode {
@@ -13,30 +19,28 @@ export interface FakeNode {
   /** When it last changed; left out, long ago. */
   updatedAt?: string
 }
-export interface FakeSwarm {
+interface SharedSwarm {
   readonly id: string
   readonly labels: Record<string, string>
   readonly nodes: Map<string, FakeNode>
   readonly networks: Map<string, { id: string; spec: z.infer<typeof networkSpec> }>
   readonly services: Map<string, { id: string; spec: z.infer<typeof serviceSpec> }>
-  /** Empty where autolock is off. */
-  readonly unlockKey: string
+  version: number
+  /** Empty if autolock is off. */
+  unlockKey: string
 }
 export interface FakeMachine {
   readonly name: string
   readonly address: string
   state: 'inactive' | 'active' | 'pending' | 'error' | 'locked'
   nodeId: string | null
-  swarm: FakeSwarm | null
+  swarm: SharedSwarm | null
+  /** The ID for a swarm that this engine creates through the API. Random by default. */
+  newSwarmId?: string
   /** No power: nothing there answers. */
   dead: boolean
-  /** The engine's answer to the next request that matches, in place of doing it. `after`: does it, and the link breaks. */
-  fault: {
-    readonly path: RegExp
-    readonly status?: number
-    readonly message: string
-    readonly after?: boolean
-  } | null
+  /** Replaces the response to the next matching request. With `after`, the request still takes effect. */
+  fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** So many of the next attempts over the overlay from there get no answer. */
   unheard: number
   /** Missed the other nodes when it joined: the overlay reaches nobody from there, and nobody reaches it. */
@@ -73,16 +77,8 @@ const taskFilters = z.object({
 })
 const execSpec = z.object({ Cmd: z.array(z.string()) })
 
-export class Refusal extends Error {
-  readonly status: number
-  constructor(status: number, message: string) {
-    super(message)
-    this.status = status
-  }
-}
-
 /** Answers for the engines of all machines. */
-export class FakeSwarmApi {
+export class MachinesApi {
   readonly machines = new Map<string, FakeMachine>()
   readonly #execs = new Map<string, string>()
 
@@ -103,8 +99,9 @@ export class FakeSwarmApi {
       case 'POST /swarm':
         if (id === 'init') {
           const { Spec, AutoLockManagers } = initSpec.parse(body)
-          return this.init(machine, Spec.Labels ?? {}, AutoLockManagers)
+          return this.init(machine, Spec.Labels ?? {}, AutoLockManagers, machine.newSwarmId)
         }
+        if (id === 'update') return this.#updateSwarm(machine, query, body)
         if (id === 'unlock') return this.#unlock(machine, unlockSpec.parse(body).UnlockKey)
         if (id === 'join') return this.#join(machine, joinSpec.parse(body))
         if (id === 'leave') return this.#leave(machine, query.get('force') === '1')
@@ -113,6 +110,8 @@ export class FakeSwarmApi {
         if (id === 'unlockkey') return { UnlockKey: this.#swarm(machine).unlockKey }
         return {
           ID: this.#swarm(machine).id,
+          Version: { Index: this.#swarm(machine).version },
+          Spec: { EncryptionConfig: { AutoLockManagers: this.#swarm(machine).unlockKey !== '' } },
           JoinTokens: {
             Worker: `SWMTKN-1-${this.#swarm(machine).id}-w`,
             Manager: `SWMTKN-1-${this.#swarm(machine).id}-m`,
@@ -123,7 +122,7 @@ export class FakeSwarmApi {
           ? [...this.#swarm(machine).nodes.values()].map((node) => this.#node(node))
           : this.#node(this.#nodeOf(machine, id))
       case 'POST /nodes':
-        if (verb === 'update') return this.#updateNode(machine, id ?? '', nodeSpec.parse(body))
+        if (verb === 'update') return this.#updateNode(machine, id ?? '', query, nodeSpec.parse(body))
         break
       case 'DELETE /nodes': {
         const node = this.#nodeOf(machine, id ?? '')
@@ -213,11 +212,10 @@ export class FakeSwarmApi {
     }
   }
 
-  #swarm({ swarm, nodeId, state }: FakeMachine): FakeSwarm {
+  #swarm({ swarm, nodeId, state }: FakeMachine): SharedSwarm {
     if (state === 'locked')
       throw new Refusal(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
-    if (swarm === null || nodeId === null)
-      throw new Refusal(503, 'This node is not a swarm manager. Use "docker swarm init" …')
+    if (swarm === null || nodeId === null) throw notManager()
     if (swarm.nodes.get(nodeId)?.role !== 'manager') {
       throw new Refusal(
         503,
@@ -237,6 +235,16 @@ export class FakeSwarmApi {
     return machine.nodeId === node.id && !machine.dead && machine.state === 'active'
   }
 
+  #updateSwarm(machine: FakeMachine, query: URLSearchParams, body: unknown): unknown {
+    const swarm = this.#swarm(machine)
+    checkVersion(query, swarm.version)
+    swarm.version += 1
+    swarm.unlockKey = swarmSpec.parse(body).EncryptionConfig?.AutoLockManagers
+      ? `SWMKEY-1-${machine.name}`
+      : ''
+    return {}
+  }
+
   #unlock(machine: FakeMachine, key: string): unknown {
     if (machine.state !== 'locked') throw new Refusal(409, 'swarm is not locked')
     if (key !== machine.swarm?.unlockKey)
@@ -245,18 +253,28 @@ export class FakeSwarmApi {
     return {}
   }
 
-  init(machine: FakeMachine, labels: Record<string, string>, autolock = false): string {
-    if (machine.state !== 'inactive')
-      throw new Refusal(503, 'This node is already part of a swarm. Use "docker swarm leave" …')
-    const id = randomUUID().replaceAll('-', '')
+  init(
+    machine: FakeMachine,
+    labels: Record<string, string>,
+    autolock = false,
+    id = randomUUID().replaceAll('-', ''),
+  ): string {
+    if (machine.state !== 'inactive') throw alreadyInSwarm()
     const unlockKey = autolock ? `SWMKEY-1-${id}` : ''
-    machine.swarm = { id, labels, unlockKey, nodes: new Map(), networks: new Map(), services: new Map() }
+    machine.swarm = {
+      id,
+      labels,
+      version: 1,
+      unlockKey,
+      nodes: new Map(),
+      networks: new Map(),
+      services: new Map(),
+    }
     return this.#enter(machine, machine.swarm, 'manager')
   }
 
   #join(machine: FakeMachine, { JoinToken, RemoteAddrs }: z.infer<typeof joinSpec>): string {
-    if (machine.state !== 'inactive')
-      throw new Refusal(503, 'This node is already part of a swarm. Use "docker swarm leave" …')
+    if (machine.state !== 'inactive') throw alreadyInSwarm()
     const manager = [...this.machines.values()].find(
       ({ address, dead, swarm }) => RemoteAddrs.includes(`${address}:2377`) && !dead && swarm !== null,
     )
@@ -278,7 +296,7 @@ export class FakeSwarmApi {
     return ''
   }
 
-  #enter(machine: FakeMachine, swarm: FakeSwarm, role: FakeNode['role']): string {
+  #enter(machine: FakeMachine, swarm: SharedSwarm, role: FakeNode['role']): string {
     const id = randomUUID().replaceAll('-', '').slice(0, 25)
     swarm.nodes.set(id, { id, machine: machine.name, role, availability: 'active', labels: {}, version: 1 })
     machine.state = 'active'
@@ -328,8 +346,14 @@ export class FakeSwarmApi {
     }
   }
 
-  #updateNode(machine: FakeMachine, id: string, spec: z.infer<typeof nodeSpec>): unknown {
+  #updateNode(
+    machine: FakeMachine,
+    id: string,
+    query: URLSearchParams,
+    spec: z.infer<typeof nodeSpec>,
+  ): unknown {
     const node = this.#nodeOf(machine, id)
+    checkVersion(query, node.version)
     node.role = spec.Role
     node.availability = spec.Availability
     node.labels = spec.Labels ?? {}
@@ -396,12 +420,6 @@ export class FakeSwarmApi {
       .join('')
   }
 }
-function labelled(query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean {
-  const filters = z
-    .object({ label: z.array(z.string()).optional() })
-    .parse(JSON.parse(query.get('filters') ?? '{}'))
-  return (filters.label ?? []).every((pair) => {
-    const [key = '', value] = pair.split('=')
-    return labels?.[key] === value
-  })
-}
+
+const labelled = (query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean =>
+  readFilters(query.get('filters'), ['label', 'driver', 'scope', 'name']).labels('label', labels ?? {})
