@@ -210,9 +210,30 @@ describe.skipIf(process.platform === 'win32' || !hasDocker())(
     })
 
     it('scales, updates and rolls back to convergence', async () => {
+      const inspect = async (field: string): Promise<string> =>
+        (await docker('service', 'inspect', '--format', `{{${field}}}`, 'shop_cache')).trim()
+      // The CLI waits for the monitor period after each change, 5 s by default.
+      await docker('service', 'update', '--detach', '--update-monitor', '100ms', 'shop_cache')
       expect(await docker('service', 'scale', 'shop_cache=4')).toContain('Service shop_cache converged')
-      expect(await docker('service', 'update', '--image', 'redis:7.8', 'shop_cache')).toContain('converged')
-      expect(await docker('service', 'update', '--rollback', 'shop_cache')).toContain('converged')
+      // The CLI omits "converged" if an update completes between two of its polls, so check the tasks.
+      const expectRollout = async (state: string, image: string): Promise<void> => {
+        await expect.poll(() => inspect('.UpdateStatus.State'), { timeout: 20_000 }).toBe(state)
+        const tasks = await docker(
+          'service',
+          'ps',
+          '--filter',
+          'desired-state=running',
+          '--format',
+          '{{.Image}} {{.CurrentState}}',
+          'shop_cache',
+        )
+        expect(tasks.trim().split('\n')).toEqual(Array(4).fill(expect.stringContaining(`${image} Running`)))
+      }
+      const [original = ''] = (await inspect('.Spec.TaskTemplate.ContainerSpec.Image')).split('@')
+      await docker('service', 'update', '--image', 'redis:7.8', 'shop_cache')
+      await expectRollout('completed', 'redis:7.8')
+      await docker('service', 'update', '--rollback', 'shop_cache')
+      await expectRollout('rollback_completed', original)
       expect(await docker('node', 'update', '--availability', 'drain', 'demo-node5')).toContain('demo-node5')
       expect(await docker('service', 'logs', '--tail', '1', 'shop_api')).toContain('shop_api.1')
       expect(await docker('events', '--since', '1m', '--until', '0s')).toContain(

@@ -1,4 +1,7 @@
-// Test files share a process: none leaves its clock to the next.
+// Test files share a process, so fake timers must not outlive their test. The fast clock is stopped by its owner.
 import { afterEach, vi } from 'vitest'
+import { isFastClockRunning } from './fastClock.ts'
 
-afterEach(() => void vi.useRealTimers())
+afterEach(() => {
+  if (!isFastClockRunning()) vi.useRealTimers()
+})

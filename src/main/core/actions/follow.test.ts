@@ -1,5 +1,5 @@
 // Following across a lost link, drains and removals, and the stream of operations.
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -8,6 +8,9 @@ import { removalSighting } from './followRemoval.ts'
 import { follow } from './follow.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
 import type { Sighting } from './sighting.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 test('a lost link is waited out, and said once', async () => {
   let asked = 0

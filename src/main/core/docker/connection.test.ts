@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { endpoint, type LinkState } from '../../../shared/model/connection.ts'
@@ -10,6 +10,9 @@ import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let folder = ''
 let engine: FakeEngine

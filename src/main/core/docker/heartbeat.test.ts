@@ -1,8 +1,10 @@
 // When a link counts as dead, with short times and a link made of promises.
-import { setTimeout as pause } from 'node:timers/promises'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { AppError } from '../../../shared/errors.ts'
 import { startHeartbeat } from './heartbeat.ts'
+import { sleep, startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const timing = { everyMs: 10, silenceMs: 120, patienceMs: 600 }
 const untilAborted = (signal: AbortSignal): Promise<number> =>
@@ -45,7 +47,7 @@ describe('a link', () => {
       },
     )
     resume()
-    await pause(2 * timing.silenceMs)
+    await sleep(2 * timing.silenceMs)
     expect(errors).toEqual([])
     isAlive = false
     resume()
@@ -54,7 +56,7 @@ describe('a link', () => {
   })
   it('that answers lives, and tells its round trips', async () => {
     const { beats, isOver } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
-    await pause(100)
+    await sleep(100)
     expect(beats.length).toBeGreaterThan(1)
     expect(isOver()).toBe(false)
   })
@@ -65,7 +67,7 @@ describe('a link', () => {
   it('whose ping is late behind a big answer lives as long as bytes arrive', async () => {
     let bytes = 0
     const { isOver, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
-    await pause(300)
+    await sleep(300)
     expect(isOver()).toBe(false)
     await dead // but not for ever
   })
@@ -80,7 +82,7 @@ describe('a link', () => {
     let pings = 0
     const { isOver } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
     stop()
-    await pause(200)
+    await sleep(200)
     expect([pings, isOver()]).toEqual([1, false])
   })
 })

@@ -1,5 +1,5 @@
 // Making, joining and leaving a swarm: what is sent, and what the engine's refusals mean.
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
 import {
@@ -10,6 +10,9 @@ import {
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeMachines } from '../../../testing/engine/fakeMachines.ts'
 import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readStanding } from './membership.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal } = new AbortController()
 const token = 'SWMTKN-1-aaa-bbb'

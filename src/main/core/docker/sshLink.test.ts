@@ -5,7 +5,7 @@ import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AuthContext } from 'ssh2'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
@@ -21,6 +21,7 @@ import {
 } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from './testConnection.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 
 let home = ''
 let deps: LinkDeps
@@ -344,12 +345,14 @@ describe('what is no SSH server', () => {
     expect(await failure(await plain(null))).toMatchObject({ code: 'ssh.protocol' })
   })
   it('is told apart when it speaks something else', async () => {
+    onTestFinished(startFastClock())
     expect(await failure(await plain('HTTP/1.1 400 Bad Request\r\n\r\n'))).toMatchObject({
       code: 'ssh.protocol',
       message: expect.stringContaining('it answers "HTTP/1.1 400 Bad Request"'),
     })
   })
   it('is quoted when it shuts this address out, and not asked again at once', async () => {
+    onTestFinished(startFastClock())
     expect(await failure(await plain('Not allowed at this time\r\n'))).toMatchObject({
       message: expect.stringContaining('it answers "Not allowed at this time"'),
       hint: expect.stringContaining('wait a few minutes'),
@@ -357,6 +360,7 @@ describe('what is no SSH server', () => {
     })
   })
   it('is not waited for longer than 10 s when it says nothing', async () => {
+    onTestFinished(startFastClock())
     const start = performance.now()
     expect(await failure(await plain(''))).toMatchObject({ code: 'timeout' })
     expect(performance.now() - start).toBeLessThan(10_000)

@@ -8,6 +8,9 @@ import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readLogs } from './logs.ts'
 import { searchPast } from './searchPast.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let demo: DemoEngine
 let engine: Engine

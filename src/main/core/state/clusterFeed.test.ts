@@ -1,6 +1,5 @@
 // The live picture against an engine of its own over a real socket: first reading, events, turns, lost links, problems.
-import { setTimeout as pause } from 'node:timers/promises'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import {
@@ -18,6 +17,9 @@ import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' 
 import services from '../../../testing/data/engine/services.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
 import tasks from '../../../testing/data/engine/tasks.json' with { type: 'json' }
+import { sleep, startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const well = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
 const web = services.filter((each) => each.Spec.Name === 'read_web')
@@ -223,7 +225,7 @@ describe('the live picture', () => {
     fake.emit(past)
     const heard = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
     await eventually(() => expect(streams()).toHaveLength(1))
-    await pause(200)
+    await sleep(200)
     fake.stub('/nodes', { body: nodes.slice(0, 2) })
     fake.dropStreams()
     await eventually(() => expect(feed.state.nodes.size).toBe(2))
@@ -237,7 +239,7 @@ describe('the live picture', () => {
     await feed.synced(ending.signal)
     const cutting = setInterval(() => fake.dropStreams(), 10)
     const before = fake.urls().filter((each) => each.startsWith('/services')).length
-    await pause(4000)
+    await sleep(4000)
     clearInterval(cutting)
     // 0.3, 0.6, 1.2 and 2.4 s: four waits at most fit in, where a fixed one of 0.3 s fits a dozen times.
     expect(streams().length).toBeGreaterThan(2)
@@ -309,7 +311,7 @@ describe('the live picture', () => {
 
     it('does nothing while the link is away: connecting reads whole anyway', async () => {
       feed.reread()
-      await pause(50)
+      await sleep(50)
       expect(fake.urls()).toEqual([])
     })
   })

@@ -1,8 +1,11 @@
 // How an engine is told that manages a swarm, but has no part in its overlay networks.
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { lacksOverlays, overlayRefusal } from './overlayPart.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal } = new AbortController()
 const mesh = { Id: 'mesh', Name: 'ingress', Driver: 'overlay', Scope: 'swarm', Ingress: true }

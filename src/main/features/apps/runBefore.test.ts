@@ -1,7 +1,10 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { jobSpec, runBefore } from './runBefore.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 test('the job has all that the app has, but for its health check, its names and its restarts', () => {
   const template = {

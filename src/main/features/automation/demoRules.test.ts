@@ -1,13 +1,16 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import type { BackupsReading } from '../../../shared/model/backupReading.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
 import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 test('the demo has rules, runs and backups that stay apart from real ones and end with the process', async () => {
   const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-rules-'))

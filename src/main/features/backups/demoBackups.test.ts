@@ -7,6 +7,9 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { BackupsReading } from '../../../shared/model/backupReading.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))

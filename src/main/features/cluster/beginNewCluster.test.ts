@@ -1,10 +1,13 @@
 // Forcing a new cluster on an engine whose answer is lost, or long in coming.
 import { connect } from 'node:net'
-import { afterEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeAll, expect, it, vi } from 'vitest'
 import { dockerOver } from '../../core/docker/dockerClient.ts'
 import { LinkAgent } from '../../core/docker/linkAgent.ts'
 import { beginNewCluster } from './newCluster.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let fake: FakeSwarm
 afterEach(async () => {

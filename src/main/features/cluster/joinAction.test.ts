@@ -1,10 +1,11 @@
 // Joining a swarm with the connected engine: what is sent, what is refused, and that no machine is left trying.
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
 import { tokens } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 
-afterEach(() => void vi.useRealTimers())
+beforeAll(startFastClock)
 
 const join: ActionInput = {
   kind: 'swarm.join',
@@ -105,7 +106,6 @@ describe('joining a swarm', () => {
       const { on, accepted } = await slow()
       const began = Date.now()
       // Only the clock: the requests are real.
-      vi.useFakeTimers({ toFake: ['Date'], now: began })
       setTimeout(() => vi.setSystemTime(began + 61_000), 50)
       await expect(follow(on, accepted)).rejects.toMatchObject({
         code: 'docker.unreachable',

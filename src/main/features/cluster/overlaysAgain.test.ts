@@ -1,5 +1,5 @@
 // A manager that was stopped and unlocked, and lost its part in overlay networks with that.
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { RaftMachine } from './raftState/look.ts'
 import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
@@ -7,6 +7,9 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
 import { overlaysAgain } from './overlaysAgain.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal } = new AbortController()
 const machine: RaftMachine = {

@@ -1,9 +1,10 @@
 // Unlocking the connected engine: which keys are tried, and that it is done once the swarm has a leader.
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { follow, keysWith, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
 import { nextUnlockKey, unlockKey } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 
-afterEach(() => void vi.useRealTimers())
+beforeAll(startFastClock)
 
 const unlocking = { kind: 'swarm.unlock', key: unlockKey } as const
 const locked = () => made({ state: 'locked', unlockKey })
@@ -151,7 +152,6 @@ describe('unlocking', () => {
     const accepted = await run(on, unlocking)
     on.state = 'pending'
     const began = Date.now()
-    vi.useFakeTimers({ toFake: ['Date'], now: began })
     setTimeout(() => vi.setSystemTime(began + 31_000), 50)
     expect((await follow(on, accepted)).at(-1)).toMatchObject({
       state: 'converged',

@@ -1,9 +1,12 @@
 // What promoting and demoting send to an engine, and when they are refused or have to wait.
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { made, managers, run, three } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 /** Three managers, the third of which came back so many milliseconds ago. */
 async function returned(ago: number) {

@@ -18,6 +18,9 @@ import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const never = new AbortController().signal
 let demo: DemoEngine

@@ -1,9 +1,12 @@
 // What a drain sends to an engine, step by step, and how it ends: as asked, stopped in the middle, overtaken by others.
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { made, run, states, taken, three } from '../../../testing/nodes/nodeActionFixture.ts'
 import type { FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const draining = { kind: 'node.drain', node: 'node3', scaleUpFirst: true } as const
 

@@ -1,5 +1,5 @@
 // What spreading services anew is said to do, and does.
-import { expect, test } from 'vitest'
+import { beforeAll, expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
@@ -8,6 +8,9 @@ import { made, run, states, taken, three } from '../../../testing/nodes/nodeActi
 import { rebalancePreview } from './rebalancePreview.ts'
 import { asking, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const nodes = [nodeOf('node1'), nodeOf('node2')]
 function ask(

@@ -1,5 +1,5 @@
 // Removing what is down: the machine is told where it can be, and the entry goes even where another machine took its place.
-import { afterEach, expect, test, vi } from 'vitest'
+import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import {
@@ -13,9 +13,11 @@ import {
 } from '../../../testing/nodes/nodeActionFixture.ts'
 import type { FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
-afterEach(() => void vi.useRealTimers())
 
 /** Three managers, the third of which the others hear no more. */
 async function oneDown(): Promise<FakeSwarm> {
@@ -104,7 +106,6 @@ test('a machine that joins again while its old entry is removed stays in the swa
     if (asked > 1) throw new AppError('nodeLink.otherMachine', '10.0.0.13 leads to node3, another node.')
     return host
   }
-  vi.useFakeTimers({ toFake: ['Date'] })
   const accepted = await run(on, removal, { nodeHost })
   const last = await taken(on, accepted, () => vi.setSystemTime(Date.now() + 20_000))
   expect(last).toMatchObject({ state: 'converged', detail: 'The entry of node3 is removed' })

@@ -1,5 +1,5 @@
 // What a removal sends to the swarm and to the node, and how it ends: as asked, by force, stopped in the middle, refused.
-import { afterEach, expect, test, vi } from 'vitest'
+import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import {
@@ -12,10 +12,12 @@ import {
   three,
 } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
 const silent = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
-afterEach(() => void vi.useRealTimers())
 
 test('a node is emptied, told to leave, waited for and removed', async () => {
   const on = await made({ nodes: three() })
@@ -72,7 +74,6 @@ test('by force, a node whose link drops on the way is removed without waiting fo
   )
   const began = Date.now()
   // Only the clock: the requests are real.
-  vi.useFakeTimers({ toFake: ['Date'], now: began })
   const last = await taken(on, accepted, ({ steps }) => {
     if (steps[1]?.state === 'done') isUp = false
     if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(began + 61_000)

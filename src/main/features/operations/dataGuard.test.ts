@@ -7,6 +7,9 @@ import { askHost, startTestHost } from '../../../testing/server/webHostFixture.t
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { clientOf, runToSuccess } from '../../../testing/storage/migrationFixture.ts'
 import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const service = 'notes_app'
 const data = { from: 'text', text: 'new' } as const

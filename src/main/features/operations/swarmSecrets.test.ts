@@ -1,6 +1,6 @@
 // Every action on the swarm through the whole application, with an engine that repeats whatever it is told: nothing that
 // leaves, and nothing that is written, holds a join token or an unlock key.
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { swarmSettings } from '../../../shared/model/swarm.ts'
@@ -9,6 +9,9 @@ import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
 import { sealed } from '../../../testing/appFixture.ts'
 import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const secrets = [tokens.Worker, tokens.Manager, unlockKey, nextUnlockKey]
 const parts = secrets.map((secret) => secret.split('-').at(-1) ?? secret)

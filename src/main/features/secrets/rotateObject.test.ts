@@ -1,12 +1,15 @@
 // A rotation against an engine that keeps secrets and services: what it does where others change a service meanwhile, and
 // where a service cannot show that it took the new version.
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepSighting } from '../../core/actions/accepted.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rotateObject } from './rotateObject.ts'
 import type { RotateAction } from './rotationPlan.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal } = new AbortController()
 let stand: FakeEngine | undefined

@@ -5,6 +5,9 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let app: TestApp
 let connectionId: string

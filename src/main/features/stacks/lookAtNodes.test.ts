@@ -1,10 +1,13 @@
 // What a plan learns from the nodes themselves, and that none of them can hold it up.
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { lookAtNodes, type NodeWish } from './lookAtNodes.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let fake: FakeEngine
 afterEach(() => fake.close())

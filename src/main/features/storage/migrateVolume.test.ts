@@ -1,6 +1,6 @@
 // Migrations of volumes on a stand-in engine that is manager and only node: what is written down before something is stopped,
 // and what they leave alone.
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
@@ -21,6 +21,9 @@ import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const wish: MigrateAction & ActionInput = {
   kind: 'volume.migrate',
@@ -210,8 +213,6 @@ it('does not wait for a job that it moved, because other services may be stopped
 })
 
 it('lets a copy run for more than a day', async () => {
-  vi.useFakeTimers({ toFake: ['Date'] })
-  onTestFinished(() => void vi.useRealTimers())
   let polls = 0
   copy = {
     get Status() {

@@ -9,6 +9,9 @@ import {
   runToSuccess,
   serviceVerbs,
 } from '../../../testing/storage/migrationFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let demo: LabApp
 beforeAll(async () => {

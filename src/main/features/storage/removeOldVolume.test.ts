@@ -1,8 +1,11 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { removingOld } from './removeOldVolume.ts'
 import { removeVolume } from './volumeVerbs.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const signal = new AbortController().signal
 let stand: FakeEngine

@@ -1,9 +1,12 @@
 // Work with an engine down, on a machine that is played: when it counts as running again, and when nobody may say so.
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import type { Glimpse } from '../../../core/actions/steps.ts'
 import { EngineDown, type Reached } from './engineDown.ts'
 import { changes } from './stateChanges.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal: never } = new AbortController()
 const job = {
@@ -86,8 +89,6 @@ describe('an engine that is down for some work', () => {
     const { down, asked, afterStop } = machine('changing')
     afterStop('failed stopped')
     await begun(down)
-    vi.useFakeTimers({ toFake: ['Date'] })
-    onTestFinished(() => void vi.useRealTimers())
     const following = down.follow('started', never)
     await following.next()
     vi.setSystemTime(Date.now() + 60 * 60_000)

@@ -1,5 +1,5 @@
 // What is found on the machines of a draft and between them, and when it is looked for anew.
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
@@ -12,6 +12,9 @@ import {
   shared,
   type Playground,
 } from '../../../../testing/setup/programFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let ground: Playground
 let machines: FakeMachines

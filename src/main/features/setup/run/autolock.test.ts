@@ -2,7 +2,7 @@
 // proven to be of this run is somebody else's.
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { swarmOptions } from '../../../../shared/model/setup.ts'
 import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
@@ -19,6 +19,9 @@ import {
   type Playground,
 } from '../../../../testing/setup/programFixture.ts'
 import { restartLocked, matchCertificate } from '../../../../testing/setup/lockingFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const names = ['m1', 'm2', 'm3', 'm4']
 const managers = ['m1', 'm2', 'm3']

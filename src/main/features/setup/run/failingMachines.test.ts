@@ -1,5 +1,5 @@
 // Machines that refuse, die or are taken by somebody else in the middle of a run: how it goes on, with them or without.
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -12,6 +12,9 @@ import {
   type Ended,
   type FakeProgram,
 } from '../../../../testing/setup/programFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const names = ['m1', 'm2', 'm3', 'm4']
 const whole = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']

@@ -1,5 +1,5 @@
 // Machines that are added to a swarm that is there, and taken out of it again.
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
@@ -14,6 +14,9 @@ import {
   undone,
   type Playground,
 } from '../../../../testing/setup/programFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const before = ['m1 manager', 'm2 worker']
 let ground: Playground

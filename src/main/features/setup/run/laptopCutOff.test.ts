@@ -1,7 +1,10 @@
 // The laptop's own link is cut in the middle of a run: all machines fall silent at once, and later all answer again.
-import { expect, it } from 'vitest'
+import { beforeAll, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { checkedDraft, playground, ran } from '../../../../testing/setup/programFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const names = ['m1', 'm2', 'm3']
 

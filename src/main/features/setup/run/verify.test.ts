@@ -1,5 +1,5 @@
 // Who finds whom on the overlay network of a new swarm, and what is done where a way does not work.
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { restartingShell } from '../../../../testing/cluster/restartFixture.ts'
 import type { FakeMachine } from '../../../../testing/engine/machinesApi.ts'
 import {
@@ -10,6 +10,9 @@ import {
   type Playground,
 } from '../../../../testing/setup/programFixture.ts'
 import { readyText } from './verify.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let ground: Playground
 beforeEach(async () => {

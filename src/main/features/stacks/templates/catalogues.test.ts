@@ -10,6 +10,9 @@ import type { TemplateAnswers } from '../../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { portainerEntries } from './portainer.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 let app: TestApp
 let connectionId = ''

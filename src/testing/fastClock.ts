@@ -1,0 +1,57 @@
+// Fake timers for tests that also use real sockets, where advancing the clock by hand would race with the I/O.
+import { performance } from 'node:perf_hooks'
+import { vi } from 'vitest'
+
+const IDLE_STEP_MS = 25
+/** The event loop looks idle while it waits for these. */
+const EXTERNAL_WORK = /^(?:Process|FSReq|FileHandle|CloseReq|GetAddrInfo|Connect)/
+
+let isRunning = false
+
+export const isFastClockRunning = (): boolean => isRunning
+
+/** Unlike `node:timers/promises`, this follows fake timers. */
+export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
+
+/**
+ * Fast-forwards time while the process is idle. The clock barely moves while code runs, so a busy machine does not
+ * cause timeouts. `node:timers/promises` stays real, and work on other threads counts as idle time.
+ *
+ * Returns a function that stops the clock. Use `beforeAll(startFastClock)` before any hook that starts timers, or
+ * `onTestFinished(startFastClock())` in a single test.
+ */
+export function startFastClock(): () => Promise<void> {
+  vi.useFakeTimers({
+    toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
+  })
+  // Fake timers do not cover this one.
+  const realTimeout = AbortSignal.timeout.bind(AbortSignal)
+  AbortSignal.timeout = (ms) => {
+    const controller = new AbortController()
+    setTimeout(
+      () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+      ms,
+    )
+    return controller.signal
+  }
+  isRunning = true
+  const ticking = tickUntilStopped()
+  return async () => {
+    isRunning = false
+    await ticking
+    AbortSignal.timeout = realTimeout
+    vi.useRealTimers()
+  }
+}
+
+async function tickUntilStopped(): Promise<void> {
+  while (isFastClockRunning()) {
+    const { idleTime } = performance.nodeTiming
+    // Takes one real timer tick, and holds the clock while Vite compiles a module in another process.
+    await vi.dynamicImportSettled()
+    const isIdle =
+      performance.nodeTiming.idleTime > idleTime &&
+      !process.getActiveResourcesInfo().some((name) => EXTERNAL_WORK.test(name))
+    vi.advanceTimersByTime(isIdle ? IDLE_STEP_MS : 1)
+  }
+}
