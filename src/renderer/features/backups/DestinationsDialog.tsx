@@ -14,6 +14,7 @@ import { StatusWord } from '../../ui/StatusWord.tsx'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { Barred } from '../../ui/Barred.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import typography from '../../ui/typography.module.css'
 import { useProgramBlock } from '../actions/useBlocked.ts'
 import { placeWords } from './backupWords.ts'
 import { DestinationForm } from './DestinationForm.tsx'
@@ -136,7 +137,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
       <div className={classes.destination}>
         <strong>{name}</strong>
         <span>{placeWords(destination)}</span>
-        <span className={classes.faint}>
+        <span className={typography.faint}>
           {copies === 0 ? 'No backups' : `${formatPlural(copies, 'backup')}, ${formatBytes(storedBytes)}`}
           {encrypted && ', encrypted'}
           {seenAt !== null && (

@@ -11,6 +11,7 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { searched } from '../../ui/searched.ts'
 import { StatusWord } from '../../ui/StatusWord.tsx'
+import typography from '../../ui/typography.module.css'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useAct } from '../actions/useAct.tsx'
 import { validateAction } from '../actions/validateAction.ts'
@@ -104,7 +105,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
       <div className={classes.halves}>
         <fieldset className={classes.half}>
           <legend>
-            Backup from <span className={classes.faint}>{copies.length} kept</span>
+            Backup from <span className={typography.faint}>{copies.length} kept</span>
           </legend>
           <div className={classes.copies} tabIndex={-1}>
             {copies.map((each) => (
@@ -122,7 +123,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               </label>
             ))}
           </div>
-          <span className={classes.faint}>
+          <span className={typography.faint}>
             {kindWords(data)}, kept in {copy.destination}. The backup itself stays as it is.
           </span>
           {copy.undersized === true && (

@@ -7,6 +7,7 @@ import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
+import typography from '../../ui/typography.module.css'
 import { keptIn, kindWords, lastGood, lastTest, stateOrder, stateWords } from './backupWords.ts'
 import classes from './Backups.module.css'
 
@@ -52,7 +53,7 @@ export const backupColumns = ({
     cell: ({ name, stack, cluster, otherSwarmId }) => (
       <span title={otherSwarmId === undefined ? name : `${name} of the swarm ${otherSwarmId}`}>
         <ObjectName name={name} stack={stack} />
-        {cluster !== null && <span className={classes.faint}> of {cluster}</span>}
+        {cluster !== null && <span className={typography.faint}> of {cluster}</span>}
       </span>
     ),
   },

@@ -7,6 +7,7 @@ import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
+import typography from '../../ui/typography.module.css'
 import { tellFailure } from '../connections/tellFailure.ts'
 import classes from '../settings/SettingsPage.module.css'
 
@@ -48,7 +49,7 @@ export function DesktopPanel({ client }: DesktopProps) {
           {change.isError && (
             <ErrorNotice title="Start at login was not changed." error={errorData(change.error)} />
           )}
-          <p className={classes.teach}>
+          <p className={typography.muted}>
             {settings.data.hasTray
               ? 'If rules or alerts are active when you close the window, Swarmdeck keeps running in the tray.'
               : 'This desktop has no tray. If rules or alerts are active when you close the window, Swarmdeck asks before it quits.'}

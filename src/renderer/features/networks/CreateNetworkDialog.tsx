@@ -11,6 +11,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import type { FieldErrors, Validated } from '../../ui/form/validation.ts'
 import { type KeyValue, KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import typography from '../../ui/typography.module.css'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
@@ -113,7 +114,7 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
   return (
     <div className={classes.form} role="group" aria-label="Subnets">
       {subnets.length === 0 && (
-        <p className={classes.note}>Without a subnet the swarm picks a free one from its address pools.</p>
+        <p className={typography.note}>Without a subnet the swarm picks a free one from its address pools.</p>
       )}
       {subnets.map((each, index) => {
         const field = (name: keyof SubnetForm, label: string, placeholder: string) => (

@@ -19,6 +19,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusWord } from '../../ui/StatusWord.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
+import typography from '../../ui/typography.module.css'
 import { useSecretsKept } from '../connections/secretsKept.ts'
 import classes from './SettingsPage.module.css'
 
@@ -46,7 +47,7 @@ export function RegistriesPanel() {
         <ErrorNotice error={errorData(logins.error)} onRetry={() => void logins.refetch()} />
       )}
       {logins.data?.length === 0 && (
-        <p className={classes.teach}>
+        <p className={typography.muted}>
           Log in to pull private images: the login is used to look images up, and it goes along with every
           stack that is deployed, and with a service where you tick it, so that every node can pull.
         </p>

@@ -3,6 +3,7 @@ import { Collapse, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import classes from './Setup.module.css'
+import typography from '../../ui/typography.module.css'
 
 export interface FoldedProps {
   readonly title: string
@@ -29,7 +30,7 @@ export function Folded({ title, summary, isHeldOpen = false, always, children }:
         onClick={() => setOpen(!isOpen)}
       >
         <Icon size={15} stroke={1.8} aria-hidden />
-        <b>{title}</b> <span className={classes.faint}>{summary}</span>
+        <b>{title}</b> <span className={typography.note}>{summary}</span>
       </UnstyledButton>
       {always}
       <Collapse expanded={isOpen} id={id}>

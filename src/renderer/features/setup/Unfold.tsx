@@ -3,6 +3,7 @@ import { UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { CommandLine } from '../../ui/CommandLine.tsx'
+import typography from '../../ui/typography.module.css'
 import classes from './Setup.module.css'
 
 export interface UnfoldProps {
@@ -37,7 +38,7 @@ export function Unfold({ children, commands, of, note = '' }: UnfoldProps) {
       {isOpen && (
         <div className={classes.under}>
           <CommandLine wrap commands={commands} label={`Commands of ${of}`} />
-          {note !== '' && <p className={classes.faint}>{note}</p>}
+          {note !== '' && <p className={typography.note}>{note}</p>}
         </div>
       )}
     </>

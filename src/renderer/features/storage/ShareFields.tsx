@@ -7,6 +7,7 @@ import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
+import typography from '../../ui/typography.module.css'
 import { emptyShare, fieldsFromAddress, type ShareForm } from './shareForm.ts'
 import classes from './Storage.module.css'
 
@@ -156,7 +157,7 @@ function Exports({ connectionId, server, onChoose, children }: ExportsProps) {
               <Button size="xs" variant="subtle" onClick={() => onChoose(path)}>
                 {path}
               </Button>
-              <span className={classes.faint}>{clients}</span>
+              <span className={typography.small}>{clients}</span>
             </div>
           ))}
         </div>

@@ -17,6 +17,7 @@ import { Page } from '../../ui/Page.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
+import typography from '../../ui/typography.module.css'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { shareKeys, shareProfilesQuery } from './shareQueries.ts'
@@ -89,7 +90,7 @@ function ShareTable({ profiles }: { readonly profiles: readonly ShareProfile[] }
         {
           label: 'Share',
           render: (profile) => (
-            <code className={classes.mono}>{shareAddress(shareOptions(profile.share))}</code>
+            <code className={typography.mono}>{shareAddress(shareOptions(profile.share))}</code>
           ),
         },
         { label: 'Password', render: (profile) => passwordWords[profile.password] },

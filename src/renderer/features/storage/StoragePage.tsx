@@ -210,7 +210,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       cell: ({ name, stack, anonymous }) =>
         anonymous ? (
           <span className={typography.mono} title={name}>
-            {name.slice(0, 12)} <span className={classes.faint}>anonymous</span>
+            {name.slice(0, 12)} <span className={typography.small}>anonymous</span>
           </span>
         ) : (
           <RowLink to={address.volume(connectionId, name)} className="quiet" title={name}>
@@ -238,7 +238,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
         return source === null ? (
           <Dash label="the node’s own disk" />
         ) : (
-          <code className={classes.mono}>{source}</code>
+          <code className={typography.mono}>{source}</code>
         )
       },
     },

@@ -20,6 +20,7 @@ import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
+import typography from '../../ui/typography.module.css'
 import { useAct } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupWords.ts'
@@ -215,7 +216,7 @@ function Facts({ volume }: { readonly volume: Volume }) {
         { label: 'Kind', value: kindWord(volume.kind) },
         {
           label: 'Source',
-          value: source === null ? 'the node’s own disk' : <code className={classes.mono}>{source}</code>,
+          value: source === null ? 'the node’s own disk' : <code className={typography.mono}>{source}</code>,
         },
         {
           label: 'On',
@@ -286,7 +287,7 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
               Object.keys(service.options).length === 0 ? (
                 <Dash label="no options" />
               ) : (
-                <code className={classes.mono}>
+                <code className={typography.mono}>
                   {Object.entries(service.options)
                     .map(([key, value]) => `${key}=${value}`)
                     .join(' ')}

@@ -6,6 +6,7 @@ import type { Terminal } from '../../../shared/model/terminal.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
+import typography from '../../ui/typography.module.css'
 import { tellFailure } from '../connections/tellFailure.ts'
 import { useLiveValue } from '../../api/cluster.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
@@ -92,7 +93,7 @@ function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDo
         {...form.field('user')}
         {...choices}
       />
-      <p className={classes.hint}>
+      <p className={typography.note}>
         {state.state === 'running'
           ? 'Ends the shell that runs now.'
           : 'Starts below what the last shell showed.'}

@@ -8,6 +8,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './NewApp.module.css'
 import { volumesIn, type Edits } from './newApp.ts'
@@ -56,7 +57,7 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
             error={errors['memoryLimit']}
             min={0}
             allowDecimal={false}
-            rightSection={<span className={classes.unit}>MiB</span>}
+            rightSection={<span className={typography.small}>MiB</span>}
             rightSectionWidth={40}
           />
         </div>

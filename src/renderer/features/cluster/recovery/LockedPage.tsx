@@ -9,6 +9,7 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { Panel } from '../../../ui/Panel.tsx'
+import typography from '../../../ui/typography.module.css'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
@@ -88,7 +89,7 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
               Unlock with the kept key
             </Button>
           </DisabledReason>
-          <span className={classes.note}>Swarmdeck keeps the unlock key of this swarm.</span>
+          <span className={typography.note}>Swarmdeck keeps the unlock key of this swarm.</span>
         </div>
       )}
       <PasswordInput

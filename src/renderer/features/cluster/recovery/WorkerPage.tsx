@@ -6,6 +6,7 @@ import { recoveryQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
+import typography from '../../../ui/typography.module.css'
 import { LeaveButton } from './LeaveButton.tsx'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
@@ -41,7 +42,7 @@ export function WorkerPage({ connection, onLookAgain }: ProblemPageProps) {
       </Panel>
       <div className={classes.row}>
         <LeaveButton force={false} />
-        <span className={classes.note}>
+        <span className={typography.note}>
           Its tasks move to other nodes; a manager then lists it as down until it is removed there.
         </span>
       </div>

@@ -4,6 +4,7 @@ import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { errorReport } from '../../../ui/ErrorNotice.tsx'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
 import { Unfold } from '../Unfold.tsx'
 import { acceptKey } from './machineState.ts'
@@ -45,7 +46,7 @@ export function FindingLine({
             <Button size="xs" variant="default" onClick={accept}>
               {isAccepted ? 'Wait until it works' : 'Go on all the same'}
             </Button>
-            {isAccepted && <span className={classes.faint}>You go on without this way.</span>}
+            {isAccepted && <span className={typography.note}>You go on without this way.</span>}
           </div>
         )}
       </div>

@@ -9,6 +9,7 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { compareFingerprint, keyFile } from '../../connections/hostKey.ts'
 import { trustKeys } from '../../connections/KeysToCompare.tsx'
 import { useSetup } from '../setupContext.ts'
@@ -48,7 +49,7 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
       <p className={classes.keyHead}>
         <IconKey size={15} stroke={1.6} aria-hidden />
         <b>First connection to {only?.of ?? formatPlural(keys.length, 'machine')}</b>
-        <span className={classes.faint}>
+        <span className={typography.note}>
           {only === null ? 'their keys are' : 'its key is'} not known here yet, as with any new machine
         </span>
       </p>

@@ -7,6 +7,7 @@ import type { Repair, SetupMachine } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
+import typography from '../../../ui/typography.module.css'
 import { tellFailure } from '../../connections/tellFailure.ts'
 import { machineLogin } from '../machineNames.ts'
 import { withoutMachine } from '../machines/addMachines.ts'
@@ -65,7 +66,7 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
             <Button size="xs" variant="default" onClick={onLeaveOut}>
               Leave {name} out
             </Button>
-            <span className={classes.faint}>The others go on without it.</span>
+            <span className={typography.note}>The others go on without it.</span>
           </div>
         )}
         {!isRunning && (
@@ -134,7 +135,7 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
         (keys.length === 1 ? (
           <KeyBox keys={keys} />
         ) : (
-          <p className={classes.faint}>Nothing is read from it before its key is compared, above.</p>
+          <p className={typography.note}>Nothing is read from it before its key is compared, above.</p>
         ))}
       {ask !== undefined && <SecretForm key={`${ask.what} ${ask.hop}`} ask={ask} asks={asks} />}
       {state.repairs.filter(isLeft).map((each) => (

@@ -5,6 +5,7 @@ import { useSetup } from '../setupContext.ts'
 import { Unfold } from '../Unfold.tsx'
 import { isChosen } from './machineState.ts'
 import classes from '../Setup.module.css'
+import typography from '../../../ui/typography.module.css'
 
 export function RepairLine({ repair }: { readonly repair: Repair }) {
   const { setup, names, change } = useSetup()
@@ -23,7 +24,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
           label={
             <>
               <b>{label}</b>{' '}
-              <span className={classes.faint}>{isOwn ? lower(finding) : 'for the other machines'}</span>
+              <span className={typography.note}>{isOwn ? lower(finding) : 'for the other machines'}</span>
             </>
           }
           checked={chosen}

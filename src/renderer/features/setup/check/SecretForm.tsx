@@ -5,6 +5,7 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
+import typography from '../../../ui/typography.module.css'
 import { useSecretsKept } from '../../connections/secretsKept.ts'
 import { useSetup } from '../setupContext.ts'
 import { alike, answerOf, type SecretAsk } from './secretAsks.ts'
@@ -31,7 +32,7 @@ export function SecretForm({ ask, asks }: SecretFormProps) {
   if (isOwn) return <Field ask={ask} others={[ask]} />
   return (
     <p className={classes.line}>
-      <span className={classes.faint}>Asks for the same, above.</span>
+      <span className={typography.note}>Asks for the same, above.</span>
       <UnstyledButton className={classes.link} onClick={() => setOwn(true)}>
         Enter another one for {ask.of}
       </UnstyledButton>

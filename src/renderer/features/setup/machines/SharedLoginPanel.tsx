@@ -8,6 +8,7 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { StatusWord } from '../../../ui/StatusWord.tsx'
 import { formatPlural } from '../../../ui/format.ts'
+import typography from '../../../ui/typography.module.css'
 import { HopFields } from '../../connections/HopFields.tsx'
 import { JumpFields } from '../../connections/JumpFields.tsx'
 import { fieldOf, readForm, emptyForm, formOf, type HopForm } from '../../connections/connectionForm.ts'
@@ -91,7 +92,7 @@ export function SharedLoginPanel() {
           secretKnown={isKnown}
         />
         {hasSecret && (
-          <div role="status" className={classes.faint}>
+          <div role="status" className={typography.note}>
             {missing > 0 ? (
               <StatusWord status="warn">
                 The password of {formatPlural(missing, 'machine')} is missing
@@ -102,11 +103,11 @@ export function SharedLoginPanel() {
           </div>
         )}
         {keep.error !== null && <ErrorNotice error={keep.error} title="The password was not kept." />}
-        <p className={classes.faint}>
+        <p className={typography.note}>
           For all machines that name no other. It is root, or may use sudo: Docker’s installation and
           firewalls need that.
         </p>
-        <button type="submit" className={classes.hidden} tabIndex={-1}>
+        <button type="submit" className={typography.visuallyHidden} tabIndex={-1}>
           Keep the password
         </button>
       </form>
