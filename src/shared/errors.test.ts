@@ -1,10 +1,9 @@
-// Errors as data.
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { AppError, appErrorData, hints } from './errors.ts'
 import { labels } from './model/serviceSpec.ts'
 
-it('survives the way over a wire whole, but for its cause', () => {
+it('preserves everything except the cause when serialized', () => {
   const error = new AppError('ssh.hostKeyUnknown', 'Never met.', {
     details: { fingerprint: 'SHA256:x' },
     cause: new Error('inner'),
@@ -16,12 +15,12 @@ it('survives the way over a wire whole, but for its cause', () => {
   expect(JSON.stringify(crossed)).not.toContain('inner')
 })
 
-it('refuses a code that nobody knows', () => {
+it('rejects an unknown code', () => {
   const data = { ...new AppError('internal', 'x').toData(), code: 'toString' }
   expect(appErrorData.safeParse(data).success).toBe(false)
 })
 
-it('names the field of the first problem of an input, and lists them all', () => {
+it('reports the field of the first issue and lists all issues', () => {
   const schema = z.object({ ports: z.array(z.object({ target: z.number('Enter a port.') })), labels })
   const parsed = schema.safeParse({ ports: [{ target: 'x' }], labels: { 'a b': 'c' } })
   if (parsed.success) throw new Error('It was accepted.')
@@ -33,7 +32,7 @@ it('names the field of the first problem of an input, and lists them all', () =>
   ])
 })
 
-it('says in its own words what a schema has no sentence for', () => {
+it('uses default messages if the schema has none', () => {
   const schema = z.object({
     availability: z.enum(['active', 'pause', 'drain']),
     mode: z.discriminatedUnion('kind', [
@@ -53,13 +52,13 @@ it('says in its own words what a schema has no sentence for', () => {
   expect(said(wrong)).toEqual([
     { field: 'availability', message: 'Use active, pause or drain.' },
     { field: 'mode.kind', message: 'Use replicated or global.' },
-    { field: 'name', message: 'Use a text.' },
-    { field: 'retries', message: 'At least 0.' },
+    { field: 'name', message: 'Use a string.' },
+    { field: 'retries', message: 'Must be at least 0.' },
     { field: 'at', message: 'Enter a port.' },
   ])
   expect(said({ ...wrong, name: undefined, retries: 1.5 })).toEqual(
     expect.arrayContaining([
-      { field: 'name', message: 'This is missing.' },
+      { field: 'name', message: 'This field is required.' },
       { field: 'retries', message: 'Use a whole number.' },
     ]),
   )

@@ -1,144 +1,146 @@
-// Errors are data: one code the program branches on, one sentence for the user, one hint that names the next step.
-// Only zod is known here, so both sides and the REST host share the same table.
+// Every error has a code for program logic, a message for the user and a hint with the next step.
+// This file depends only on zod, so the backend, the renderer and the REST host can all share it.
 import { z } from 'zod'
 
-// What a schema has no sentence of its own for reads as the others do, on both sides.
+// Gives schemas without a custom message a default in the same style, in both the backend and the renderer.
 z.config({ customError: inWords })
 
 /**
- * Every error code with its next step. The table is exhaustive by construction: a code without a hint does not exist.
- * The `message` of an error says what happened and why; the hint says what to do.
+ * The hint for each error code. `ErrorCode` is derived from this table, so every code has one.
+ * An error's `message` says what happened and why. Its hint says what to do.
  */
 export const hints = {
-  'input.invalid': 'Correct the marked field and try again.',
+  'input.invalid': 'Correct the highlighted field and try again.',
   'rpc.unknownMethod':
-    'The window and the program are of different versions; reload the page or restart Swarmdeck.',
-  'rpc.disconnected': 'The page lost its link to Swarmdeck; it reconnects by itself.',
-  'rpc.forbidden':
-    'Open Swarmdeck with the address that the program printed, or with a new link of an admin.',
-  'access.denied': 'Ask an admin of this Swarmdeck for another token, or to do it.',
+    'This page is from a different version of Swarmdeck. Reload the page or restart Swarmdeck.',
+  'rpc.disconnected': 'The page lost its connection to Swarmdeck and will reconnect automatically.',
+  'rpc.forbidden': 'Open the URL that Swarmdeck printed at startup, or ask an admin for a new link.',
+  'access.denied': 'Ask a Swarmdeck admin to do this for you or to give you a token with more access.',
   'rest.unknownRoute': 'See the routes in docs/api.md.',
-  'rest.methodNotAllowed': 'Use one of the methods that the Allow header names.',
+  'rest.methodNotAllowed': 'Use one of the methods listed in the Allow header.',
   cancelled: 'Start it again when you are ready.',
-  timeout: 'Check the network between here and the machine, then try again.',
-  internal: 'This is a fault of Swarmdeck. Copy the details into an issue.',
+  timeout: 'Check the network connection to the host, then try again.',
+  internal: 'This is a bug in Swarmdeck. Open an issue and include the details.',
 
   'connection.notFound': 'Choose a saved connection, or add it again.',
-  'connection.notConnected': 'Connect first, or wait until the link is back.',
-  'connection.ambiguous': 'Name one with ?connection=ID.',
-  'connection.readOnly': 'Turn off read-only in the settings of this connection to allow changes.',
+  'connection.notConnected': 'Connect first, or wait until the connection is restored.',
+  'connection.ambiguous': 'Specify a connection with ?connection=ID.',
+  'connection.readOnly': 'Turn off read-only mode in the connection settings to allow changes.',
 
-  'ssh.unreachable': 'Check the address, the port, the VPN and the firewall between here and there.',
+  'ssh.unreachable': 'Check the address, the port, and any VPN or firewall on the way to the host.',
   'ssh.authFailed':
-    'Check the user name and the password or key, and that the server accepts that way of logging in.',
+    'Check the user name and the password or key, and that the server allows this authentication method.',
   'ssh.agentMissing': 'Start an SSH agent and add a key (ssh-add), or choose a key file or a password.',
-  'ssh.keyUnreadable': 'Choose a private key file that exists and that you may read.',
+  'ssh.keyUnreadable': 'Choose a private key file that exists and is readable.',
   'ssh.keyUnsupported':
-    'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys need the ssh command of Linux or macOS.',
-  'ssh.passphraseNeeded': 'Enter the passphrase of the key, or add the key to your SSH agent.',
-  'ssh.secretNeeded': 'Enter the password; it is not kept from the last session.',
+    'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',
+  'ssh.passphraseNeeded': 'Enter the key’s passphrase, or add the key to your SSH agent.',
+  'ssh.secretNeeded': 'Enter the password. It was not saved from the last session.',
   'ssh.hostKeyUnknown': 'Compare the fingerprint with the one on the server, then trust it.',
   'ssh.hostKeyChanged':
-    'Find out why the key changed. If the machine was reinstalled, remove its old line from known_hosts by hand.',
+    'Find out why the key changed. If the server was reinstalled, remove its old entry from known_hosts.',
   'ssh.hostKeyRevoked': 'The key is marked @revoked in known_hosts. Do not connect; ask who revoked it.',
-  'ssh.jumpFailed': 'Check that the jump host allows TCP forwarding and reaches the target.',
+  'ssh.jumpFailed': 'Check that the jump host allows TCP forwarding and can reach the target.',
   'ssh.forwardRefused':
-    'Allow it in sshd_config there (AllowTcpForwarding yes), or push the image to a registry that all nodes reach.',
-  'ssh.protocol': 'Check that an SSH server answers on this port.',
+    'Set AllowTcpForwarding yes in the server’s sshd_config, or push the image to a registry that all nodes can reach.',
+  'ssh.protocol': 'Check that an SSH server is listening on this port.',
 
-  'docker.unreachable': 'Check the address, the port, the VPN and the firewall between here and there.',
-  'docker.notFound': 'Install Docker on that machine, or point to the socket of its engine.',
-  'docker.notRunning': 'Start the engine there (systemctl start docker), then try again.',
+  'docker.unreachable': 'Check the address, the port, and any VPN or firewall on the way to the host.',
+  'docker.notFound': 'Install Docker on the host, or enter the path of its Docker socket.',
+  'docker.notRunning': 'Start Docker on the host (systemctl start docker), then try again.',
   'docker.permission':
-    'Add the login to the group docker, allow sudo without a password for it, or use another login.',
-  'docker.tooOld': 'Upgrade the engine to 20.10 or newer.',
+    'Add the user to the docker group, give it passwordless sudo, or connect as a different user.',
+  'docker.tooOld': 'Upgrade Docker to 20.10 or later.',
   'docker.tooNew':
-    'Upgrade Swarmdeck: this engine no longer speaks the API versions that this release knows.',
-  'docker.notAnEngine': 'Check the address and the port: what answers there is not a Docker engine.',
-  'tls.mismatch': 'Check the CA, the certificate and the key, and that the endpoint speaks TLS.',
-  'tls.fileUnreadable': 'Choose PEM files that exist and that you may read.',
+    'Upgrade Swarmdeck. This Docker version no longer supports the API versions that this release uses.',
+  'docker.notAnEngine': 'Check the address and port. The service that responded is not Docker.',
+  'tls.mismatch': 'Check the CA, the certificate and the key, and that the endpoint uses TLS.',
+  'tls.fileUnreadable': 'Choose PEM files that exist and are readable.',
 
   'swarm.none':
-    'Create a swarm on it, or let it join one: here, or there with docker swarm init or join. Or connect to another machine.',
-  'swarm.notManager': 'Connect to a manager of this swarm: a worker cannot show or change the cluster.',
-  'swarm.locked': 'Enter the unlock key here, or on that manager with docker swarm unlock.',
+    'Create or join a swarm, either in Swarmdeck or with docker swarm init or join on the host. You can also connect to a different host.',
+  'swarm.notManager':
+    'Connect to a manager of this swarm. Workers only run containers and cannot view or change the cluster.',
+  'swarm.locked': 'Enter the unlock key here, or run docker swarm unlock on the manager.',
   'swarm.noQuorum':
-    'Bring back enough managers: without a majority of them nothing can be read reliably or changed.',
+    'Bring enough managers back online. Without a quorum (a majority of managers), the swarm cannot be changed or read reliably.',
 
-  'swarm.already': 'Leave that swarm first, or connect to another machine.',
-  'swarm.tokenRefused': 'Copy the join token again: it may have been rotated, or be of another swarm.',
+  'swarm.already': 'Leave the current swarm first, or connect to a different host.',
+  'swarm.tokenRefused': 'Copy the join token again. It may have been rotated or belong to another swarm.',
   'swarm.unlockKeyWrong':
-    'Use the key that docker swarm unlock-key prints on an unlocked manager; it may have been rotated.',
+    'The key may have been rotated. Run docker swarm unlock-key on an unlocked manager to get the current one.',
   'swarm.quorumAtRisk':
-    'Bring managers back or add one first; or force it, if losing the quorum is what you want.',
-  'swarm.oldAddress': 'Renew its address first, on the Cluster page. Workers may join meanwhile.',
-  'swarm.lastManager': 'Leaving ends the swarm. Type its name to do it all the same.',
+    'Bring managers back online or add one first. Force the change only if you accept losing quorum.',
+  'swarm.oldAddress': 'Renew the manager’s address on the Cluster page first. Workers can still join.',
+  'swarm.lastManager': 'Leaving will dissolve the swarm. Type its name to confirm.',
 
-  'nodeLink.none': 'Give this node a way of its own: host, login and key.',
-  'nodeLink.otherMachine': 'Give the node the address under which this machine reaches it.',
+  'nodeLink.none': 'Set up a connection for this node with its host, user and key.',
+  'nodeLink.otherMachine': 'Enter the address that this computer uses to reach the node.',
   'host.rootNeeded':
-    'Use root, give the password for sudo with the login, or allow it sudo without a password (NOPASSWD).',
-  'host.commandFailed': 'Read what it printed, correct the cause on that machine, then try again.',
-  'host.noShell': 'Reach the machine over SSH: commands cannot be run through a TLS or demo connection.',
+    'Connect as root, enter the user’s sudo password, or allow passwordless sudo (NOPASSWD).',
+  'host.commandFailed': 'Check the command output, fix the problem on the host, then try again.',
+  'host.noShell': 'Connect to the host over SSH. Commands cannot be run through a TLS or demo connection.',
   'host.otherVersion':
-    'Install the same version on both. After an update of the host, run there: sudo swarmdeck service install',
+    'Install the same version on both. After updating the host, run this on it: sudo swarmdeck service install',
   'port.closed':
-    'Check that the program in the container listens on all addresses, and that sshd_config there allows TCP forwarding.',
+    'Check that the process in the container listens on all addresses, and that the node’s sshd_config allows TCP forwarding.',
   'terminal.notFound': 'Open a new terminal.',
   'terminal.noShell':
-    'Open a shell on its node, or name a program of the image in the settings of the terminal.',
+    'Open a shell on the node instead, or enter a command that exists in the image in the terminal settings.',
   'terminal.tooMany': 'Close another terminal on this node first.',
-  'setup.notFound': 'Begin a new set-up; this one was removed.',
-  'setup.running': 'Wait until the run has ended, or stop it.',
-  'setup.notReady': 'Go back to the step that it names and settle that first.',
-  'backup.notFound': 'Make a new backup; this one is no longer there.',
-  'backup.damaged': 'Use another backup: this one is not whole.',
-  'backup.destinationFull': 'Free space there, keep fewer copies, or choose another destination.',
-  'backup.destinationRefused': 'Check the destination, its login and its permissions.',
+  'setup.notFound': 'This setup was removed. Start a new one.',
+  'setup.running': 'Wait for the setup to finish, or stop it.',
+  'setup.notReady': 'Go back and complete that step first.',
+  'backup.notFound': 'This backup no longer exists. Create a new one.',
+  'backup.damaged': 'This backup is incomplete or damaged. Use a different one.',
+  'backup.destinationFull':
+    'Free up space at the destination, keep fewer backups, or choose another destination.',
+  'backup.destinationRefused': 'Check the destination, its credentials and its permissions.',
 
-  'command.failed': 'Read the output of the command, correct the cause, then run it again.',
-  'operation.failed': 'Correct the cause that it names, then try again.',
+  'command.failed': 'Check the command output, fix the problem, then run it again.',
+  'operation.failed': 'Fix the reported problem, then try again.',
 
-  'compose.invalid': 'Correct the marked places and try again.',
-  'stack.planGone': 'Make the plan again: it was too old, or what it rests on has changed.',
-  'stack.fileUnchanged': 'Change it in the file of the stack by hand.',
-  'stack.blocked': 'Settle what the plan marks as an error first.',
+  'compose.invalid': 'Fix the highlighted errors and try again.',
+  'stack.planGone': 'Create a new plan. This one has expired, or the state it was based on has changed.',
+  'stack.fileUnchanged': 'Edit the stack file manually.',
+  'stack.blocked': 'Fix the errors in the plan first.',
   'stack.jobRunning': 'Wait for the job to finish, or deploy the plan manually.',
-  'stack.revisionNotFound': 'Look at the history again; that revision is no longer kept.',
+  'stack.revisionNotFound': 'That revision is no longer stored. Choose another from the history.',
   'standalone.noCompose':
-    'Install Compose on that machine (docker-compose-plugin, or docker-compose), or join it to a swarm.',
-  'build.failed': 'Read the log of the build, correct what it names, then build again.',
-  'git.failed': 'Check the address, the branch, and that this machine may read the repository.',
-  'git.loginNeeded': 'Give a user name and a token that may read the repository.',
-  'git.missing': 'Install git on this machine, or import the files from disk.',
+    'Install Compose on the host (docker-compose-plugin or docker-compose), or join the host to a swarm.',
+  'build.failed': 'Check the build log, fix the problem, then build again.',
+  'git.failed': 'Check the URL and branch, and that this computer has read access to the repository.',
+  'git.loginNeeded': 'Enter a user name and a token with read access to the repository.',
+  'git.missing': 'Install Git on this computer, or import the files from disk.',
   'alert.undelivered': 'Check the address or the command, then send a test.',
-  'registry.refused': 'Check the user name, the password or token, and that the account may log in there.',
+  'registry.refused':
+    'Check the user name and the password or token, and that the account has access to the registry.',
   'registry.helperFailed':
-    'See what that program says in a terminal of this machine; or log in here: that login comes first.',
-  'registry.unreachable': 'Check the registry’s address and that this machine reaches it.',
-  'volume.inUse': 'Stop what uses it first; the volume’s page lists it.',
-  'volume.mountFailed': 'Check the server, the export, its permissions and the firewall between.',
+    'Run the credential helper in a terminal on this computer to see the error, or save credentials in Swarmdeck, which take precedence.',
+  'registry.unreachable': 'Check the registry’s address and that this computer can reach it.',
+  'volume.inUse': 'Stop everything that uses the volume first. The volume’s page has a list.',
+  'volume.mountFailed': 'Check the server, the export, its permissions and any firewall in between.',
   'data.atRisk':
     'Keep the service with its data. If you mean to leave the data behind, confirm that (acceptDataLoss: true).',
   'data.leftBehind': 'Add a constraint that returns the service to the node with its data.',
   'object.inUse': 'Remove it from the services that use it first, or rotate it.',
-  'object.name': 'Choose another name: this one is taken.',
+  'object.name': 'This name is already in use. Choose a different one.',
 
-  'engine.notFound': 'It may have been removed meanwhile; look at the list again.',
-  'engine.conflict': 'Look at the present state and decide again.',
-  'engine.invalid': 'The engine refused the request; correct what it names.',
-  'engine.failed': 'Look at the engine’s own log on that machine, then try again.',
-  'image.unresolved': 'Check the image’s name and tag, the registry, and that you are logged in there.',
-  'link.lost': 'The link is being restored; what you see may be old until then.',
-  'desktop.failed': 'Check the settings of your operating system, then try again.',
-  'store.failed': 'Check that the data folder can be written and the disk is not full.',
+  'engine.notFound': 'It may have been removed. Refresh the list.',
+  'engine.conflict': 'Review the current state before you try again.',
+  'engine.invalid': 'Docker rejected the request. Fix the reported problem and try again.',
+  'engine.failed': 'Check the Docker daemon log on the host, then try again.',
+  'image.unresolved': 'Check the image name and tag, the registry, and your registry credentials.',
+  'link.lost': 'Swarmdeck is reconnecting. The data shown may be out of date until then.',
+  'desktop.failed': 'Check your operating system settings, then try again.',
+  'store.failed': 'Check that the data folder is writable and the disk is not full.',
 } as const
 
 export type ErrorCode = keyof typeof hints
 const isErrorCode = (value: unknown): value is ErrorCode =>
   typeof value === 'string' && Object.hasOwn(hints, value)
 
-/** Whether trying the same thing again, unchanged, can help. */
+/** Errors for which retrying the same request can succeed. */
 const retryableCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'timeout',
   'rpc.disconnected',
@@ -153,7 +155,7 @@ const retryableCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'link.lost',
 ])
 
-/** How an error travels over a wire or into the audit log. `details` never holds a secret. */
+/** The serialized form for RPC and the audit log. `details` must never contain a secret. */
 export const appErrorData = z.object({
   code: z.custom<ErrorCode>(isErrorCode),
   /** What happened and why, one sentence for the user. */
@@ -163,7 +165,7 @@ export const appErrorData = z.object({
   retryable: z.boolean(),
   /** For `input.invalid`: the path of the field, as in `endpoint.port`. */
   field: z.string().optional(),
-  /** Facts the screen or a script may use, such as `fingerprint`. */
+  /** Structured data for the UI or scripts, such as `fingerprint`. */
   details: z.record(z.string(), z.unknown()).optional(),
 })
 export type AppErrorData = z.infer<typeof appErrorData>
@@ -172,11 +174,11 @@ export interface AppErrorExtras {
   readonly field?: string
   readonly details?: Readonly<Record<string, unknown>>
   readonly cause?: unknown
-  /** Replaces the table's hint where the situation knows better. */
+  /** Overrides the code's default hint. */
   readonly hint?: string
 }
 
-/** The one error class that crosses rooms. Anything else that is thrown becomes `internal` at the rpc server. */
+/** The only error class that crosses module boundaries. The RPC server reports any other error as `internal`. */
 export class AppError extends Error {
   readonly code: ErrorCode
   readonly hint: string
@@ -213,7 +215,7 @@ export class AppError extends Error {
     })
   }
 
-  /** The first problem of a failed parse as `input.invalid` at its field. */
+  /** Creates an `input.invalid` error with the message and field of the first issue. */
   static fromZod(error: z.ZodError): AppError {
     const issues = error.issues.map((each) => ({ field: each.path.join('.'), message: reasonOf(each) }))
     const first = issues[0]
@@ -225,7 +227,7 @@ export class AppError extends Error {
   }
 }
 
-/** The reason of an issue whose schema gives none; undefined leaves it to zod. */
+/** The message for an issue whose schema has none. Returns undefined to use zod's default. */
 function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'invalid_value':
@@ -233,23 +235,29 @@ function inWords(issue: z.core.$ZodRawIssue): string | undefined {
     case 'invalid_union':
       return Array.isArray(issue.options) && issue.options.length > 0
         ? `Use ${oneOf(issue.options)}.`
-        : 'This has none of the forms it may have.'
+        : 'This value does not match any allowed format.'
     case 'invalid_type':
-      if (issue.input === undefined) return 'This is missing.'
-      return `Use ${kinds[issue.expected] ?? `a value of the kind ${issue.expected}`}.`
+      if (issue.input === undefined) return 'This field is required.'
+      return `Use ${kinds[issue.expected] ?? `a value of type ${issue.expected}`}.`
     case 'too_small':
-      if (issue.origin === 'string' || issue.origin === 'array') return `At least ${issue.minimum} long.`
-      return issue.inclusive === false ? `Greater than ${issue.minimum}.` : `At least ${issue.minimum}.`
+      if (issue.origin === 'string' || issue.origin === 'array')
+        return `The minimum length is ${issue.minimum}.`
+      return issue.inclusive === false
+        ? `Must be greater than ${issue.minimum}.`
+        : `Must be at least ${issue.minimum}.`
     case 'too_big':
-      if (issue.origin === 'string' || issue.origin === 'array') return `At most ${issue.maximum} long.`
-      return issue.inclusive === false ? `Less than ${issue.maximum}.` : `At most ${issue.maximum}.`
+      if (issue.origin === 'string' || issue.origin === 'array')
+        return `The maximum length is ${issue.maximum}.`
+      return issue.inclusive === false
+        ? `Must be less than ${issue.maximum}.`
+        : `Must be at most ${issue.maximum}.`
     default:
       return undefined
   }
 }
 
 const kinds: Readonly<Record<string, string>> = {
-  string: 'a text',
+  string: 'a string',
   number: 'a number',
   int: 'a whole number',
   boolean: 'true or false',
@@ -264,11 +272,11 @@ function oneOf(values: readonly unknown[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`
 }
 
-/** A key that is refused has its reason one level deeper. */
+/** For an invalid record key, zod puts the message in a nested issue. */
 const reasonOf = (issue: z.core.$ZodIssue): string =>
   (issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined) ?? issue.message
 
-/** Ends an exhaustive switch: the compiler refuses it while a variant is left. */
+/** Use at the end of a switch to make an unhandled variant a compile error. */
 export function assertNever(value: never): never {
   throw new AppError('internal', `Unexpected variant: ${JSON.stringify(value)}`)
 }

@@ -55,7 +55,7 @@ export type PinnedRepository = keyof typeof tags
 
 export const pinnedImages: readonly string[] = Object.entries(tags).map(([name, tag]) => `${name}:${tag}`)
 
-/** As in `nginx:1.30.4-alpine`. */
+/** For example, `nginx:1.30.4-alpine`. */
 export const pinnedImage = (repository: PinnedRepository): string => `${repository}:${tags[repository]}`
 
 /** The tag without its prefix and variant, as in `1.30.4`. */

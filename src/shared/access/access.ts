@@ -1,32 +1,35 @@
-// What a token of the browser host may do: its role, and the clusters and stacks that it is for. Each call says what it needs in
-// its definition (`contract/define.ts`), and is checked in one place, for pages and scripts alike (`rpc/dispatch.ts`).
+// Permissions of a browser host token: its role, and the clusters and stacks it is limited to. Each call
+// declares its requirement (`contract/define.ts`), and `rpc/dispatch.ts` checks it for pages and scripts alike.
 import { z } from 'zod'
 import { AppError } from '../errors.ts'
 import type { OwnStacks } from './stackParts.ts'
 
-/** The later one may do all that the earlier may. */
+/** Each role includes the permissions of the roles before it. */
 export const role = z.enum(['viewer', 'operator', 'admin'])
 export type Role = z.infer<typeof role>
 
 export interface Need {
-  /** Left out: viewers may read, operators may change. */
+  /** Default: viewer to read, operator to make changes. */
   readonly role?: Role
-  /** The ids of clusters; `all`: what all clusters share, or the program itself. Left out: the one of `connectionId`, else `all`. */
+  /**
+   * Cluster IDs, or `all` for resources that all clusters share and for Swarmdeck itself.
+   * Default: the call's `connectionId`, or `all` if it has none.
+   */
   readonly clusters?: 'all' | 'none' | readonly string[]
 }
 
-/** Things that calls name by their own id alone. */
+/** Resources that calls identify by ID alone, without a cluster. */
 export type Thing = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
-/** What it takes to use all of these things; those that are not there need nothing. */
+/** Returns the access required to use all of these resources. Unknown IDs require nothing. */
 export type Find = (thing: Thing, ids: readonly (string | number)[]) => Need
 
 export interface Access {
-  /** Of the token. */
+  /** The token's ID. */
   readonly id: string
   readonly role: Role
-  /** null: all, also those that are added later. */
+  /** Null means all clusters, including any added later. */
   readonly clusters: ReadonlySet<string> | null
-  /** null: all, and what belongs to no stack. */
+  /** Null means all stacks, and resources outside any stack. */
   readonly stacks: OwnStacks | null
   readonly find: Find
 }
@@ -40,17 +43,20 @@ export const highestRole = (roles: readonly Role[]): Role =>
 export const maySee = ({ clusters }: Pick<Access, 'clusters'>, connectionId: string | null): boolean =>
   clusters === null || (connectionId !== null && clusters.has(connectionId))
 
-/** As a disabled control says it, too. */
+/** Also used as the tooltip of disabled controls. */
 export const roleNeeded = (needed: Role): string =>
-  needed === 'admin' ? 'This needs the role Admin' : 'This needs the role Operator or Admin'
+  needed === 'admin' ? 'This requires the Admin role' : 'This requires the Operator or Admin role'
 
-/** @throws AppError `access.denied`; `connection.notFound` for a cluster that the token does not show */
+/** @throws AppError `access.denied`, or `connection.notFound` for a cluster that the token cannot see */
 export function admit({ role: needed = 'viewer', clusters = 'all' }: Need, access: Access): void {
   if (!mayAct(access.role, needed))
     throw new AppError('access.denied', `${roleNeeded(needed)}.`, { details: { role: needed } })
   if (access.clusters === null || clusters === 'none') return
   if (clusters === 'all')
-    throw new AppError('access.denied', 'This concerns all clusters, and your token is for some of them.')
+    throw new AppError(
+      'access.denied',
+      'This affects all clusters, but your token is limited to specific clusters.',
+    )
   if (!clusters.every((id) => maySee(access, id)))
     throw new AppError('connection.notFound', 'There is no such connection.')
 }

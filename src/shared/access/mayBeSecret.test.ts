@@ -3,7 +3,7 @@ import { mayBeSecret, withoutSecretParts } from './mayBeSecret.ts'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-test('a value is hidden where a secret stands in it, whatever its variable is called', () => {
+test('detects a secret in a value regardless of the variable name', () => {
   const secret = [
     'postgres://app:hunter2@db:5432/app',
     '"postgres://app:hunter2@db:5432/app"',
@@ -73,7 +73,7 @@ test('ordinary values stay readable', () => {
   expect(ordinary.filter((value) => mayBeSecret('VALUE', value))).toEqual([])
 })
 
-test('a name tells a secret, unless its value is a switch', () => {
+test('detects a secret by its name, unless the value is a boolean', () => {
   expect(['DB_PASSWORD', 'JWT_SECRET', 'APP_KEY', 'AUTHORIZATION'].every((name) => mayBeSecret(name))).toBe(
     true,
   )
@@ -86,14 +86,14 @@ test('a name tells a secret, unless its value is a switch', () => {
   expect(mayBeSecret('PASSWORD', '12')).toBe(true)
 })
 
-test('of a command line only the secrets are hidden', () => {
+test('masks only the secrets in a command line', () => {
   expect(withoutSecretParts('app --dsn=postgres://a:hunter2@db/x --token hunter2 --port 80')).toBe(
     'app --dsn=•••••• --token •••••• --port 80',
   )
   expect(withoutSecretParts('app postgres://a:hunter2@db/x')).toBe('app postgres://a:••••••@db/x')
 })
 
-test('a large text takes no long time', () => {
+test('masks large texts quickly', () => {
   const started = performance.now()
   for (const part of ['a', 'a-', 'a:', '"', 'a b ', '--pass', 'a@', '://a:'])
     withoutSecretParts(part.repeat(200_000 / part.length))

@@ -1,4 +1,4 @@
-// What changes apps: services that are built from a Git repository.
+// Actions on apps, which are services built from a Git repository.
 import { z } from 'zod'
 import { appAddress } from '../apps/appAddress.ts'
 import { appSource, appType, imagePrefix } from '../model/app.ts'
@@ -14,17 +14,14 @@ import { createService } from './services.ts'
 import { volumeName } from './storage.ts'
 
 const onService = on('service')
-/** What Docker takes in image names and Traefik in the names of routers. */
+/** Valid both in Docker image names and in Traefik router names. */
 export const appName = z
   .string()
-  .regex(
-    /^[a-z0-9]+(?:[-_][a-z0-9]+)*$/,
-    'Use lower-case letters and digits, with single - or _ between them.',
-  )
+  .regex(/^[a-z0-9]+(?:[-_][a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by a single - or _.')
   .pipe(serviceName)
 
 const variables = z.record(z.string().regex(/^[^=\s\0]+$/), z.string())
-/** Names of secrets of the swarm. Each is a file of that name in /run/secrets. */
+/** Each swarm secret is mounted under its name in /run/secrets. */
 const secretNames = z.array(z.string().min(1).max(64)).max(100)
 export const hidden = (env: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.keys(env).map((name) => [name, '…']))
@@ -35,21 +32,24 @@ const beforeCommand = z
   .regex(/^[^\0]*$/)
 
 const leastMemory = 6 * 1024 * 1024
-/** How an app is built and runs. Left out, each stays as it is. */
+/** Build and runtime settings. Omitted fields stay unchanged. */
 const means = {
-  /** The stage of the Dockerfile that becomes the image; empty: the last one. A new app has `usualStage`. */
+  /** The Dockerfile stage to build; empty for the last stage. New apps use the detected default stage. */
   target: z
     .string()
     .trim()
-    .regex(/^[\w.-]{0,100}$/, 'Name a stage of the Dockerfile.')
+    .regex(/^[\w.-]{0,100}$/, 'Enter the name of a Dockerfile stage.')
     .optional(),
-  /** Id of the node that builds; empty: one with its earlier build, else one with room. */
+  /** ID of the build node. If empty, the node of an earlier build is used, or else a node with spare capacity. */
   buildOn: z.string().max(64).optional(),
-  /** Images are pushed beneath it, as in `registry.example.com/shop`; empty: to the swarm's own registry, else over the links. */
+  /**
+   * Prefix for pushed images, such as `registry.example.com/shop`. If empty, images go to the built-in registry,
+   * or are copied over the node connections if there is none.
+   */
   registry: imagePrefix.optional(),
-  /** What `RUN --mount=type=secret,id=NAME` reads, by name; an empty value: the one that is kept stays. */
+  /** Values for `RUN --mount=type=secret,id=NAME`. An empty value keeps the stored one. */
   buildSecrets: z.record(z.string().regex(/^[\w.-]{1,100}$/), z.string().max(100_000)).optional(),
-  /** All volumes of the app, by their names in the swarm. */
+  /** The complete list of volumes, with their names in the swarm. */
   volumes: z
     .array(z.object({ name: volumeName, path: containerPath }))
     .max(100)
@@ -58,25 +58,22 @@ const means = {
       'Two volumes have the same path.',
     )
     .optional(),
-  /**
-   * All overlay networks that it joins, by name: it reaches the services there by their names. The one by which Traefik reaches
-   * the app comes by itself.
-   */
+  /** The complete list of overlay networks to join, by name. The Traefik network is added automatically. */
   networks: z.array(z.string().trim().min(1)).max(100).optional(),
-  /** Bytes a task may use; 0: no limit. */
+  /** Bytes per task; 0 for no limit. */
   memoryLimit: z
     .number('Enter a size.')
     .int()
-    .refine((bytes) => bytes === 0 || bytes >= leastMemory, 'Docker takes no limit below 6 MiB.')
+    .refine((bytes) => bytes === 0 || bytes >= leastMemory, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
-  /** A path that answers, as in `/healthz`, a command, or `port`: something listens there. Empty: none. Default: `port`. */
+  /** An HTTP path such as `/healthz`, a command, or `port` (default) to check for a listener. Empty for none. */
   healthCheck: z
     .string()
     .trim()
     .max(2000)
-    .regex(/^[^\0\r\n]*$/, 'A health check is a path or one command.')
+    .regex(/^[^\0\r\n]*$/, 'Enter a path or a single-line command.')
     .optional(),
-  /** `password`: of `user`; empty: the one that is set stays. */
+  /** `password` belongs to `user`. An empty password keeps the current one. */
   address: appAddress.extend({ password: z.string().max(72).default('') }).optional(),
 }
 
@@ -94,43 +91,43 @@ const masked = <T extends Secretive>(wish: T): T => ({
     : { address: { ...wish.address, password: wish.address.password && '…' } }),
 })
 
-/** Builds what `apps.look` holds, brings the image to the nodes, and creates or updates the service. */
+/** Builds the context from `apps.look`, distributes the image, and creates or updates the service. */
 export const deployApp = describeAction(
   z.object({
     kind: z.literal('app.deploy'),
     app: appName,
     source: appSource,
-    /** As `apps.look` answered them; the Dockerfile may have been edited. */
+    /** These fields come from `apps.look`. The user may have edited the Dockerfile. */
     context: z.string().min(1),
     commit: z.string().regex(/^[0-9a-f]{7,40}$/),
     subject: z.string().max(500).default(''),
     type: appType,
     dockerfile: z.string().min(1).max(100_000),
-    /** It was edited: later versions are built with it, too. */
+    /** Reuses the edited Dockerfile for later versions. */
     keepsDockerfile: z.boolean().default(false),
-    /** It is committed on the branch and pushed first; that commit is built then. Only where the repository has none. */
+    /** Commits and pushes the Dockerfile first, then builds that commit. Only for repositories without one. */
     saveDockerfile: z.boolean().optional(),
     port: z.number().int().min(1).max(65_535),
-    /** Left out, they stay as they are; a new app has `usualReplicas` and no variables. */
+    /** Unchanged if omitted. A new app gets the default replica count and no variables. */
     replicas: replicaCount.optional(),
     env: variables.optional(),
     secrets: secretNames.optional(),
     ...means,
-    /** The host name that Traefik routes to it; empty: a published port. Left out, it stays. `address` says more. */
+    /** The host name that Traefik routes; empty to publish a port. Unchanged if omitted. See also `address`. */
     domain: domainName.optional(),
-    /** Of a new app: where every node answers for it. Left out, Docker chooses one where there is no domain. */
+    /** The ingress port of a new app. If it is omitted and there is no domain, Docker chooses one. */
     publishedPort: z.number().int().min(1).max(65_535).optional(),
-    /** Of the Traefik that is set up first, where a domain is wanted and none runs. */
+    /** Used to set up Traefik first if the app has a domain and Traefik is not running. */
     proxy: proxySettings.optional(),
-    /** Whether new commits are deployed by themselves. Left out, it stays. */
+    /** Deploys new commits automatically. Unchanged if omitted. */
     autoDeploy: z.boolean().optional(),
-    /** A shell command that runs once with the new image before it takes over; empty: none. Left out, it stays. */
+    /** A shell command that runs once in the new image before the rollout; empty for none. Unchanged if omitted. */
     before: beforeCommand.optional(),
-    /** Whether new versions start beside the present one and get requests when somebody says so. Left out, it stays. */
+    /** Starts new versions as a canary that gets traffic only on request. Unchanged if omitted. */
     blueGreen: z.boolean().optional(),
-    /** What it is a preview of; `app.preview` says it. Left out, it stays. */
+    /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
     preview: previewMark.optional(),
-    /** Nobody asked for it just now: refused where somebody began to deploy this commit before. */
+    /** An automatic deployment is rejected if a deployment of this commit was already started. */
     automatic: z.boolean().default(false),
     acceptDataLoss,
   }),
@@ -147,7 +144,7 @@ export const deployApp = describeAction(
   },
 )
 
-/** Runs another version that was built before. */
+/** Switches to a previously built version. */
 export const switchApp = describeAction(
   z.object({ kind: z.literal('app.switch'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
@@ -157,38 +154,37 @@ export const switchApp = describeAction(
   },
 )
 
-/** Starts another version beside the present one; it gets no requests yet. */
+/** Starts another version alongside the current one, without any traffic. */
 export const startBeside = describeAction(
   z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
     verb: () => 'Start another version of',
     words: ({ app }) =>
-      onService(app, `Starting another version of ${app}`, 'start another version beside the present one'),
+      onService(app, `Starting another version of ${app}`, 'start another version as a canary'),
     commands: () => [],
   },
 )
 
-/** How many of the requests the version beside the present one gets. */
 export const shareRequests = describeAction(
   z.object({
     kind: z.literal('app.share'),
     app: appName,
-    /** Of all requests. */
+    /** The canary's share of all requests. */
     percent: z.number().int().min(0).max(100),
-    /** Whether it gets more by itself, every ten minutes. */
+    /** Increases the share automatically every ten minutes. */
     grows: z.boolean().default(false),
-    /** Of a share that nobody asked for, as after a failure. */
+    /** The reason for an automatic change, such as a failure. */
     why: z.string().max(300).default(''),
   }),
   {
-    verb: () => 'Share requests of',
+    verb: () => 'Split traffic for',
     words: ({ app, percent }) =>
-      onService(app, `Sending ${percent} % to the new ${app}`, `send ${percent} % to the new version`),
+      onService(app, `Sending ${percent}% to the new ${app}`, `send ${percent}% to the new version`),
     commands: () => [],
   },
 )
 
-/** Ends the time of two versions: one stays, with all requests. */
+/** Keeps one of the two versions and sends it all traffic. */
 export const settleApp = describeAction(
   z.object({
     kind: z.literal('app.settle'),
@@ -197,7 +193,7 @@ export const settleApp = describeAction(
     acceptDataLoss,
   }),
   {
-    verb: () => 'Settle',
+    verb: () => 'Finish the rollout of',
     words: ({ app, keep }) =>
       keep === 'next'
         ? onService(app, `Replacing the old version of ${app}`, 'replace the old version')
@@ -206,14 +202,14 @@ export const settleApp = describeAction(
   },
 )
 
-/** Removes its service, with the images of all its versions, and its previews. A preview takes its own volumes along. */
+/** Removes the service, the images of all versions, and the previews. A preview's own volumes are removed too. */
 export const removeApp = describeAction(
   z.object({
     kind: z.literal('app.remove'),
     app: appName,
-    /** Those that go with their data; `node` is the id of the one that has it. */
+    /** Volumes to delete with their data. `node` is a node ID. */
     volumes: z.array(z.object({ node: z.string().min(1), name: volumeName })).default([]),
-    /** Why a preview goes by itself, as in `the branch search is gone`. */
+    /** The reason for removing a preview automatically, such as a deleted branch. */
     because: z.string().max(400).optional(),
   }),
   {
@@ -231,7 +227,7 @@ export const removeApp = describeAction(
   },
 )
 
-/** Changes an app without a new version; what is left out stays. */
+/** Changes settings without building a new version. Omitted fields stay unchanged. */
 export const changeApp = describeAction(
   z.object({
     kind: z.literal('app.settings'),
@@ -239,12 +235,12 @@ export const changeApp = describeAction(
     autoDeploy: z.boolean().optional(),
     before: beforeCommand.optional(),
     blueGreen: z.boolean().optional(),
-    /** All variables of the app; its tasks are replaced. */
+    /** The complete set of variables. Changing them replaces the tasks. */
     env: variables.optional(),
     secrets: secretNames.optional(),
-    /** In the container. */
+    /** The container port. */
     port: z.number().int().min(1).max(65_535).optional(),
-    /** Traefik asks again for certificates that it did not get: it does so when its configuration changes. */
+    /** Makes Traefik retry failed certificate requests, which it does whenever its configuration changes. */
     asksCertificates: z.literal(true).optional(),
     ...means,
     acceptDataLoss,
@@ -257,18 +253,18 @@ export const changeApp = describeAction(
   },
 )
 
-/** Runs Traefik, or changes the settings of the one that this action runs already. */
-/** Starts the swarm's own registry, with its images on that node, by its host name. */
+/** Starts the built-in registry. `node` is the host name of the node that stores the images. */
 export const setUpRegistry = describeAction(
   z.object({ kind: z.literal('app.registry'), node: z.string().min(1, 'Choose a node.').max(255) }),
   {
     verb: () => 'Set up',
     words: ({ node }) =>
-      on('stack')(registryStack, `Setting up a registry on ${node}`, `keep images on ${node}`),
+      on('stack')(registryStack, `Setting up a registry on ${node}`, `store images on ${node}`),
     commands: () => [shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', registryStack])],
   },
 )
 
+/** Starts Traefik, or updates its settings if this action started it earlier. */
 export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxySettings.shape }), {
   verb: () => 'Set up',
   words: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),

@@ -1,4 +1,4 @@
-// What makes, tests and restores backups of volumes and databases.
+// Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
 import { dataSource, keepRule } from '../model/backup.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
@@ -6,19 +6,22 @@ import { volumeName } from './storage.ts'
 
 const onVolume = on('volume')
 const onService = on('service')
-/** Copies of all clusters lie there. */
+/** A destination holds the backups of all clusters, so actions that use these fields are `isShared`. */
 const copy = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
 const count = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
-/** One after the other; what fails does not keep the others from it. */
+/** Backs up the sources one at a time. A failure does not stop the remaining sources. */
 export const backUpData = describeAction(
   z.object({
     kind: z.literal('backup.create'),
-    /** Without any: all volumes and databases in use that are not excluded. */
+    /** If empty, all volumes and databases that are in use and not excluded. */
     sources: z.array(dataSource).max(2000),
-    /** Without sources: only those of this stack, as it is when the backup runs. */
+    /** If `sources` is empty, limits the backup to this stack as it is at run time. */
     stack: reference.optional(),
-    /** With sources: further selected services. Their unsupported mounts and unreachable nodes are reported, and none of their data is added. */
+    /**
+     * Other services selected along with `sources`. Their unsupported mounts and unreachable nodes are
+     * reported, but their data is not added.
+     */
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
     /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
@@ -50,7 +53,7 @@ export const backUpData = describeAction(
   },
 )
 
-/** Loads a copy into a scratch container without network, and asks it for what it holds. `copy: 'newest'` is for rules. */
+/** Restores into a temporary container without a network and checks the contents. Rules use `copy: 'newest'`. */
 export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...copy }), {
   isShared: true,
   verb: () => 'Test the backup of',
@@ -64,17 +67,17 @@ export const restoreBackup = describeAction(
     kind: z.literal('backup.restore'),
     ...copy,
     into: z.discriminatedUnion('kind', [
-      /** `move`: services that use the old volume use the new one then. */
+      /** `move` switches services from the old volume to the new one. */
       z.object({
         kind: z.literal('newVolume'),
         volume: volumeName,
         node: reference,
         move: z.boolean().default(false),
       }),
-      /** The present data stays in a volume beside it. */
+      /** The current data is preserved in a separate volume. */
       z.object({ kind: z.literal('inPlace') }),
     ]),
-    /** Writes the volume and constraints of services that move into the files of their stacks, too, where those are known. */
+    /** Also writes the new volume and constraints of moved services to their stack files, if known. */
     stackFile: z.boolean().default(true),
     acceptDataLoss,
   }),

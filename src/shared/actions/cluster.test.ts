@@ -1,4 +1,3 @@
-// What is written down of actions on the swarm holds no token and no key.
 import { describe, expect, it } from 'vitest'
 import { action, inWords, withoutSecrets, type ActionInput } from './index.ts'
 
@@ -9,8 +8,8 @@ const join = parsed({
   joinToken: 'SWMTKN-1-aaaa-secret',
 })
 
-describe('an action on the swarm', () => {
-  it('says what it does, for the operation and for the audit log', () => {
+describe('swarm actions', () => {
+  it('have an operation title and an audit log description', () => {
     expect(inWords(join)).toEqual({
       title: 'Joining the swarm at 10.0.0.11:2377',
       clause: 'join the swarm at 10.0.0.11:2377',
@@ -18,17 +17,17 @@ describe('an action on the swarm', () => {
     })
     expect(inWords(parsed({ kind: 'swarm.autolock', on: false })).title).toBe('Turning autolock off')
     expect(inWords(parsed({ kind: 'swarm.leave', force: true })).clause).toBe('leave the swarm by force')
-    expect(inWords(parsed({ kind: 'swarm.unlock' })).clause).toBe('unlock with the kept key')
+    expect(inWords(parsed({ kind: 'swarm.unlock' })).clause).toBe('unlock with the stored key')
   })
 
-  it('says which manager is copied, and which backup comes back', () => {
+  it('name the manager to back up and the backup to restore', () => {
     const backup = inWords(parsed({ kind: 'swarm.backup', node: 'node1' }))
     expect(backup).toMatchObject({ title: 'Backing up node1', target: { kind: 'node', name: 'node1' } })
     expect(inWords(parsed({ kind: 'swarm.restore', backup: 'b1' })).clause).toContain('b1')
     expect(inWords(parsed({ kind: 'swarm.forceNew' })).title).toBe('Forcing a new cluster')
   })
 
-  it('is kept without its token or key, and is an action still', () => {
+  it('remain valid after their token or key is masked', () => {
     expect(withoutSecrets(join)).toMatchObject({ joinToken: 'SWMTKN-1-…', remoteAddrs: ['10.0.0.11:2377'] })
     const unlock = withoutSecrets(parsed({ kind: 'swarm.unlock', key: 'SWMKEY-1-secret' }))
     expect(unlock).toMatchObject({ key: 'SWMKEY-1-…' })

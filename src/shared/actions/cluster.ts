@@ -1,4 +1,4 @@
-// What changes the swarm as such, and the connected engine's part in it. Tokens and keys are masked, always.
+// Actions on the swarm itself and on the connected engine's membership. Tokens and keys are always masked.
 import { z } from 'zod'
 import { availability } from '../model/node.ts'
 import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
@@ -6,36 +6,39 @@ import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { formatDuration } from '../text/units.ts'
 import { type ActionWords, describeAction, on, reference } from './describe.ts'
 
-/** An address, or interface, with or without a port: what --advertise-addr and its like take. */
+/** An address or interface with an optional port, as accepted by --advertise-addr and similar flags. */
 const swarmAddress = z
   .string()
   .trim()
   .min(1, 'Enter an address.')
   .max(255)
-  .regex(/^[A-Za-z0-9._:[\]-]+$/, 'An address holds no spaces or slashes, as in 10.0.0.11 or 10.0.0.11:2377.')
-/** Engines in FIPS mode give tokens of version 2. */
+  .regex(
+    /^[A-Za-z0-9._:[\]-]+$/,
+    'Enter an address without spaces or slashes, such as 10.0.0.11 or 10.0.0.11:2377.',
+  )
+/** Engines in FIPS mode issue version 2 tokens. */
 const joinTokenText = z
   .string()
   .trim()
   .regex(
     /^(SWMTKN-(?:1|2-[01])-[a-z0-9]+-[a-z0-9]+|SWMTKN-1-.*…)$/,
-    'A join token reads SWMTKN-1-… with two parts after it.',
+    'A join token starts with SWMTKN-1- followed by two more parts.',
   )
 const unlockKeyText = z
   .string()
   .trim()
-  .regex(/^(SWMKEY-1-[A-Za-z0-9+/]+=*|SWMKEY-1-.*…)$/, 'An unlock key reads SWMKEY-1-… .')
+  .regex(/^(SWMKEY-1-[A-Za-z0-9+/]+=*|SWMKEY-1-.*…)$/, 'An unlock key starts with SWMKEY-1-.')
 
 const defaultListen = '0.0.0.0:2377'
-/** Stands for the token; what it hides is shown only where it is asked for. */
+/** The real token is shown only on request. */
 export const maskedToken = 'SWMTKN-1-…'
 
-/** Its id and name are known once the engine has answered. */
+/** The target is generic because the swarm's ID and name are unknown until Docker responds. */
 const inSwarm = (title: string, clause: string): ActionWords => on('cluster')('swarm', title, clause)
 const withoutKey = <Wish extends { readonly key?: string | undefined }>(wish: Wish): Wish =>
   wish.key === undefined ? wish : { ...wish, key: 'SWMKEY-1-…' }
 
-/** As they are on most machines; what is really run fits the machine. */
+/** Typical values, for display only. The commands that actually run are adapted to the node. */
 const rootDir = '/var/lib/docker'
 const stopEngine = 'sudo systemctl stop docker.socket docker.service'
 const startEngineLine = 'sudo systemctl start docker.socket docker.service'
@@ -67,7 +70,7 @@ export const initSwarm = describeAction(
       .int()
       .refine(
         (port) => port === 0 || (port >= 1024 && port <= 49151),
-        'A data path port is between 1024 and 49151.',
+        'Enter a data path port between 1024 and 49151.',
       )
       .optional(),
     defaultAddrPool: z.array(z.string().trim().min(1)).max(16).optional(),
@@ -78,8 +81,7 @@ export const initSwarm = describeAction(
   {
     role: 'admin',
     verb: () => 'Create',
-    words: ({ advertiseAddr }) =>
-      inSwarm('Making a swarm', `make a swarm that is reached at ${advertiseAddr}`),
+    words: ({ advertiseAddr }) => inSwarm('Creating a swarm', `create a swarm at ${advertiseAddr}`),
     commands: (wish) => [
       shellLine([
         'docker',
@@ -98,8 +100,8 @@ export const initSwarm = describeAction(
 )
 
 /**
- * POST /swarm/init with ForceNewCluster: a manager without quorum becomes the only manager, with all it knows. Under
- * autolock that needs the unlock key: without one, the kept key.
+ * POST /swarm/init with ForceNewCluster: a manager without quorum becomes the only manager and keeps its state.
+ * With autolock this requires the unlock key, which defaults to the stored key.
  */
 export const forceNewCluster = describeAction(
   z.object({
@@ -126,8 +128,8 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
   ])
 
 /**
- * The same on a manager whose certificate has expired. Docker takes it only from an engine that knows of no swarm; all that the
- * manager knew stays in the folder.
+ * Forces a new cluster on a manager whose certificate has expired. Docker allows this only if the engine is not
+ * in a swarm, so the membership file is moved away. The Raft state stays in the folder.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
   stopEngine,
@@ -159,7 +161,7 @@ export const joinSwarm = describeAction(
   },
 )
 
-/** `docker swarm join --token … HOST:PORT`, word for word as `docker swarm join-token` prints it. */
+/** `docker swarm join --token … HOST:PORT`, exactly as `docker swarm join-token` prints it. */
 export const joinCommand = (token: string, address: string, flags: readonly string[] = []): string =>
   [
     'docker swarm join --token',
@@ -173,24 +175,24 @@ const setupMachine = z.object({
   address: z.string().max(255),
   role: z.enum(['manager', 'worker']),
 })
-/** The set-up that holds how to log in there, and what was chosen; its machines are named for words and commands. */
+/** `setup` is the ID of the setup that holds the credentials and options. `machines` is for display only. */
 const ofSetup = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
 const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string =>
-  machines.length > 3 ? `${machines.length} machines` : machines.map(({ name }) => name).join(', ')
+  machines.length > 3 ? `${machines.length} servers` : machines.map(({ name }) => name).join(', ')
 
-/** Prepares machines, makes the swarm on the first of them where there is none, and has the others join it. */
+/** Prepares the servers, creates a swarm on the first if there is none yet, and joins the others to it. */
 export const addMachines = describeAction(
   z.object({
     kind: z.literal('swarm.addMachines'),
     ...ofSetup,
-    /** Ids of machines that are given up, as those that died: the swarm forgets them. */
+    /** IDs of servers to abandon, for example because they failed. They are removed from the swarm. */
     without: z.array(z.string()).max(200).default([]),
   }),
   {
     role: 'admin',
-    verb: () => 'Add machines to',
+    verb: () => 'Add servers to',
     words: ({ machines }) =>
-      inSwarm(`Setting up ${machineNames(machines)}`, `take ${machineNames(machines)} into the swarm`),
+      inSwarm(`Setting up ${machineNames(machines)}`, `add ${machineNames(machines)} to the swarm`),
     commands: ({ machines }) =>
       machines.flatMap(({ name, address }) => [
         `# on ${name}`,
@@ -199,14 +201,14 @@ export const addMachines = describeAction(
   },
 )
 
-/** Takes the machines of a set-up out of the swarm again; a swarm that it made ends with that. */
+/** Removes a setup's servers from the swarm. If the setup created the swarm, this dissolves it. */
 export const removeMachines = describeAction(
   z.object({ kind: z.literal('swarm.removeMachines'), ...ofSetup }),
   {
     role: 'admin',
-    verb: () => 'Remove machines from',
+    verb: () => 'Remove servers from',
     words: ({ machines }) =>
-      inSwarm(`Removing ${machineNames(machines)}`, `take ${machineNames(machines)} out of the swarm again`),
+      inSwarm(`Removing ${machineNames(machines)}`, `remove ${machineNames(machines)} from the swarm`),
     commands: ({ machines }) =>
       machines.toReversed().flatMap(({ name }) => [`# on ${name}`, 'docker swarm leave --force']),
   },
@@ -217,7 +219,7 @@ export const leaveSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.leave'),
     force: z.boolean().default(false),
-    /** The name of the connection, as the user typed it: asked of every screen where the swarm may end or loses its quorum with this. */
+    /** The connection name, typed as confirmation. Required if leaving could dissolve the swarm or break quorum. */
     typedName: z.string().max(256).optional(),
   }),
   {
@@ -230,14 +232,14 @@ export const leaveSwarm = describeAction(
   },
 )
 
-/** POST /swarm/unlock. Without a key, the one that is kept. */
+/** POST /swarm/unlock. Defaults to the stored key. */
 export const unlockSwarm = describeAction(
   z.object({ kind: z.literal('swarm.unlock'), key: unlockKeyText.optional() }),
   {
     verb: () => 'Unlock',
     words: ({ key }) =>
-      inSwarm('Unlocking the swarm', key === undefined ? 'unlock with the kept key' : 'unlock with a key'),
-    // It asks for the key.
+      inSwarm('Unlocking the swarm', key === undefined ? 'unlock with the stored key' : 'unlock with a key'),
+    // The command prompts for the key.
     commands: () => ['docker swarm unlock'],
     withoutSecrets: withoutKey,
   },
@@ -252,7 +254,7 @@ export const changeSettings = describeAction(
   {
     role: 'admin',
     verb: () => 'Change settings of',
-    words: () => inSwarm('Changing the settings of the swarm', 'change the settings'),
+    words: () => inSwarm('Changing the swarm settings', 'change the settings'),
     commands: ({ from, settings }) => {
       const flags = settingsFlags(from, settings)
       return flags.length === 0 ? [] : [shellLine(['docker', 'swarm', 'update', ...flags])]
@@ -260,7 +262,7 @@ export const changeSettings = describeAction(
   },
 )
 
-/** Only what differs; all where it is not known what there was. The CLI cannot take external CAs away again. */
+/** Flags for the changed settings, or for all if `from` is unknown. The CLI cannot remove external CAs. */
 function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): string[] {
   const changed = (key: keyof SwarmSettings): boolean =>
     from === undefined || JSON.stringify(from[key]) !== JSON.stringify(to[key])
@@ -275,7 +277,7 @@ function settingsFlags(from: SwarmSettings | undefined, to: SwarmSettings): stri
   ]
 }
 
-/** `cacert` names a file in the CLI. */
+/** In the CLI, `cacert` is a file path. */
 const externalCaFlag = ({ protocol, url, caCert }: SwarmSettings['externalCas'][number]): string =>
   csvFlag([
     ['protocol', protocol],
@@ -316,7 +318,7 @@ export const rotateToken = describeAction(
       },
     ],
     verb: () => 'Rotate a join token of',
-    words: ({ role }) => inSwarm(`Rotating the join token of ${role}s`, `rotate the join token of ${role}s`),
+    words: ({ role }) => inSwarm(`Rotating the ${role} join token`, `rotate the ${role} join token`),
     commands: ({ role }) => [`docker swarm join-token --rotate ${role}`],
   },
 )
@@ -352,19 +354,19 @@ export const rotateCa = describeAction(z.object({ kind: z.literal('swarm.rotateC
   commands: () => ['docker swarm ca --rotate'],
 })
 
-/** Copies the Raft state of a manager: stops its engine, archives, starts it, downloads. */
+/** Stops Docker on a manager, archives its Raft state, starts Docker again and downloads the archive. */
 export const backUpSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.backup'),
     node: reference,
-    /** Needed where it is the only manager: the swarm has no manager for these seconds. */
+    /** Required for the only manager, because the swarm has no manager for a few seconds. */
     consent: z.boolean().default(false),
   }),
   {
     verb: () => 'Back up',
     words: ({ node, consent }) => {
-      const alone = consent ? ', with the swarm without a majority for that time' : ''
-      return on('node')(node, `Backing up ${node}`, `copy its Raft state${alone}`)
+      const alone = consent ? ', temporarily leaving the swarm without quorum' : ''
+      return on('node')(node, `Backing up ${node}`, `back up its Raft state${alone}`)
     },
     commands: ({ node }) => [
       `# on ${node}`,
@@ -376,8 +378,8 @@ export const backUpSwarm = describeAction(
 )
 
 /**
- * Starts the engine of a manager's machine over its link, where no swarm may answer: by its id, and its name for words.
- * `restart`: it runs, but takes no part in the swarm.
+ * Starts Docker on a manager over its node connection, which works even if the swarm is down. `node` is the ID
+ * and `name` is for display. Use `restart` if Docker is running but not participating in the swarm.
  */
 export const startEngine = describeAction(
   z.object({
@@ -387,10 +389,10 @@ export const startEngine = describeAction(
     restart: z.boolean().optional(),
   }),
   {
-    verb: () => 'Start the engine of',
+    verb: () => 'Start Docker on',
     words: ({ node, name, restart }) => ({
-      title: `${restart === true ? 'Restarting' : 'Starting'} the engine of ${name}`,
-      clause: `${restart === true ? 'restart' : 'start'} its engine`,
+      title: `${restart === true ? 'Restarting' : 'Starting'} Docker on ${name}`,
+      clause: `${restart === true ? 'restart' : 'start'} Docker`,
       target: { kind: 'node', id: node, name },
     }),
     commands: ({ name, restart }) => [`# on ${name}`, restart === true ? restartEngineLine : startEngineLine],
@@ -398,8 +400,8 @@ export const startEngine = describeAction(
 )
 
 /**
- * Gets a manager's present address into the Raft state, where a restore on another machine has left the old one: another
- * node demotes and promotes it.
+ * Updates a manager's address in the Raft state by having another node demote and promote it. A restore on a
+ * different server leaves the old address there.
  */
 export const renewAddress = describeAction(
   z.object({ kind: z.literal('swarm.renewAddress'), node: reference }),
@@ -416,13 +418,13 @@ export const renewAddress = describeAction(
   },
 )
 
-/** Puts a backup on the connected machine, over what is there (kept aside), and makes it the only manager. */
+/** Restores a backup on the connected node and makes it the only manager. The existing state is moved aside. */
 export const restoreSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.restore'),
     backup: z.string().min(1),
     advertiseAddr: swarmAddress.optional(),
-    /** The unlock key of that time, where the swarm had autolock; without it the kept one. */
+    /** The unlock key at the time of the backup, if autolock was on. Defaults to the stored key. */
     key: unlockKeyText.optional(),
   }),
   {
@@ -434,7 +436,7 @@ export const restoreSwarm = describeAction(
       stopEngine,
       `sudo mv ${rootDir}/swarm ${rootDir}/swarm.before-restore`,
       shellLine(['sudo', 'tar', '-C', rootDir, '-xzf', `${backup}.tar.gz`]),
-      // Else the engine goes back into the old swarm first, and learns there what came after the backup.
+      // Otherwise Docker rejoins the old swarm first and picks up the changes made after the backup.
       `sudo rm ${rootDir}/swarm/docker-state.json`,
       startEngineLine,
       forceNewCommand(advertiseAddr),

@@ -4,7 +4,7 @@ import { csvFlag, shellQuote, shlexJoin } from '../text/shellQuote.ts'
 
 const lines = (input: ActionInput): string[] => commandLine(action.parse(input))
 
-test('every action reads as the docker command that does the same', () => {
+test('formats each action as the equivalent docker command', () => {
   const service = 'shop_web'
   expect(lines({ kind: 'service.scale', service, replicas: 5 })).toEqual(['docker service scale shop_web=5'])
   expect(lines({ kind: 'service.image', service, image: 'nginx:1.27', withRegistryAuth: true })).toEqual([
@@ -18,7 +18,7 @@ test('every action reads as the docker command that does the same', () => {
   ])
 })
 
-test('labels of a node are given as the difference', () => {
+test('includes only the node labels that changed', () => {
   const from = { keep: '1', change: 'a', drop: 'x' }
   const labels = { keep: '1', change: 'b c', add: '' }
   expect(lines({ kind: 'node.labels', node: 'n', labels, from })).toEqual([
@@ -27,7 +27,7 @@ test('labels of a node are given as the difference', () => {
   expect(lines({ kind: 'node.labels', node: 'n', labels: from, from })).toEqual([])
 })
 
-test('a draft becomes docker service create, with flags only where it differs from the defaults', () => {
+test('formats a draft as docker service create, omitting default values', () => {
   const image = 'nginx'
   const mode = { kind: 'replicated', replicas: 3 } as const
   expect(lines({ kind: 'service.create', draft: { name: 'web', image, mode } })).toEqual([
@@ -61,7 +61,7 @@ test('a draft becomes docker service create, with flags only where it differs fr
   )
 })
 
-test('words are quoted for the shell, for the CLI’s own splitter and for CSV', () => {
+test('quotes arguments for the shell, for shlex and for CSV', () => {
   expect(shellQuote('plain-1.2/x:y@z')).toBe('plain-1.2/x:y@z')
   expect(shellQuote('')).toBe("''")
   expect(shellQuote('$(rm -rf /)')).toBe("'$(rm -rf /)'")

@@ -1,4 +1,4 @@
-// What changes the databases of apps.
+// Actions on app databases.
 import { z } from 'zod'
 import { databaseEngine, engines, majorOf, noVersion } from '../databases/databaseEngines.ts'
 import { passwordAs, usualName } from '../databases/databaseRecord.ts'
@@ -10,36 +10,39 @@ import { volumeName } from './storage.ts'
 
 const onService = on('service')
 
-/** Its secret has a longer name, of at most 64 characters. */
+/** Leaves room for the name of the derived secret, which is limited to 64 characters. */
 const databaseName = z
   .string()
   .trim()
   .max(50, 'Use at most 50 characters.')
-  .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lower-case letters and digits, with single - between them.')
+  .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by single hyphens.')
 
-/** How the app is told. Left out, each is the default of a new database, or stays. */
+/** How the app receives its credentials. Omitted fields stay unchanged, or use defaults for a new database. */
 const access = {
-  /** What its variables begin with, as in `DATABASE`. */
+  /** Prefix of the environment variables, such as `DATABASE`. */
   prefix: z
     .string()
     .trim()
-    .regex(/^[A-Z](?:[A-Z0-9_]{0,60}[A-Z0-9])?$/, 'Use capitals, digits and _, as in DATABASE.')
+    .regex(
+      /^[A-Z](?:[A-Z0-9_]{0,60}[A-Z0-9])?$/,
+      'Use uppercase letters, digits and underscores, such as DATABASE.',
+    )
     .optional(),
   passwordAs: passwordAs.optional(),
 }
 
-/** The password is generated while it runs: no action holds it. */
+/** The password is generated at run time, so it never appears in an action. */
 export const addDatabase = describeAction(
   z
     .object({
       kind: z.literal('database.add'),
       app: appName,
       engine: databaseEngine,
-      /** Of its service and network; left out, as in `shop-postgres`. */
+      /** Name of the service and network. The default has the form `shop-postgres`. */
       name: databaseName.optional(),
-      /** It takes the variables of the official image. Left out: the newest that is offered. */
+      /** Must accept the same variables as the official image. Default: the newest supported version. */
       image: imageReference.optional(),
-      /** Left out: the one with the most free disk. */
+      /** Default: the node with the most free disk space. */
       node: reference.optional(),
       ...access,
       acceptDataLoss,
@@ -72,7 +75,7 @@ export const attachDatabase = describeAction(
   },
 )
 
-/** Takes them from its app again; the database keeps running. */
+/** Removes the database's network and variables from its app. The database keeps running. */
 export const detachDatabase = describeAction(
   z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss }),
   {
@@ -86,7 +89,7 @@ export const removeDatabase = describeAction(
   z.object({
     kind: z.literal('database.remove'),
     service: reference,
-    /** Its volumes and its password go, too. */
+    /** Also deletes the volumes and the password. */
     withData: z.boolean().default(false),
     acceptDataLoss,
   }),
@@ -106,14 +109,13 @@ export const removeDatabase = describeAction(
 export const raiseDatabase = describeAction(
   z.object({ kind: z.literal('database.raise'), service: reference, image: imageReference }),
   {
-    verb: () => 'Raise the version of',
-    words: ({ service, image }) =>
-      onService(service, `Raising the version of ${service}`, `raise the version to ${image}`),
+    verb: () => 'Upgrade',
+    words: ({ service, image }) => onService(service, `Upgrading ${service}`, `upgrade to ${image}`),
     commands: () => [],
   },
 )
 
-/** Runs it with the volume and the image of another version that it had. */
+/** Switches to the volume and image of a version that the database ran before. */
 export const switchDatabase = describeAction(
   z.object({ kind: z.literal('database.switch'), service: reference, volume: volumeName }),
   {
@@ -124,7 +126,7 @@ export const switchDatabase = describeAction(
   },
 )
 
-/** Removes the volume of another version. */
+/** Removes the volume of an inactive version. */
 export const pruneDatabase = describeAction(
   z.object({ kind: z.literal('database.prune'), service: reference, volume: volumeName }),
   {

@@ -1,11 +1,11 @@
-// What is known of a kind of action without any cluster: its fields, its words, the docker commands that do the same.
+// The static definition of an action kind: its schema, its labels and the equivalent docker commands.
 import { z } from 'zod'
 import type { Role } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import type { Parts } from '../access/stackParts.ts'
 
-/** What an action is about: where its page is. */
+/** The kind of object that an action targets. It determines which page to link to. */
 export const targetKind = z.enum([
   'service',
   'node',
@@ -21,29 +21,27 @@ export const targetKind = z.enum([
 export type TargetKind = z.infer<typeof targetKind>
 
 export interface ActionWords {
-  /** As in `Scaling web to 5`. */
+  /** For example, `Scaling web to 5`. */
   readonly title: string
-  /** As in `scale to 5 replicas`, for the audit log. */
+  /** For the audit log, such as `scale to 5 replicas`. */
   readonly clause: string
   readonly target: { readonly kind: TargetKind; readonly id: string | null; readonly name: string }
 }
 
-/** What the offers of an action may look at besides its object. */
 export interface Around {
-  /** A number that was typed, as in `scale web to 5`. */
+  /** A number typed in the command palette, as in `scale web to 5`. */
   readonly number: number | null
   readonly managers: number
-  /** The node that the connection leads to. */
   readonly connectedNode: string | null
 }
 
 interface OfferOn<Kind extends string, Thing, Input> {
   readonly on: Kind
-  /** What stands before the object's name, as in `Scale`; for the cluster, the whole. */
+  /** The text before the object's name, such as `Scale`. For the cluster, this is the entire label. */
   readonly label: string
-  /** Other words by which people look for it. */
+  /** Additional search terms. */
   readonly also?: string
-  /** Null where it makes no sense at this object now. */
+  /** Returns null if the action does not currently apply to this object. */
   readonly wish: (thing: Thing, around: Around) => Input | null
 }
 /** How the command palette offers an action. */
@@ -52,32 +50,32 @@ export type Offer<Input> =
 
 export interface ActionDescription<Wish, Input = Wish> {
   readonly offers?: readonly Offer<Input>[]
-  /** Whether it makes sense again and again, by itself. */
+  /** Whether an automation rule may run the action repeatedly. */
   readonly repeats?: boolean
   /** A rule may store it with its secrets. Viewers get the rule `withoutSecrets`. */
   readonly storesSecretsInRule?: boolean
-  /** Whose tokens may do it; left out: operators' and admins'. */
+  /** The minimum role. Default: operator. */
   readonly role?: Role
-  /** Whether it reaches what all clusters share: tokens for some clusters may not do it. */
+  /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
   readonly isShared?: boolean
-  /** All that it changes. Left out, or null: tokens for some stacks may not do it. */
+  /** Every resource that the action changes. If omitted or null, stack-scoped tokens are denied. */
   parts?(wish: Input): Parts
-  /** What its button says before the name, as in `Change image of`. */
+  /** The button text before the target's name, such as `Change image of`. */
   verb(wish: Input): string
-  /** References should be names by now. Never a secret. */
+  /** Expects IDs to be resolved to names already. The result must not contain secrets. */
   words(wish: Wish): ActionWords
-  /** One a line, ready to paste into a POSIX shell. Secrets are masked or come by stdin. */
+  /** Commands to paste into a POSIX shell. Secrets are masked or read from stdin. */
   commands(wish: Wish): string[]
-  /** The same without passwords, keys, tokens and what secrets hold: as the screen may show it. */
+  /** Masks passwords, keys, tokens and secret contents for display. */
   withoutSecrets(wish: Wish): Wish
-  /** As it may be written down. */
+  /** Masks everything that must not be stored in the audit log. */
   forAudit(wish: Wish): Wish
 }
 
 type AnyAction = z.ZodObject<{ kind: z.ZodLiteral<string> }>
 type Describing<Schema extends AnyAction> = ActionDescription<z.infer<Schema>, z.input<Schema>>
 
-/** Describes a kind of action: `main/actions/registry.ts` says how it is previewed and run. */
+/** Defines an action kind. Its preview and execution are in `features/operations/registry.ts`. */
 export function describeAction<Schema extends AnyAction>(
   schema: Schema,
   about: NoInfer<Pick<Describing<Schema>, 'verb' | 'words' | 'commands'> & Partial<Describing<Schema>>>,
@@ -86,13 +84,13 @@ export function describeAction<Schema extends AnyAction>(
   return { schema, forAudit: withoutSecrets, ...about, withoutSecrets }
 }
 
-/** A service, node or other thing by id or name. */
+/** The ID or name of a service, node or other object. */
 export const reference = z.string().trim().min(1).max(256)
 
 /** Confirms that a service may be separated from its data. Without it, such an action is refused with `data.atRisk`. */
 export const acceptDataLoss = z.boolean().optional()
 
-/** Words for what is done to one thing. */
+/** Builds the labels for an action with a single target. */
 export const on =
   (kind: TargetKind) =>
   (name: string, title: string, clause: string): ActionWords => ({

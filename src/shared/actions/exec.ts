@@ -59,7 +59,7 @@ export const dockerExecLine = (action: ExecAction, container: string): string =>
     ...(typeof action.command === 'string' ? ['sh', '-c', action.command] : action.command),
   ])
 
-/** The role and the stack limits are those of a terminal in a task. */
+/** Requires the same role and stack access as opening a terminal in a task. */
 export const execInService = describeAction(schema, {
   repeats: true,
   storesSecretsInRule: true,

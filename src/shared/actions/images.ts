@@ -1,37 +1,37 @@
-// What makes images, and what frees the space that they take.
+// Actions that build, pull and remove images.
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, on } from './describe.ts'
 
-/** What is typed before volumes are removed along with the rest. */
+/** The user must type this to include volumes in a prune. */
 export const volumesWord = 'volumes'
 
-/** In place of nodes: all that are ready by then. In a rule that waits for an alert about nodes, space is freed on those. */
+/** Selects all nodes that are ready at run time. A prune triggered by a node alert uses the affected nodes. */
 export const allNodes = '*'
 const whereOf = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
 
-/** Removes from each node what neither a task nor a service nor its rollback needs. */
+/** Removes everything from each node that no task, service or rollback needs. */
 export const freeSpace = describeAction(
   z.object({
     kind: z.literal('image.prune'),
-    /** By id or host name, or `*`. */
+    /** IDs, host names or `*`. */
     nodes: z.array(z.string().trim().min(1)).min(1).max(3000),
-    /** `untagged`: only those that builds have left. */
+    /** `untagged` removes only images left over from builds. */
     images: z.enum(['unused', 'untagged', 'none']).default('unused'),
-    /** Also images that no task was ever seen to use, or that are in no registry. */
+    /** Also removes images that no task is known to have used, or that are not in any registry. */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
-    /** Ended containers of tasks. */
+    /** Exited task containers. */
     containers: z.boolean().default(true),
-    /** Stopped containers that are of no service. */
+    /** Stopped containers that do not belong to a service. */
     stopped: z.boolean().default(false),
     networks: z.boolean().default(true),
     volumes: z.boolean().default(false),
-    /** What was used in the last so many hours stays. */
+    /** Keeps anything used within this many hours. */
     keepHours: z.number().min(0).max(100_000).default(1),
-    /** `volumes`, where they are to go. */
+    /** Must be `volumes` to confirm removing volumes. */
     typedName: z.string().default(''),
   }),
   {
@@ -41,7 +41,7 @@ export const freeSpace = describeAction(
       const where = whereOf(nodes)
       return on('image')(where, `Freeing space on ${where}`, 'free space')
     },
-    // Which images go, only their nodes tell: main names them.
+    // The exact images depend on each node, so the backend fills them in.
     commands: ({ images, buildCache, keepHours }) => [
       ...(images === 'none'
         ? []
@@ -51,12 +51,17 @@ export const freeSpace = describeAction(
   },
 )
 
-/** Removes chosen images from every node, but for those that something there needs. */
+/** Removes the selected images from every node that does not need them. */
 export const removeImages = describeAction(
   z.object({
     kind: z.literal('image.remove'),
     images: z
-      .array(z.object({ /** The digest, else the id. */ id: z.string().min(1), name: z.string().min(1) }))
+      .array(
+        z.object({
+          /** The digest, or the ID if there is none. */ id: z.string().min(1),
+          name: z.string().min(1),
+        }),
+      )
       .min(1)
       .max(5000),
   }),
@@ -70,12 +75,12 @@ export const removeImages = describeAction(
   },
 )
 
-/** Has nodes pull an image before a task needs it. */
+/** Pulls an image on nodes before a task needs it. */
 export const pullImage = describeAction(
   z.object({
     kind: z.literal('image.pull'),
     image: imageReference,
-    /** By id or host name, or `*`. */
+    /** IDs, host names or `*`. */
     nodes: z.array(z.string().trim().min(1)).min(1).max(3000),
   }),
   {
@@ -86,19 +91,19 @@ export const pullImage = describeAction(
   },
 )
 
-/** Builds an image on a node and pushes it. `context` was held before (builds.hold), since it may be large. */
+/** Builds an image on a node and pushes it. The context can be large, so `builds.hold` uploads it first. */
 export const buildImage = describeAction(
   z.object({
     kind: z.literal('image.build'),
-    /** Of the node that builds; null: the connected engine. */
+    /** The build node, or null for the connected engine. */
     node: z.string().min(1).nullable().default(null),
     context: z.string().min(1),
     dockerfile: z.string().trim().min(1).default('Dockerfile'),
     target: z.string().trim().optional(),
     args: z.record(z.string(), z.string()).default({}),
-    /** What `RUN --mount=type=secret,id=NAME` reads; in no layer and no history. */
+    /** Values for `RUN --mount=type=secret,id=NAME`. They are not stored in layers or the image history. */
     secrets: z.record(z.string().min(1), z.string()).default({}),
-    image: z.string().trim().min(1, 'Name the image.'),
+    image: z.string().trim().min(1, 'Enter an image name.'),
     push: z.boolean().default(true),
   }),
   {
@@ -118,7 +123,7 @@ export const buildImage = describeAction(
       ]),
       ...(push ? [shellLine(['docker', 'push', image])] : []),
     ],
-    // Build arguments often are passwords.
+    // Build arguments often contain passwords.
     withoutSecrets: (wish) => ({
       ...wish,
       args: hidden(wish.args),

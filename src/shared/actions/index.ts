@@ -1,6 +1,6 @@
-// An action is a wish to change the cluster, as data. One shape serves all that must be known of it: its consequences
-// before (preview), the docker command it amounts to, running it, following it to convergence, the audit log, its undo.
-// Here is the list of all kinds; `main/actions/registry.ts` says how each is previewed and run.
+// An action is a request to change the cluster, expressed as data. The same object drives the preview, the
+// equivalent docker command, execution, progress tracking, the audit log and undo.
+// This file lists all kinds. `main/features/operations/registry.ts` defines how each is previewed and run.
 import { z } from 'zod'
 import { highestRole, type Need, type Role } from '../access/access.ts'
 import { allParts, type Parts } from '../access/stackParts.ts'
@@ -123,43 +123,41 @@ type Description = ActionDescription<Action, ActionInput>
 const byKind = new Map<string, Description>(all.map((each) => [each.schema.shape.kind.value, each]))
 function describing({ kind }: { readonly kind: ActionKind }): Description {
   const found = byKind.get(kind)
-  if (!found) throw new Error(`${kind} is no kind of action`)
+  if (!found) throw new Error(`Unknown action kind: ${kind}`)
   return found
 }
 
-/** All that the command palette offers to do. */
+/** The actions available in the command palette. */
 export const offers: readonly Offer<ActionInput>[] = [...byKind.values()].flatMap((each) => each.offers ?? [])
 
-/** Whether a rule may do it, again and again. */
+/** Whether an automation rule may run the action repeatedly. */
 export const mayRepeat = (wish: ActionInput): boolean => describing(wish).repeats === true
 
 export const storesSecretsInRule = (input: ActionInput): boolean =>
   describing(input).storesSecretsInRule === true
 
-/** Whose tokens may do it. */
 export const roleOf = (wish: Pick<ActionInput, 'kind'>): Role => describing(wish).role ?? 'operator'
 
-/** What it takes to do all of these on a cluster. */
 export const needOf = (wishes: readonly Pick<ActionInput, 'kind'>[]): Need => ({
   role: highestRole(wishes.map(roleOf)),
   ...(wishes.some((wish) => describing(wish).isShared === true) && { clusters: 'all' }),
 })
 
-/** What must belong to the stacks of a token, to do all of these. */
+/** The resources that a stack-scoped token must own to run all of these actions. */
 export const partsOf = (wishes: readonly ActionInput[]): Parts =>
   allParts(wishes.map((wish) => describing(wish).parts?.(wish) ?? null))
 
-/** As in `Scale`, before a name. */
+/** The text before the target's name, such as `Scale`. */
 export const verbOf = (wish: ActionInput): string => describing(wish).verb(wish)
 
-/** Its title, its clause for the audit log, and what it is about. References should be names by now. */
+/** Expects IDs to be resolved to names already. */
 export const inWords = (wish: Action): ActionWords => describing(wish).words(wish)
 
-/** The docker commands that do the same, one a line, ready to paste into a POSIX shell. */
+/** The equivalent docker commands, ready to paste into a POSIX shell. */
 export const commandLine = (wish: Action): string[] => describing(wish).commands(wish)
 
-/** The same as the screen may show it: variables are shown there, secrets are not. */
+/** Masks secrets for display. Environment variables stay visible. */
 export const withoutSecrets = (wish: Action): Action => describing(wish).withoutSecrets(wish)
 
-/** The same without the values of variables, tokens, keys, passwords and secrets: the audit log is kept. */
+/** Masks secrets and the values of environment variables, because the audit log is stored. */
 export const withoutValues = (wish: Action): Action => describing(wish).forAudit(wish)

@@ -1,4 +1,3 @@
-// What changes networks.
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -15,7 +14,7 @@ export const createNetwork = describeAction(
     encrypted: z.boolean().default(false),
     attachable: z.boolean().default(false),
     internal: z.boolean().default(false),
-    /** The network of the routing mesh, of which a swarm has one at most. */
+    /** The routing mesh network. A swarm has at most one. */
     ingress: z.boolean().default(false),
     subnets: z
       .array(

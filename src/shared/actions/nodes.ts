@@ -1,4 +1,4 @@
-// What changes nodes, and where their tasks run.
+// Actions on nodes and on the distribution of tasks across them.
 import { z } from 'zod'
 import { labelChanges } from '../swarm/labelChanges.ts'
 import { availability, type SwarmNode } from '../model/node.ts'
@@ -9,7 +9,7 @@ import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onNode = on('node')
 const role = z.enum(['manager', 'worker'])
-/** The other nodes that are emptied at the same wish: none of them takes what leaves this one. */
+/** Other nodes drained in the same request. They cannot take over this node's tasks. */
 const together = z.array(reference).max(10_000).optional()
 
 const toAvailability = (node: Pick<SwarmNode, 'id' | 'availability'>, to: 'active' | 'pause') =>
@@ -60,8 +60,8 @@ export const labelNode = describeAction(
   }),
   {
     verb: () => 'Change labels of',
-    words: ({ node }) => onNode(node, `Labelling ${node}`, 'change its labels'),
-    // As the difference to `from`; without it every label is added and none removed.
+    words: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
+    // Only the changes relative to `from`. Without `from`, every label is added and none is removed.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
       const flags = [
@@ -114,8 +114,8 @@ export const changeRole = describeAction(
 )
 
 /**
- * Drains and waits until it is empty. `scaleUpFirst`: services with one replica here get a second one elsewhere before,
- * and lose it again after, so that they have no gap.
+ * Drains a node and waits until it is empty. With `scaleUpFirst`, its single-replica services temporarily get a
+ * second replica on another node to avoid downtime.
  */
 export const drainNode = describeAction(
   z.object({
@@ -139,7 +139,7 @@ export const drainNode = describeAction(
     ],
     verb: () => 'Drain',
     words: ({ node, scaleUpFirst }) => {
-      const first = scaleUpFirst ? ', with second tasks elsewhere first' : ''
+      const first = scaleUpFirst ? ', starting replacement tasks first' : ''
       return onNode(node, `Draining ${node}`, `drain and wait until it is empty${first}`)
     },
     commands: ({ node }) => [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])],
@@ -147,8 +147,8 @@ export const drainNode = describeAction(
 )
 
 /**
- * Drain, wait, leave on the node itself over its link, remove. `force`: removes at once a node that is down, or does
- * not answer. A manager is demoted first, with the quorum guarded as in `node.role`.
+ * Drains the node, makes it leave the swarm over its node connection, and removes it. `force` immediately removes
+ * a node that is down or not responding. A manager is demoted first, with the same quorum check as `node.role`.
  */
 export const removeNode = describeAction(
   z.object({
@@ -156,7 +156,7 @@ export const removeNode = describeAction(
     node: reference,
     force: z.boolean().default(false),
     together,
-    /** What it was when this began, found out by main: one that is cut off after the demotion is told by it. */
+    /** The original role, set by the backend to recognize a removal that was interrupted after the demotion. */
     was: role.optional(),
     acceptDataLoss,
   }),
@@ -178,7 +178,7 @@ export const removeNode = describeAction(
   },
 )
 
-/** Restarts these services, one after the other, so that their tasks are placed anew and spread. */
+/** Restarts the services one at a time, so that the scheduler spreads their tasks again. */
 export const rebalance = describeAction(
   z.object({
     kind: z.literal('cluster.rebalance'),
@@ -193,7 +193,7 @@ export const rebalance = describeAction(
       return on('cluster')(
         services.join(', '),
         `Rebalancing ${count}`,
-        'restart one after the other, to spread their tasks',
+        'restart one at a time to spread their tasks',
       )
     },
     commands: ({ services }) =>
@@ -201,14 +201,13 @@ export const rebalance = describeAction(
   },
 )
 
-/** Runs on the node what the latest network test offers for a port that a firewall there shuts. */
+/** Opens a blocked firewall port by running the commands that the latest network test suggested. */
 export const openPort = describeAction(
   z.object({
     kind: z.literal('node.openPort'),
     node: reference,
-    /** As in `4789/udp`. */
-    port: z.string().regex(/^\d{1,5}\/(tcp|udp)$/, 'Enter a port, as in 4789/udp.'),
-    /** Also after a restart of the machine. */
+    port: z.string().regex(/^\d{1,5}\/(tcp|udp)$/, 'Enter a port, such as 4789/udp.'),
+    /** Keeps the port open after a reboot. */
     lasting: z.boolean().default(false),
   }),
   {
@@ -217,19 +216,19 @@ export const openPort = describeAction(
       onNode(
         node,
         `Opening ${port} on ${node}`,
-        `open ${port} to the other nodes${lasting ? ', also after a restart' : ''}`,
+        `open ${port} to the other nodes${lasting ? ' permanently' : ''}`,
       ),
-    // The firewall of the node decides which.
+    // The commands depend on the node's firewall.
     commands: () => [],
   },
 )
 
-/** A container on each node, in an overlay network of their own, fetches from all others; then all of it is removed. */
+/** Runs a container on each node in a temporary overlay network, and checks that each can reach all others. */
 export const testOverlay = describeAction(
   z.object({ kind: z.literal('cluster.testOverlay'), image: reference.default(usualVerifyImage) }),
   {
     repeats: true,
-    verb: () => 'Test the overlay of',
+    verb: () => 'Test the overlay network of',
     words: () => on('cluster')('cluster', 'Testing the overlay network', 'test the overlay network'),
     commands: ({ image }) => [
       'docker network create --driver overlay swarmdeck-network-test',

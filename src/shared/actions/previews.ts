@@ -1,4 +1,4 @@
-// What changes previews of apps. A preview is an app: `app.remove` removes it.
+// Actions on app previews. A preview is itself an app, so `app.remove` removes it.
 import { z } from 'zod'
 import { previewSettings } from '../model/appPreview.ts'
 import { appName, hidden } from './apps.ts'
@@ -6,20 +6,20 @@ import { describeAction, on } from './describe.ts'
 
 const onService = on('service')
 
-/** Runs a branch or a pull request as an app of its own. One that has a preview gets its newest commit and the present settings. */
+/** Runs a branch or pull request as a separate app. An existing preview gets the latest commit and settings. */
 export const makePreview = describeAction(
   z.object({
     kind: z.literal('app.preview'),
     app: appName,
-    /** One of these two. */
+    /** Set either `branch` or `pullRequest`. */
     branch: z.string().trim().min(1).max(300).optional(),
     pullRequest: z.number().int().min(1).optional(),
-    /** The commit that was looked at: refused where another one is the newest by now. */
+    /** The commit that was reviewed. The action is rejected if it is no longer the latest. */
     commit: z
       .string()
       .regex(/^[0-9a-f]{7,40}$/)
       .optional(),
-    /** Nobody asked for it just now: refused for a pull request from a fork. */
+    /** Automatic previews are rejected for pull requests from forks. */
     automatic: z.boolean().default(false),
   }),
   {
@@ -32,12 +32,12 @@ export const makePreview = describeAction(
   },
 )
 
-/** Replaces all settings of an app's previews; what is left out gets its default. Previews that run stay as they are. */
+/** Replaces all preview settings; omitted fields reset to their defaults. Running previews are not affected. */
 export const changePreviews = describeAction(
   z.object({ kind: z.literal('app.previews'), app: appName, ...previewSettings.shape }),
   {
     verb: () => 'Change previews of',
-    words: ({ app }) => onService(app, `Changing previews of ${app}`, 'change the settings of previews'),
+    words: ({ app }) => onService(app, `Changing previews of ${app}`, 'change the preview settings'),
     commands: () => [],
     withoutSecrets: (wish) => ({ ...wish, env: hidden(wish.env) }),
   },

@@ -1,4 +1,4 @@
-// What changes secrets and configs. What they hold comes by stdin, never on a command line.
+// Actions on secrets and configs. Their contents are passed on stdin, never on a command line.
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -6,16 +6,16 @@ import { parts, stackLabel } from '../access/stackParts.ts'
 import { type ActionWords, acceptDataLoss, describeAction, on, reference } from './describe.ts'
 import { objectName, pairs } from './objectName.ts'
 
-/** What a secret or config holds. Main makes what is generated; `hidden` stands where a value was taken out. */
+/** The contents of a secret or config. The backend creates `generated` values. `hidden` marks a masked value. */
 export const objectData = z.discriminatedUnion('from', [
   z.object({ from: z.literal('text'), text: z.string().max(1_024_000) }),
-  z.object({ from: z.literal('base64'), text: z.base64('This is not base64.').max(1_400_000) }),
+  z.object({ from: z.literal('base64'), text: z.base64('Enter valid base64.').max(1_400_000) }),
   z.object({
     from: z.literal('generated'),
     length: z.number().int().min(8).max(1024).default(32),
     alphabet: z.enum(['letters', 'hex', 'printable']).default('letters'),
   }),
-  /** For a rotation: a version that is there already. Finishes one that was cut short, or takes one back. */
+  /** An existing version, used to finish an interrupted rotation or to revert one. */
   z.object({ from: z.literal('version'), name: reference }),
   z.object({ from: z.literal('hidden') }),
 ])
@@ -25,19 +25,19 @@ const made = {
   name: objectName,
   labels: labels.default({}),
   data: objectData,
-  /** Go templates in the value are filled in at the task: `golang`. */
+  /** Uses the `golang` template driver, which expands Go templates in the value for each task. */
   template: z.boolean().default(false),
 }
 const rotated = {
-  /** Version after version: every service that uses it moves to the new one, with the same target in the container. */
+  /** The new version. Every service that uses the object switches to it, keeping its target in the container. */
   data: objectData,
-  /** Old versions that stay, newest first; older ones that nobody uses are removed. */
+  /** The number of old versions to keep. Older versions are removed if they are unused. */
   keep: z.number().int().min(0).max(50).default(1),
   acceptDataLoss,
 }
 const named = z.array(reference).min(1).max(500)
 
-/** The name of a version that is there may be told. */
+/** The name of an existing version is not sensitive. */
 const withoutData = <Wish extends { readonly data: ObjectData }>(wish: Wish): Wish =>
   wish.data.from === 'version' ? wish : { ...wish, data: { from: 'hidden' } }
 
@@ -68,16 +68,16 @@ const createLine = (
 }
 
 const rotating = (kind: Kind, name: string): ActionWords =>
-  on(kind)(name, `Rotating ${name}`, 'make a new version and move every service to it')
-/** A preview knows the services and the new name. */
+  on(kind)(name, `Rotating ${name}`, 'create a new version and switch every service to it')
+/** Uses placeholders, because only the preview knows the services and the new name. */
 const rotationLines = (kind: Kind, name: string): string[] => [
   shellLine(['docker', kind, 'create', `${name}_new`, '-']),
   `docker service update --${kind}-rm ${name} --${kind}-add source=${name}_new,target=… SERVICE`,
 ]
 
 const labelled = (kind: Kind, name: string): ActionWords =>
-  on(kind)(name, `Labelling ${name}`, 'change its labels')
-/** The command line has no way to do it: POST /secrets/{id}/update. */
+  on(kind)(name, `Labeling ${name}`, 'change its labels')
+/** The Docker CLI has no equivalent of POST /secrets/{id}/update. */
 const noCommand = (): string[] => []
 
 const removed = (kind: Kind, names: readonly string[]): ActionWords => {

@@ -1,4 +1,3 @@
-// What changes services.
 import { z } from 'zod'
 import { createCommand } from '../services/createCommand.ts'
 import { serviceChange, type MountSetting, type ServiceChange } from '../model/serviceChange.ts'
@@ -11,7 +10,7 @@ import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
 
 const onService = on('service')
 
-/** Writes the change into the files of the service's stack, too, as a new revision. */
+/** Also writes the change to the service's stack files, as a new revision. */
 const stackFile = z.boolean().optional()
 
 export const scaleService = describeAction(
@@ -19,7 +18,7 @@ export const scaleService = describeAction(
     kind: z.literal('service.scale'),
     service: reference,
     replicas: replicaCount,
-    /** What the user saw when asking; if it is another by now, the action is refused with `engine.conflict`. */
+    /** The count that the user saw. If it has changed since, the action is rejected with `engine.conflict`. */
     from: replicaCount.optional(),
     stackFile,
     acceptDataLoss,
@@ -63,7 +62,7 @@ export const changeImage = describeAction(
     service: reference,
     image: imageReference,
     from: z.string().optional(),
-    /** Send registry credentials instead of keeping the one the service has. */
+    /** Sends registry credentials instead of keeping the service's current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     /**
@@ -100,10 +99,10 @@ export const changeImage = describeAction(
   },
 )
 
-/** The last part and the tag, without registry and digest: what tells two versions apart. */
+/** Keeps the last path segment and the tag, which is enough to tell two versions apart. */
 const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
 
-/** Changed mounts keep options that no field shows, as of a share; the command names only those that it knows. */
+/** An edited mount keeps options that the form does not show, such as NFS options. The command omits them. */
 const changedMounts = (change: ServiceChange): MountSetting[] =>
   change.field !== 'mounts'
     ? []
@@ -119,13 +118,13 @@ const withoutVariables = (changes: readonly ServiceChange[]): ServiceChange[] =>
 const movesToOtherStack = (change: z.input<typeof serviceChange>): boolean =>
   change.field === 'labels' && change.name === stackLabel
 
-/** Changes any settings at once. Those that are not named stay as they are. */
+/** Changes several settings in one update. All others stay unchanged. */
 export const editService = describeAction(
   z.object({
     kind: z.literal('service.edit'),
     service: reference,
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
-    /** Send registry credentials instead of keeping the one the service has. */
+    /** Sends registry credentials instead of keeping the service's current ones. */
     withRegistryAuth: z.boolean().default(false),
     stackFile,
     acceptDataLoss,
@@ -150,7 +149,7 @@ export const editService = describeAction(
           .map(({ target }) => `# Add the other options of ${target} to --mount-add, if it has any.`),
       ]
     },
-    // The screen shows the values of variables; some are passwords.
+    // Variables can contain passwords, so their values are shown on screen but not logged.
     forAudit: (wish) => ({ ...wish, changes: withoutVariables(wish.changes) }),
   },
 )
@@ -187,7 +186,8 @@ export const rollBackService = describeAction(
     ],
     parts: ({ service }) => parts('service', service),
     verb: () => 'Roll back',
-    words: ({ service }) => onService(service, `Rolling back ${service}`, 'roll back to the version before'),
+    words: ({ service }) =>
+      onService(service, `Rolling back ${service}`, 'roll back to the previous version'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'rollback', service])],
   },
 )
@@ -216,7 +216,7 @@ export const createService = describeAction(
     verb: () => 'Create',
     words: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
     commands: ({ draft }) => [shellLine(createCommand(draft))],
-    // The screen shows the values of variables; some are passwords.
+    // Variables can contain passwords, so their values are shown on screen but not logged.
     forAudit: (wish) => {
       const env = wish.draft.env.map(({ name }) => ({ name, value: '…' }))
       const settings = withoutVariables(wish.draft.settings ?? [])

@@ -1,4 +1,5 @@
-// What changes stacks, and projects on engines that are in no swarm. A plan knows the files, and so more exact commands.
+// Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A plan
+// knows the files and shows more exact ones.
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -12,7 +13,7 @@ const deployLine = ({ stack }: { readonly stack: string }): string[] => [
   shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', stack]),
 ]
 
-/** Does what that plan says (stacks.plan). Errors: `stack.planGone`, `engine.conflict`. */
+/** Applies a plan from `stacks.plan`. Errors: `stack.planGone`, `engine.conflict`. */
 export const deployStack = describeAction(
   z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: heldPlan, acceptDataLoss }),
   {
@@ -24,8 +25,8 @@ export const deployStack = describeAction(
 )
 
 /**
- * Plans the newest commit of the repository that the stack was deployed from, and deploys it. Errors: `stack.blocked` where the
- * plan has errors, removes something or is unsafe for a rule, `git.*`, `compose.invalid`.
+ * Plans and deploys the latest commit of the stack's repository. Errors: `git.*`, `compose.invalid`, and
+ * `stack.blocked` if the plan has errors, removes something or is unsafe for a rule.
  */
 export const deployNewest = describeAction(
   z.object({
@@ -45,13 +46,13 @@ export const deployNewest = describeAction(
   {
     repeats: true,
     parts: ({ stack }) => parts('stack', stack),
-    verb: () => 'Deploy the newest commit of',
-    words: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the newest commit'),
+    verb: () => 'Deploy the latest commit of',
+    words: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
     commands: deployLine,
   },
 )
 
-/** Does what that plan of the revision says (stacks.planRevision); without one, plans it against what is live and does that. */
+/** Applies a plan from `stacks.planRevision`. Without one, plans the revision against the live stack first. */
 export const restoreStack = describeAction(
   z.object({
     kind: z.literal('stack.restore'),
@@ -62,14 +63,13 @@ export const restoreStack = describeAction(
   }),
   {
     parts: ({ stack }) => parts('stack', stack),
-    verb: () => 'Go back to a revision of',
-    words: ({ stack }) =>
-      onStack(stack, `Going back to a revision of ${stack}`, 'deploy an earlier revision'),
+    verb: () => 'Restore a revision of',
+    words: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
     commands: deployLine,
   },
 )
 
-/** Removes services, configs, secrets and networks; waits until the tasks are gone; then these volumes. */
+/** Removes services, configs, secrets and networks, waits for the tasks to stop, then removes `volumes`. */
 export const removeStack = describeAction(
   z.object({
     kind: z.literal('stack.remove'),
@@ -93,7 +93,7 @@ export const removeStack = describeAction(
   },
 )
 
-/** `docker compose up` on the connected machine; the files were held before (standalone.hold). */
+/** Runs `docker compose up` on the connected host, with files uploaded by `standalone.hold`. */
 export const projectUp = describeAction(
   z.object({ kind: z.literal('compose.up'), project: stackName, held: z.string().min(1) }),
   {

@@ -1,4 +1,4 @@
-// What changes volumes, on the nodes that hold them. Passwords among their options are masked wherever they are told.
+// Actions on volumes. Passwords in driver options are masked wherever they are shown or logged.
 import { z } from 'zod'
 import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
@@ -6,15 +6,15 @@ import { maskedOptions } from '../storage/volumeOptions.ts'
 import { parts } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on } from './describe.ts'
 
-/** What the engine takes as a volume's name. */
+/** Docker's rules for volume names. */
 export const volumeName = z
   .string()
   .trim()
-  .min(2, 'A name has at least two characters.')
+  .min(2, 'Use at least two characters.')
   .max(255)
-  .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]+$/, 'A name holds letters, digits, -, _ and . only.')
+  .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]+$/, 'Use only letters, digits, hyphens, underscores and periods.')
 
-/** Driver options as `docker volume create --opt` takes them. A password in them is never shown again. */
+/** Driver options for `docker volume create --opt`. Passwords in them are never shown again. */
 export const volumeOptions = z.record(z.string().min(1), z.string())
 const node = z.string().trim().min(1)
 const service = z.string().trim().min(1).max(256)
@@ -22,7 +22,7 @@ const made = {
   driver: z.string().trim().min(1).default('local'),
   options: volumeOptions,
   labels: labels.default({}),
-  /** Where the options hold a masked password (`password=…`): the profile whose kept one goes there. */
+  /** The profile whose stored password replaces a masked one (`password=…`) in the options. */
   profile: z.string().optional(),
 }
 /** Also writes the change into the file of each service's stack, so that the next deploy keeps it. */
@@ -48,7 +48,7 @@ const createLine = (volume: { name: string; driver: string; options: Options; la
     volume.name,
   ])
 
-/** On each of these nodes, over its link. */
+/** Creates the volume on each of the nodes, over their node connections. */
 export const createVolume = describeAction(
   z.object({
     kind: z.literal('volume.create'),
@@ -90,7 +90,7 @@ export const removeVolumes = describeAction(
   },
 )
 
-/** Other options for what uses `volume`: a new name, the services moved to it, the old one removed where asked. */
+/** Changes a volume's options by creating a new volume and switching the services to it. */
 export const migrateVolume = describeAction(
   z.object({
     kind: z.literal('volume.migrate'),
@@ -99,11 +99,11 @@ export const migrateVolume = describeAction(
     ...made,
     /** Copies the data on each node that holds it. Only a preview may omit this: `false` confirms that the data stays behind. */
     copy: z.boolean().optional(),
-    /** Only from these nodes, by id: where the new one is one share for all, the copies would mix. */
+    /** IDs of the nodes to copy from. If the new volume is a network share, data from several nodes would mix. */
     copyFrom: z.array(node).max(500).optional(),
-    /** What copies: an image with a shell and cp. Needed for `copy`. */
+    /** An image with a shell and cp. Required for `copy`. */
     image: z.string().trim().optional(),
-    /** Scales the services to none before the copy and back after, so that nothing is written meanwhile. */
+    /** Scales the services to zero during the copy, so that nothing is written to the volume. */
     stopFirst: z.boolean().default(false),
     removeOld: z.boolean().default(false),
     /** Creates the last folders of a share's path if they do not exist. */
@@ -121,7 +121,7 @@ export const migrateVolume = describeAction(
   },
 )
 
-/** One more mount of a service that is there. Without options, each node uses the volume it has, or makes a plain one. */
+/** Adds a mount to a service. Without options, each node uses its existing volume or creates a local one. */
 export const mountVolume = describeAction(
   z.object({
     kind: z.literal('volume.mount'),
@@ -161,7 +161,7 @@ export const mountVolume = describeAction(
   },
 )
 
-/** Takes what is mounted at `target` out of a service; the volume stays. */
+/** Removes the mount at `target` from a service. The volume is not deleted. */
 export const unmountVolume = describeAction(
   z.object({
     kind: z.literal('volume.unmount'),
@@ -176,8 +176,8 @@ export const unmountVolume = describeAction(
     words: (wish) =>
       inService(
         wish.service,
-        `Taking ${wish.target} out of ${wish.service}`,
-        `take out the mount at ${wish.target}`,
+        `Unmounting ${wish.target} from ${wish.service}`,
+        `remove the mount at ${wish.target}`,
       ),
     commands: (wish) => [shellLine(['docker', 'service', 'update', '--mount-rm', wish.target, wish.service])],
   },

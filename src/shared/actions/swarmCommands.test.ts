@@ -1,4 +1,4 @@
-// The docker command lines of what concerns the swarm: exact, and never with a token or a key in them.
+// The docker commands for swarm actions must be exact and must never contain a token or key.
 import { describe, expect, test } from 'vitest'
 import { commandLine, action, type ActionInput } from './index.ts'
 import type { SwarmSettings } from '../model/swarm.ts'
@@ -17,7 +17,7 @@ const settings: SwarmSettings = {
 }
 
 describe('docker swarm init', () => {
-  test('names only what differs from its defaults', () => {
+  test('includes only flags that differ from the defaults', () => {
     expect(lines({ kind: 'swarm.init', advertiseAddr: '10.0.0.11' })).toEqual([
       'docker swarm init --advertise-addr 10.0.0.11',
     ])
@@ -40,7 +40,7 @@ describe('docker swarm init', () => {
     ])
   })
 
-  test('leaves the data path port out where it is the usual one', () => {
+  test('omits the default data path port', () => {
     expect(lines({ kind: 'swarm.init', advertiseAddr: '10.0.0.11', dataPathPort: 0 })).toEqual([
       'docker swarm init --advertise-addr 10.0.0.11',
     ])
@@ -48,7 +48,7 @@ describe('docker swarm init', () => {
 })
 
 describe('docker swarm join', () => {
-  test('reads with a whole token exactly as docker prints it', () => {
+  test('matches Docker’s output when given the full token', () => {
     expect(joinCommand(token, '10.0.0.11:2377')).toBe(`docker swarm join --token ${token} 10.0.0.11:2377`)
   })
 
@@ -62,13 +62,13 @@ describe('docker swarm join', () => {
   })
 })
 
-test('unlocking names no key: docker asks for it', () => {
+test('the unlock command omits the key, because Docker prompts for it', () => {
   expect(
     lines({ kind: 'swarm.unlock', key: 'SWMKEY-1-4gHABWD08PVbjtncWifJVww+JTQm6aMA/XTbfkKgezg' }),
   ).toEqual(['docker swarm unlock'])
 })
 
-test('leaving, autolock and each rotation', () => {
+test('formats the leave, autolock and rotation commands', () => {
   expect(lines({ kind: 'swarm.leave' })).toEqual(['docker swarm leave'])
   expect(lines({ kind: 'swarm.leave', force: true })).toEqual(['docker swarm leave --force'])
   expect(lines({ kind: 'swarm.autolock', on: true })).toEqual(['docker swarm update --autolock=true'])
@@ -81,7 +81,7 @@ test('leaving, autolock and each rotation', () => {
 })
 
 describe('docker swarm update', () => {
-  test('names only the settings that differ', () => {
+  test('includes only the changed settings', () => {
     const after = { ...settings, taskHistory: 3, certificateSeconds: 86_400 }
     expect(lines({ kind: 'swarm.settings', settings: after, from: settings })).toEqual([
       'docker swarm update --task-history-limit 3 --cert-expiry 24h',
@@ -89,14 +89,14 @@ describe('docker swarm update', () => {
     expect(lines({ kind: 'swarm.settings', settings, from: settings })).toEqual([])
   })
 
-  test('names all of them where it is not known what there was', () => {
+  test('includes all settings if the previous values are unknown', () => {
     expect(lines({ kind: 'swarm.settings', settings: { ...settings, heartbeatSeconds: 0.5 + 1 } })).toEqual([
       'docker swarm update --task-history-limit 5 --dispatcher-heartbeat 1s500ms --snapshot-interval 10000 ' +
         '--max-snapshots 0 --cert-expiry 2160h',
     ])
   })
 
-  test('gives an external CA as the CSV that docker takes, its certificate as a file', () => {
+  test('formats an external CA as CSV, with its certificate as a file', () => {
     const externalCas = [{ protocol: 'cfssl' as const, url: 'https://ca.example/sign', caCert: 'PEM' }]
     expect(lines({ kind: 'swarm.settings', settings: { ...settings, externalCas }, from: settings })).toEqual(
       ['docker swarm update --external-ca protocol=cfssl,url=https://ca.example/sign,cacert=external-ca.pem'],
@@ -104,8 +104,8 @@ describe('docker swarm update', () => {
   })
 })
 
-describe('the state of the managers', () => {
-  test('is copied with the engine down, and says on which node', () => {
+describe('manager backup and recovery', () => {
+  test('a backup names the node and stops Docker first', () => {
     expect(lines({ kind: 'swarm.backup', node: 'node1' })).toEqual([
       '# on node1',
       'sudo systemctl stop docker.socket docker.service',
@@ -114,7 +114,7 @@ describe('the state of the managers', () => {
     ])
   })
 
-  test('is put back beside what was there, and becomes a swarm of its own; no key is shown', () => {
+  test('a restore moves the old state aside and forces a new cluster without showing the key', () => {
     const key = 'SWMKEY-1-nop8hpJvysgTQMSf7MG3dWcD4rDYxT6f9Wtf06a2baw'
     const restore = lines({ kind: 'swarm.restore', backup: 'b1', advertiseAddr: '10.0.0.14', key })
     expect(restore).toEqual([
@@ -128,7 +128,7 @@ describe('the state of the managers', () => {
     expect(lines({ kind: 'swarm.forceNew', key })).toEqual(['docker swarm init --force-new-cluster'])
   })
 
-  test('counts again once an engine is started, or restarted where it takes no part', () => {
+  test('starts or restarts Docker', () => {
     const start = { kind: 'swarm.startEngine', node: 'n2', name: 'node2' } as const
     expect(lines(start).at(-1)).toBe('sudo systemctl start docker.socket docker.service')
     expect(lines({ ...start, restart: true }).at(-1)).toBe('sudo systemctl restart docker.service')

@@ -1,4 +1,3 @@
-// What changes single tasks.
 import { z } from 'zod'
 import { parts } from '../access/stackParts.ts'
 import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
@@ -7,7 +6,7 @@ export const replaceTask = describeAction(
   z.object({
     kind: z.literal('task.replace'),
     service: reference,
-    /** By id, or by name as in `shop_api.3`: the one that runs there. */
+    /** A task ID, or a name such as `shop_api.3` for the task running in that slot. */
     task: reference,
     acceptDataLoss,
   }),
@@ -15,7 +14,7 @@ export const replaceTask = describeAction(
     parts: ({ service }) => parts('service', service),
     verb: () => 'Replace a task of',
     words: ({ service, task }) => on('service')(service, `Replacing ${task}`, `replace task ${task}`),
-    // Which container that is, only the manager tells: main names it.
+    // Only the manager knows the container ID, so the backend fills it in.
     commands: ({ task }) => [`# docker stop: the container of ${task}, on its node`],
   },
 )

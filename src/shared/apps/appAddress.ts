@@ -1,33 +1,33 @@
-// Where an app answers behind Traefik, as labels of its service. Pure.
+// Converts between an app's address and the Traefik labels on its service.
 import { z } from 'zod'
 import { domainName } from '../model/proxy.ts'
 
 const headerValue = z
   .string()
   .max(4000)
-  .regex(/^[^\0\r\n]*$/, 'A header has one line.')
+  .regex(/^[^\0\r\n]*$/, 'A header value must be a single line.')
 
 export const appAddress = z.object({
-  /** Links lead to the first; none: Traefik does not route to it. */
-  domains: z.array(domainName.min(1, 'Enter a domain, as in shop.example.com.')).max(20),
-  /** Only requests beneath it; empty: all. */
+  /** Links use the first domain. If the list is empty, Traefik does not route to the app. */
+  domains: z.array(domainName.min(1, 'Enter a domain, such as shop.example.com.')).max(20),
+  /** A path prefix. Empty matches all requests. */
   path: z
     .string()
     .trim()
     .max(500)
-    .regex(/^(?:\/[^\s`]*)?$/, 'A path begins with /.')
+    .regex(/^(?:\/[^\s`]*)?$/, 'The path must start with /.')
     .default(''),
-  /** Who may look at it, by a password; empty: everybody. */
+  /** The basic auth user. Empty makes the app public. */
   user: z
     .string()
     .trim()
     .max(100)
-    .regex(/^[^\s:,]*$/, 'A user name holds no spaces, colons and commas.')
+    .regex(/^[^\s:,]*$/, 'A user name cannot contain spaces, colons or commas.')
     .default(''),
-  /** Added to each answer. */
+  /** Added to every response. */
   headers: z
     .record(
-      z.string().regex(/^[A-Za-z0-9-]+$/, 'A header’s name holds letters, digits and - only.'),
+      z.string().regex(/^[A-Za-z0-9-]+$/, 'Use only letters, digits and hyphens in a header name.'),
       headerValue,
     )
     .default({}),
@@ -39,14 +39,16 @@ export const middlewareOf = (app: string): string => `traefik.http.middlewares.$
 export const loginKey = (app: string): string => `${middlewareOf(app)}-login.basicauth.users`
 const headerKey = (app: string): string => `${middlewareOf(app)}-headers.headers.customresponseheaders.`
 
-/** The rule by which Traefik knows its requests. */
 export function ruleOf({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
   const hosts = domains.map((domain) => `Host(\`${domain}\`)`).join(' || ')
   if (path === '' || path === '/') return hosts
   return `${domains.length > 1 ? `(${hosts})` : hosts} && PathPrefix(\`${path}\`)`
 }
 
-/** @param login as `htpasswd` writes it, `user:hash`; empty: none @returns with the names that routers list */
+/**
+ * @param credentials `user:hash` in htpasswd format, or empty for no basic auth
+ * @returns the labels, and the middleware names for routers to list
+ */
 export function middlewareLabels(
   app: string,
   { headers }: Pick<AppAddress, 'headers'>,
@@ -62,13 +64,13 @@ export function middlewareLabels(
   }
 }
 
-/** Name of the network by which Traefik reaches a service; null where it does not route to it. */
+/** The network that Traefik uses to reach a service, or null if it does not route to the service. */
 export const networkOfProxy = (labels: Readonly<Record<string, string>>): string | null =>
   labels['traefik.enable'] === 'true'
     ? (labels['traefik.swarm.network'] ?? labels['traefik.docker.network'] ?? null)
     : null
 
-/** Null where Traefik does not route to it, or by a rule that was written by hand. */
+/** Returns null if Traefik does not route to the app, or if the rule was written by hand. */
 export function addressIn(app: string, labels: Readonly<Record<string, string>>): AppAddress | null {
   const rule = labels[`${routerOf(app)}.rule`] ?? ''
   const domains = [...rule.matchAll(/Host\(`([^`]+)`\)/g)].map(([, domain = '']) => domain)

@@ -7,7 +7,7 @@ import { sampleService } from '../../testing/shared/samples.ts'
 
 const mark = (branch: string, of = 'shop') => ({ of, branch, pullRequest: null, isFork: false })
 
-it('names a preview after its branch or pull request, beneath the domain of its app', () => {
+it('names a preview after its branch or pull request, under the app’s domain', () => {
   expect(previewNames(mark('Feature/Gift_Cards'), 'shop.example', [])).toEqual({
     name: 'shop-preview-feature-gift-cards',
     domain: 'feature-gift-cards.shop.example',
@@ -16,7 +16,7 @@ it('names a preview after its branch or pull request, beneath the domain of its 
   expect(previewNames({ ...mark('fix'), pullRequest }, '', [])).toEqual({ name: 'shop-pr-12', domain: '' })
 })
 
-it('takes neither the name nor the domain of another service', () => {
+it('avoids the name and domain of another service', () => {
   const api = { name: 'api', labels: { 'traefik.http.routers.api.rule': 'Host(`api.shop.example`)' } }
   expect(previewNames(mark('api'), 'shop.example', [api]).domain).toMatch(/^api-[0-9a-f]{6}\.shop\.example$/)
   const alike = { name: 'shop-preview-a-b', labels: {} }
@@ -24,7 +24,7 @@ it('takes neither the name nor the domain of another service', () => {
   expect(previewNames(mark('a-next'), '', []).name).not.toMatch(/-next$/)
 })
 
-it('gives any branch a name and a domain of its own that Docker and DNS take', () => {
+it('gives every branch a unique, valid name and domain', () => {
   const long = 'renovate/'.padEnd(200, 'x-')
   const all = [`${long}a`, `${long}b`, '___', '__', '@', '1.2.x'].map((branch) =>
     previewNames(mark(branch, 'a'.repeat(23) + '_'.padEnd(30, 'b')), 'shop.example', []),
@@ -36,7 +36,7 @@ it('gives any branch a name and a domain of its own that Docker and DNS take', (
   expect(new Set(all.map(({ name }) => name)).size).toBe(all.length)
 })
 
-it('fits whole branch names to patterns', () => {
+it('matches patterns against the whole branch name', () => {
   const fitting = (pattern: string) =>
     ['fix', 'fix/a', 'hotfix/a', 'fix/a/b', 'v1.x', 'v1-x'].filter((branch) => fitsAny([pattern], branch))
   expect(['fix', 'fix/*', '*/a', 'v*.x', 'fix*fix'].map(fitting)).toEqual([
@@ -48,7 +48,7 @@ it('fits whole branch names to patterns', () => {
   ])
 })
 
-it('knows variables that lead to a database by their name or their value', () => {
+it('detects database variables by name or value', () => {
   const data = {
     DB_HOST: 'db',
     PGPASSWORD: 'x',
@@ -59,7 +59,7 @@ it('knows variables that lead to a database by their name or their value', () =>
   expect(dataVariables('shop', { ...data, ...others }, [])).toEqual(Object.keys(data))
 })
 
-it('knows those of a database that was added to the app, whatever they are named', () => {
+it('detects the variables of an attached database regardless of their prefix', () => {
   const labels = databaseLabel({
     engine: 'postgres',
     app: 'shop',

@@ -1,4 +1,4 @@
-// Previews of apps as labels of services: the mark on a preview, the settings on its app, and the names that it gets. Pure.
+// Names app previews and stores their state in service labels: a marker on each preview and settings on its app.
 import { z } from 'zod'
 import { fromDatabases } from '../databases/databaseRecord.ts'
 import { jsonLabel } from '../swarm/jsonLabel.ts'
@@ -20,7 +20,7 @@ export const previewSettingsLabel = (settings: PreviewSettings): Record<string, 
 
 const dismissedKey = 'swarmdeck.app.dismissed'
 const mostDismissed = 50
-/** `BRANCH COMMIT` of previews that somebody removed: they come back by themselves only with another commit. */
+/** `BRANCH COMMIT` of manually removed previews. Only a new commit recreates them automatically. */
 const dismissedIn = (labels: Labels): string[] => jsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
 export const isDismissed = (labels: Labels, branch: string, commit: string): boolean =>
   dismissedIn(labels).includes(`${branch} ${commit.slice(0, 12)}`)
@@ -59,33 +59,33 @@ function fits(pattern: string, branch: string): boolean {
 export const previewsOf = <T extends Pick<Service, 'labels'>>(app: string, services: Iterable<T>): T[] =>
   [...services].filter(({ labels }) => markIn(labels)?.of === app)
 
-/** Whether two are of the same code. Forks may name their branches alike. */
+/** Forks are compared by pull request number, because their branch names can collide. */
 export const isSameOrigin = (one: PreviewMark, other: PreviewMark): boolean =>
   one.isFork || other.isFork
     ? one.pullRequest?.number === other.pullRequest?.number
     : one.branch === other.branch
 
-/** As in `feature/search` or `#12`. */
+/** For example, `feature/search` or `#12`. */
 export const originOf = ({ branch, pullRequest }: Pick<PreviewMark, 'branch' | 'pullRequest'>): string =>
   pullRequest === null ? branch : `#${pullRequest.number}`
 
-/** Whether a volume was made for this preview, as `volumesFor` names them: it goes with it. */
+/** Matches the names from `volumesFor`. These volumes are removed along with the preview. */
 export const isOwnVolume = (preview: string, volume: string): boolean =>
   volume.startsWith(`${preview}-data`) && /^\d*$/.test(volume.slice(`${preview}-data`.length))
 
-/** The job that runs before a version adds 15 characters, and a service's name has at most 63. */
+/** Service names are limited to 63 characters, and the pre-deploy job adds 15. */
 const longestName = 48
 
 export interface PreviewNames {
   readonly name: string
-  /** Empty where the app has none. */
+  /** Empty if the app has no domain. */
   readonly domain: string
 }
 
 /**
- * The name and domain of a new preview, as in `shop-preview-search` at `search.shop.example`. What is too long, or taken by
- * another service, gets a mark of the branch: a branch named `api` must not take the requests of `api.shop.example`.
- * @param domain of the app; empty: none
+ * The name and domain of a new preview, such as `shop-preview-search` at `search.shop.example`. If they are too
+ * long or already taken, a hash is appended: a branch named `api` must not capture `api.shop.example`.
+ * @param domain the app's domain, or empty if it has none
  */
 export function previewNames(
   mark: PreviewMark,
@@ -109,7 +109,7 @@ export function previewNames(
           ([key, rule]) => key.endsWith('.rule') && rule.includes(`\`${plain.domain}\``),
         )),
   )
-  // These endings name the second version and the second router of another preview.
+  // These suffixes are reserved for another preview's canary and HTTP router.
   const isFit = plain.name.length <= longestName && !/-(?:next|http|)$/.test(plain.name)
   if (isFit && !isTaken) return plain
   const short = trimmed(words, longestName - begin.length - 7)
@@ -132,14 +132,14 @@ const dataAddress =
 
 const guessedData = (env: Readonly<Record<string, string>>): string[] =>
   Object.entries(env).flatMap(([name, value]) =>
-    // A file in the container is the preview's own.
+    // A file inside the container is not shared with the app.
     (dataName.test(name) || dataAddress.test(value)) &&
     !/^(?:sqlite3?:|file:|\.?\/(?!run\/secrets\/))/i.test(value)
       ? [name]
       : [],
   )
 
-/** Variables that point to one of the app's databases, or look like it by name or value. Sharing them gets a warning. */
+/** Variables that point to one of the app's databases, or appear to. Sharing them triggers a warning. */
 export function dataVariables(
   app: string,
   env: Readonly<Record<string, string>>,

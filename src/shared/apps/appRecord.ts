@@ -1,4 +1,4 @@
-// Everything that is known of an app stands in the labels of its service. Pure.
+// An app's entire state is stored in the labels of its service.
 import { z } from 'zod'
 import { addressIn } from './appAddress.ts'
 import { markIn } from './appPreviews.ts'
@@ -22,36 +22,36 @@ const parts = z.object({
   type: appType,
   port: z.number().int(),
   versions: z.array(appVersion),
-  /** Where it was edited; else each version has its own. */
+  /** Set if the user edited it. Otherwise the Dockerfile is determined for each version. */
   dockerfile: z.string().optional(),
-  /** New commits are deployed by whichever Swarmdeck runs. */
+  /** Any running Swarmdeck instance may deploy new commits. */
   autoDeploy: z.boolean().default(false),
-  /** The newest commit when somebody chose another one: it is not deployed by itself. */
+  /** The commit that was the latest when the user chose a different one. Auto-deploy skips it. */
   skipped: z.string().optional(),
-  /** Run once with each new version's image before it takes over, as a migration; empty: none. */
+  /** A command, such as a migration, that runs once in each new image before the rollout. Empty for none. */
   before: z.string().default(''),
-  /** A new version starts beside the present one and gets requests when somebody says so, as far as Traefik routes them. */
+  /** Starts new versions as a canary that gets traffic only on request. Applies to traffic through Traefik. */
   blueGreen: z.boolean().default(false),
-  /** Ids of the node that was chosen to build, and of the one that built last, which has the cache; empty: none. */
+  /** IDs of the selected build node and of the node that built last and has the cache. Empty for none. */
   buildOn: z.string().default(''),
   builtOn: z.string().default(''),
-  /** Where its images are pushed; empty: they reach the nodes over their links. */
+  /** The registry for the app's images. If empty, they are copied over the node connections. */
   registry: z.string().default(''),
-  /** A path, a command or `port`; empty: none. Left out: what the image allows. */
+  /** A path, a command, `port`, or empty for none. If omitted, it depends on what the image supports. */
   healthCheck: z.string().optional(),
-  /** Names of what its build reads as secrets. Who deploys has to know them. */
+  /** Names only. The instance that deploys must have the values. */
   buildSecrets: z.array(z.string()).default([]),
-  /** The stage of the Dockerfile that is built; left out: the last one. */
+  /** The Dockerfile stage to build. Default: the last stage. */
   target: z.string().optional(),
-  /** Names of variables that its build reads, and those of them that were changed since. */
+  /** The variables that the build reads. `unbuilt` lists any that have changed since the last build. */
   buildVariables: z.array(z.string()).optional(),
   unbuilt: z.array(z.string()).optional(),
-  /** Host name of the only node that it runs on because its volumes are there; empty: it runs anywhere. */
+  /** Host name of the node that has the app's volumes. Empty if the app can run on any node. */
   pinnedTo: z.string().default(''),
 })
 export type AppRecord = z.infer<typeof parts>
 
-/** The labels of nodes that have an image of an app begin so. */
+/** Prefix of the labels that mark a node as having an app's image. */
 export const imageLabels = 'swarmdeck.app.'
 
 export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[key] !== undefined
@@ -63,7 +63,7 @@ export const recordLabel = (app: z.input<typeof parts>): Record<string, string> 
   [key]: JSON.stringify(app),
 })
 
-/** So many versions can be switched to; the images of older ones may go. */
+/** The number of versions available for rollback. Older images may be pruned. */
 const keptVersions = 5
 export const withVersion = (versions: readonly AppVersion[], newest: AppVersion): AppVersion[] =>
   [newest, ...versions.filter(({ image }) => image !== newest.image)].slice(0, keptVersions)
@@ -71,8 +71,8 @@ export const withVersion = (versions: readonly AppVersion[], newest: AppVersion)
 const claimKey = 'swarmdeck.app.claim'
 const claim = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
- * Who last began to deploy, and which commit. It stays when that fails or is cut off: a commit is deployed by itself only once,
- * whoever watches the repository.
+ * Records who started the last deployment, and of which commit. It survives a failed or interrupted deployment,
+ * so a commit is auto-deployed only once, however many instances watch the repository.
  */
 export type DeployClaim = z.infer<typeof claim>
 export const claimIn = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
@@ -83,16 +83,16 @@ const nextKey = 'swarmdeck.app.next'
 const next = z.object({
   app: z.string(),
   version: appVersion,
-  /** Since when it has its share of requests. */
+  /** When the current traffic share was set. */
   since: z.iso.datetime(),
-  /** It gets more by itself, step by step. */
+  /** Whether the share increases automatically. */
   grows: z.boolean().default(false),
-  /** Error lines a minute of the present version before the new one got requests; null where they are not known. */
+  /** Error lines per minute in the current version before the canary got traffic. Null if unknown. */
   errorsBefore: z.number().nullable().default(null),
-  /** Why it lost its requests by itself; empty: it did not. */
+  /** The reason for an automatic traffic rollback, or empty if there was none. */
   wentBack: z.string().default(''),
 })
-/** Of the service that runs an app's next version beside the present one. */
+/** Stored on the service that runs an app's next version alongside the current one. */
 export type NextRecord = z.infer<typeof next>
 export const nextIn = (labels: Readonly<Record<string, string>>): NextRecord | null =>
   jsonLabel(next, labels[nextKey])
@@ -100,17 +100,17 @@ export const nextLabel = (record: NextRecord): Record<string, string> => ({
   [nextKey]: JSON.stringify(record),
 })
 
-/** Percent of all requests; where the share grows by itself, each for so long (milliseconds). */
+/** Percentages of all requests. In an automatic rollout, each step lasts `SHARE_STEP_MS`. */
 export const shareSteps: readonly number[] = [10, 25, 50, 100]
 export const shareStepMs = 10 * 60_000
 export const nextShare = (percent: number): number => shareSteps.find((step) => step > percent) ?? 100
 
-/** Traefik takes tasks of both services for servers of one, each by its own weight. */
+/** Traefik treats the tasks of both services as weighted servers of a single load balancer. */
 export const weightKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.weight`
 const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'desired'>): number =>
   Number(labels[weightKey(app)] ?? 1) * Math.max(1, desired)
 
-/** The weights of one task each, so that the next version gets `percent` of all requests. */
+/** Per-task weights that send `percent` of all requests to the next version. */
 export function weightsFor(
   percent: number,
   { present, next: coming }: { readonly present: number; readonly next: number },

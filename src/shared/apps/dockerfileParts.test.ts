@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { argsIn, secretsUsed, stagesIn, usualStage, withArgs } from './dockerfileParts.ts'
 
-it('the secrets of a build are known by their ids, else by their files', () => {
+it('identifies build secrets by ID, or by file name if they have none', () => {
   const text = `FROM node:24
 RUN --mount=type=secret,id=npm,target=/root/.npmrc --mount=type=cache,id=store,target=/store npm ci
 RUN --mount=target=/run/secrets/token,type=secret cat /run/secrets/token
@@ -9,7 +9,7 @@ RUN --mount=type=secret,id=npm true`
   expect(secretsUsed(text)).toEqual(['npm', 'token'])
 })
 
-it('variables that end in pages get an ARG each; those of a server stay with it', () => {
+it('adds an ARG for client-side variables but not for server-side ones', () => {
   const names = ['VITE_API', 'GREETING', 'PORT', 'DATABASE_URL_FILE']
   const server = 'FROM node:24-slim\nCOPY . .\nARG VITE_API="a b"\nRUN npm run build\n'
   expect(withArgs(server, 'nodejs', names)).toBe(server)
@@ -29,7 +29,7 @@ it.each([
     'production',
   ],
   ['FROM a AS build\nFROM b AS test', ['build', 'test'], ''],
-])('the stages of %j', (text, stages, usual) => {
+])('finds the stages of %j', (text, stages, usual) => {
   expect(stagesIn(text)).toEqual(stages)
   expect(usualStage(stages)).toBe(usual)
 })

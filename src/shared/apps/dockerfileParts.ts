@@ -1,7 +1,7 @@
-// What a Dockerfile names: the secrets and variables that its build reads, and its stages. Pure.
+// Finds the build secrets, build arguments and stages in a Dockerfile.
 import type { AppType } from '../model/app.ts'
 
-/** The ids that `RUN --mount=type=secret` names. */
+/** Returns the IDs used in `RUN --mount=type=secret`. */
 export const secretsUsed = (text: string): string[] => [
   ...new Set(
     [...text.matchAll(/--mount=(\S*\btype=secret\b\S*)/g)].flatMap(([, options = '']) => {
@@ -15,7 +15,7 @@ export const secretsUsed = (text: string): string[] => [
   ),
 ]
 
-/** The names of its ARGs, in whichever stage. */
+/** Returns the ARG names of all stages. */
 export const argsIn = (text: string): string[] => [
   ...new Set(
     [...text.matchAll(/^[ \t]*ARG[ \t]+(.+)$/gim)].flatMap(([, rest = '']) =>
@@ -26,29 +26,29 @@ export const argsIn = (text: string): string[] => [
   ),
 ]
 
-/** The names of its stages in their order; one without a name is empty. */
+/** Returns the stage names in order. An unnamed stage is an empty string. */
 export const stagesIn = (text: string): string[] =>
   [...text.matchAll(/^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?/gim)].map(
     ([, name = '']) => name,
   )
 
-/** The stage that an app is meant to run as: the last one, unless that is for developers and another is for production. */
+/** Returns a production stage if the last stage is for development. Otherwise empty, meaning the last stage. */
 export function usualStage(stages: readonly string[]): string {
   const isForDevelopers = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')
   return isForDevelopers ? (stages.findLast((name) => /^(?:prod|release|final|run)/i.test(name)) ?? '') : ''
 }
 
-/** Bundlers write variables with these prefixes into pages. */
+/** Bundlers embed variables with these prefixes in client-side code. */
 export const isForPages = (name: string): boolean =>
   /^(?:VITE|PUBLIC|NEXT_PUBLIC|NUXT_PUBLIC|REACT_APP|VUE_APP|GATSBY|EXPO_PUBLIC|NG_APP)_/.test(name)
 
-/** They would change how packages are installed, or say nothing to a build. */
+/** These would change how packages are installed, or are irrelevant to a build. */
 const ofTheImage = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
 
 /**
- * A Dockerfile that was written here, with an ARG for each variable that ends in pages: where nothing but pages is served, that may
- * be any. One of the repository says itself what it reads.
- * @param variables the names of the app's
+ * Adds an ARG to a generated Dockerfile for each variable that ends up in client-side code. For a static site,
+ * that can be any variable. A Dockerfile from the repository is left alone, because it declares its own.
+ * @param variables the names of the app's variables
  */
 export function withArgs(text: string, type: AppType, variables: readonly string[]): string {
   if (type !== 'nodejs') return text

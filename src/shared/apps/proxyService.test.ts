@@ -12,7 +12,7 @@ import {
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 
-test('the commands say all that is set up', () => {
+test('the commands cover the entire Traefik setup', () => {
   const wish = action.parse({ kind: 'app.proxy', node: 'node1', email: 'ops@example.com' })
   const [network, service = ''] = commandLine(wish)
   expect(network).toBe('docker network create --driver overlay --attachable traefik')
@@ -27,13 +27,13 @@ test('the commands say all that is set up', () => {
     expect(service).toContain(part)
 })
 
-test('other settings keep arguments that were added by hand', () => {
+test('changing settings preserves manually added arguments', () => {
   const args = [...proxyArgs({ ...settings, domain: 'example.com' }), '--accesslog=true']
   const next = { ...settings, staging: false, redirect: false }
   expect(changedArgs(args, next)).toEqual([...proxyArgs(next), '--accesslog=true'])
 })
 
-test('options of an earlier Swarmdeck are brought up to date', () => {
+test('updates options set by an earlier Swarmdeck release', () => {
   const earlier = proxyArgs(settings)
     .filter((arg) => !arg.startsWith('--serversTransport'))
     .map((arg) => arg.replace('refreshSeconds=1', 'refreshSeconds=5'))
@@ -54,7 +54,7 @@ test('a deployed proxy is offered longer read timeouts, and keeps a timeout that
   expect(hasOtherOptions(updated, settings)).toBe(false)
 })
 
-test('a Traefik that the engine does not answer', () => {
+test('detects Traefik versions that are too old for the Docker version', () => {
   const old = (engine: string, ...tags: string[]) =>
     tags.filter((tag) => isTooOldFor(engine, `docker.io/library/traefik:${tag}`))
   const tags = ['v2.11.30', 'v2.11.31', 'v3.2', 'v3.6.0', 'v3.6', '3.6.1', 'v3.7.9', 'latest']
@@ -62,7 +62,7 @@ test('a Traefik that the engine does not answer', () => {
   expect(old('28.5.2', ...tags)).toEqual([])
 })
 
-test('the settings are read again from the labels', () => {
+test('settings round-trip through labels', () => {
   expect(settingsIn(proxyLabels(settings))).toEqual(settings)
   expect(settingsIn({})).toBeNull()
   expect(settingsIn({ 'swarmdeck.proxy': '{"node":' })).toBeNull()

@@ -1,4 +1,4 @@
-// The service that runs Traefik in front of apps, made of its settings. Pure.
+// Builds the service definition for Traefik, the reverse proxy in front of apps.
 import { pinnedImage, pinnedVersion } from '../imageTags.ts'
 import { jsonLabel } from '../swarm/jsonLabel.ts'
 import { proxySettings, type ProxySettings } from '../model/proxy.ts'
@@ -6,7 +6,7 @@ import { serviceDraft, type ServiceDraft } from '../model/serviceSpec.ts'
 
 export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
 export const proxyImage = pinnedImage('traefik')
-/** It speaks API 1.40 and newer. */
+/** This Traefik version requires Docker API 1.40 or later. */
 export const oldestEngine = '19.03'
 export const proxyName = 'traefik'
 export const proxyPorts = [80, 443] as const
@@ -19,18 +19,18 @@ export const proxyNetwork = {
 
 export const isTraefik = (image: string): boolean => /(?:^|\/)traefik(?:[:@]|$)/.test(image)
 
-/** Docker Engine 29 refuses the API of Traefik before 2.11.31 and 3.6.1, which then finds no service. */
+/** Docker Engine 29 rejects the API version used by Traefik before 2.11.31 and 3.6.1, so they find no services. */
 export function isTooOldFor(engineVersion: string, image: string): boolean {
   const [, major, minor, patch] = /traefik:v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(image)?.map(Number) ?? []
   if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
   const [lastMinor, lastPatch] = major === 2 ? [11, 30] : [6, 0]
-  // As in `v3.6`, which may be any of them.
+  // A tag such as `v3.6` could be any patch release, so it is not reported.
   const isLast = minor === lastMinor && patch !== undefined && patch <= lastPatch
   return major < 2 || (major <= 3 && (minor < lastMinor || isLast))
 }
 
 const key = 'swarmdeck.proxy'
-/** Null for a Traefik that Swarmdeck did not set up. */
+/** Returns null if Swarmdeck did not set up this Traefik service. */
 export const settingsIn = (labels: Readonly<Record<string, string>>): ProxySettings | null =>
   jsonLabel(proxySettings, labels[key])
 
@@ -38,7 +38,7 @@ export const proxyLabels = ({ node, email, staging, redirect, domain }: ProxySet
   [key]: JSON.stringify({ node, email, staging, redirect, domain }),
 })
 
-/** By which constraint it stays on its manager. */
+/** The constraint that pins Traefik to its manager. */
 export const placedOn = (node: string): string => `node.hostname==${node}`
 
 const resolver = '--certificatesResolvers.letsencrypt.acme'
@@ -56,20 +56,20 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
     '--providers.swarm.exposedByDefault=false',
     `--providers.swarm.network=${proxyNetwork.name}`,
-    // An engine waits 2 seconds before it stops a task: Traefik must have left the task alone by then.
+    // Docker waits 2 seconds before stopping a task. Traefik must stop routing to the task by then.
     '--providers.swarm.refreshSeconds=1',
     '--providers.providersThrottleDuration=0',
-    // A task that is gone refuses nothing: nobody answers at its address. Another task is asked then.
+    // Connections to a removed task hang instead of being refused. Time out quickly to try another task.
     '--serversTransport.forwardingTimeouts.dialTimeout=1s',
     ...(domain === '' ? [] : [`${defaultRule}=Host(\`{{ .Name }}.${domain}\`)`]),
     '--entryPoints.web.address=:80',
     '--entryPoints.websecure.address=:443',
     ...READ_TIMEOUT_ARGS,
-    // So that a service needs no labels for its certificate.
+    // A default resolver lets services get certificates without extra labels.
     '--entryPoints.websecure.http.tls.certResolver=letsencrypt',
     ...(redirect ? [`${redirection}.to=websecure`, `${redirection}.scheme=https`] : []),
     `${resolver}.email=${email}`,
-    // One file each: Traefik would go on using the untrusted certificates that it finds in its file.
+    // Use separate files, or Traefik would keep serving the untrusted staging certificates.
     `${resolver}.storage=/certificates/${staging ? 'staging' : 'acme'}.json`,
     `${resolver}.httpChallenge.entryPoint=web`,
     ...(staging ? [`${resolver}.caServer=https://acme-staging-v02.api.letsencrypt.org/directory`] : []),
@@ -86,14 +86,14 @@ const wantedArgs = (args: readonly string[], settings: ProxySettings): string[] 
       : arg,
   )
 
-/** The arguments with other settings; those that were added by hand stay. */
+/** Applies new settings and preserves manually added arguments. */
 export function changedArgs(args: readonly string[], settings: ProxySettings): string[] {
   const own = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
   const isOwn = (arg: string): boolean => own.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
   return [...wantedArgs(args, settings), ...args.filter((arg) => !isOwn(arg))]
 }
 
-/** Whether it runs with options that this version would set otherwise, as after an upgrade of Swarmdeck. */
+/** Whether the arguments differ from the ones this release would set, for example after a Swarmdeck upgrade. */
 export const hasOtherOptions = (args: readonly string[], settings: ProxySettings): boolean =>
   wantedArgs(args, settings).some((arg) => !args.includes(arg))
 
@@ -104,7 +104,7 @@ export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
     mode: { kind: 'replicated', replicas: 1 },
     args: proxyArgs(settings),
     labels: proxyLabels(settings),
-    // Host mode keeps the addresses of visitors.
+    // Host mode preserves client IP addresses.
     ports: proxyPorts.map((port) => ({ published: port, target: port, mode: 'host' })),
     mounts: [
       { type: 'bind', source: '/var/run/docker.sock', target: '/var/run/docker.sock', readOnly: true },

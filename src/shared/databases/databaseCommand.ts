@@ -1,4 +1,4 @@
-// Reads options from the command of a database server, also if a shell runs it. Pure.
+// Reads options from a database server's command, even if it is wrapped in a shell.
 
 const SHELL = /(?:^|\/)(?:ba|a|da)?sh$/
 const SHELL_WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|[^\s"';&|])+/g
@@ -34,10 +34,10 @@ export function optionValue(words: readonly string[], ...names: readonly string[
 export const variableValue = (env: readonly string[], name: string): string | null =>
   env.findLast((each) => each.startsWith(`${name}=`))?.slice(name.length + 1) || null
 
-/** Variables in which Redis Stack and Valkey take more options. */
+/** Redis Stack and Valkey read extra options from these variables. */
 export const REDIS_OPTION_VARIABLES = ['REDIS_ARGS', 'VALKEY_EXTRA_FLAGS']
 
-/** Every word that a server gets as an option, from its command and its variables. */
+/** All arguments that the server receives, from its command and its variables. */
 export const serverWords = (command: readonly string[], env: readonly string[]): string[] => [
   ...commandWords(command),
   ...REDIS_OPTION_VARIABLES.flatMap((name) => splitWords(variableValue(env, name) ?? '')),

@@ -18,16 +18,16 @@ test.each([
   expect(majorOf(engine, image)).toBe(major)
 })
 
-test('versions go up only, and those of MongoDB one at a time', () => {
+test('rejects downgrades, and MongoDB upgrades that skip a major version', () => {
   expect(whyNotRaised('postgres', 'postgres:15', 'postgres:18.6')).toBeNull()
   expect(whyNotRaised('mariadb', 'mariadb:10.6', 'mariadb:10.11')).toBeNull()
   expect(whyNotRaised('mariadb', 'mariadb:10.11', 'mariadb:10.6')).toMatch(/10\.6 is older than 10\.11/)
   expect(whyNotRaised('mongodb', 'mongo:4.4', 'mongo:5.0')).toBeNull()
-  expect(whyNotRaised('mongodb', 'mongo:6.0', 'mongo:8.0')).toMatch(/Raise it to 7\.0 first/)
-  expect(whyNotRaised('mongodb', 'mongo:7.0', 'mongo:8.2')).toMatch(/Raise it to 8\.0 first/)
+  expect(whyNotRaised('mongodb', 'mongo:6.0', 'mongo:8.0')).toMatch(/Upgrade to 7\.0 first/)
+  expect(whyNotRaised('mongodb', 'mongo:7.0', 'mongo:8.2')).toMatch(/Upgrade to 8\.0 first/)
 })
 
-test('higher versions are offered from the same registry, in the same variant', () => {
+test('offers upgrades with the same registry and variant', () => {
   expect(higherImages('postgres', 'mirror.example:5000/postgres:16.1-alpine@sha256:01')).toEqual([
     expect.stringMatching(/^mirror\.example:5000\/postgres:18\.\d+-alpine$/),
     expect.stringMatching(/^mirror\.example:5000\/postgres:17\.\d+-alpine$/),

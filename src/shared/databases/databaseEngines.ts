@@ -1,4 +1,4 @@
-// The databases that can be added to an app: their images, versions and addresses. Pure.
+// Images, versions and connection details of the databases that can be added to an app.
 import { z } from 'zod'
 import { byName } from '../text/byName.ts'
 import { databaseTags } from '../imageTags.ts'
@@ -9,13 +9,13 @@ export type DatabaseEngine = z.infer<typeof databaseEngine>
 interface EngineFacts {
   readonly title: string
   readonly repository: string
-  /** The tags that are offered, newest first. */
+  /** Supported tags, newest first. */
   readonly tags: readonly [string, ...string[]]
-  /** How many numbers of a version decide the format of its files, as in 17 and 11.8. */
+  /** How many version components determine the on-disk format: 1 for `17`, 2 for `11.8`. */
   readonly majorParts: 1 | 2
   readonly port: number
   readonly scheme: string
-  /** What the app's variables begin with, unless another is chosen. */
+  /** The default prefix of the app's variables. */
   readonly prefix: string
 }
 
@@ -58,7 +58,7 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
   },
 }
 
-/** The name of the app's user and of its database. Redis has neither. */
+/** Used as both the user name and the database name. Redis has neither. */
 export const loginName = 'app'
 
 export const offeredImages = (engine: DatabaseEngine): string[] =>
@@ -69,28 +69,28 @@ export const usualImage = (engine: DatabaseEngine): string =>
 
 const tagOf = (image: string): string => /:([^:/@]+)(?:@|$)/.exec(image.replace(/@.*/, ''))?.[1] ?? ''
 
-/** As in `17.11`; null where the tag has none. Images with extensions for PostgreSQL write it as `0.8.1-pg17`. */
+/** For example `17.11`, or null if the tag has no version. PostgreSQL extension images use `0.8.1-pg17`. */
 export function versionOf(engine: DatabaseEngine, image: string): string | null {
   const tag = tagOf(image)
   const named = engine === 'postgres' ? /(?:^|-)pg(\d+(?:\.\d+)?)/.exec(tag)?.[1] : undefined
   return named ?? /^v?(\d+(?:\.\d+){0,2})(?:-|$)/.exec(tag)?.[1] ?? null
 }
 
-/** As in `17` and `11.8`: one such version cannot be trusted with the files of another. Null where the tag does not say it. */
+/** For example `17` or `11.8`, or null if the tag omits it. Data files are not portable between these versions. */
 export function majorOf(engine: DatabaseEngine, image: string): string | null {
   const numbers = versionOf(engine, image)?.split('.') ?? []
   const { majorParts } = engines[engine]
   return numbers.length < majorParts ? null : numbers.slice(0, majorParts).join('.')
 }
 
-/** As in `PostgreSQL 17`. */
+/** For example, `PostgreSQL 17`. */
 export const majorInWords = (engine: DatabaseEngine, image: string): string =>
   `${engines[engine].title} ${majorOf(engine, image) ?? ''}`.trim()
 
 export const noVersion = (engine: DatabaseEngine): string =>
-  `Use a tag that names the version, as in ${usualImage(engine)}.`
+  `Use a tag that includes the version, such as ${usualImage(engine)}.`
 
-/** Why a dump of one image cannot be loaded into the other; null where it can. */
+/** Explains why a dump from `from` cannot be loaded into `to`, or returns null if it can. */
 export function whyNotRaised(engine: DatabaseEngine, from: string, to: string): string | null {
   const [was, will] = [majorOf(engine, from), majorOf(engine, to)]
   if (will === null) return noVersion(engine)
@@ -99,11 +99,11 @@ export function whyNotRaised(engine: DatabaseEngine, from: string, to: string): 
   if (byName(will, was) < 0) return `${title} ${will} is older than ${was}, and may not load its dump.`
   const next = `${parseInt(was, 10) + 1}.0`
   return engine === 'mongodb' && byName(will, next) > 0
-    ? `${title} goes up one major version at a time. Raise it to ${next} first.`
+    ? `${title} must be upgraded one major version at a time. Upgrade to ${next} first.`
     : null
 }
 
-/** The offered versions above this one, newest first, from the same repository and of the same variant. */
+/** Supported upgrades with the same repository and variant, newest first. */
 export function higherImages(engine: DatabaseEngine, image: string): string[] {
   const [named = ''] = image.split('@')
   const repository = named.replace(/:[^:/]+$/, '')

@@ -1,4 +1,4 @@
-// Everything that is known of an app's database stands in the labels of its service. Pure.
+// The entire state of an app's database is stored in the labels of its service.
 import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
 import { databaseEngine, engines, loginName, type DatabaseEngine } from './databaseEngines.ts'
@@ -17,7 +17,7 @@ const storedData = z.object({
   /** Host name. */
   node: z.string(),
   image: z.string(),
-  /** When the database last ran with it. */
+  /** When the database last used this volume. */
   until: z.iso.datetime(),
 })
 export type StoredData = z.infer<typeof storedData>
@@ -25,12 +25,12 @@ export type StoredData = z.infer<typeof storedData>
 const key = 'swarmdeck.database'
 const record = z.object({
   engine: databaseEngine,
-  /** The app that it was added to, or attached to last. */
+  /** The app that the database was most recently added or attached to. */
   app: z.string(),
-  /** Of the app's variables, as in `DATABASE`. */
+  /** Prefix of the app's variables, such as `DATABASE`. */
   prefix: z.string(),
   passwordAs,
-  /** Volumes of other versions that it can switch to, the latest first. */
+  /** Volumes of other versions that the database can switch to, most recent first. */
   others: z.array(storedData).default([]),
 })
 export type DatabaseRecord = z.infer<typeof record>
@@ -47,17 +47,16 @@ const kept = z.object({
   data: storedData,
   others: z.array(storedData),
 })
-/** On the secret of a database that was removed without its data: the data opens only with that password. */
+/** Stored on the password secret when a database is removed but its data is kept. The data needs that password. */
 export type KeptDatabase = z.infer<typeof kept>
 export const keptIn = (labels: Labels): KeptDatabase | null => jsonLabel(kept, labels[keptKey])
 export const keptLabel = (database: KeptDatabase): Record<string, string> => ({
   [keptKey]: JSON.stringify(database),
 })
 
-/** It is a host name in URLs, where many clients refuse an underscore. */
+/** The name is used as a host name in URLs, and many clients reject underscores there. */
 export const usualName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
-/** Its network has the name of its service. */
 export const secretOf = (database: string): string => `${database}-password`
 export const passwordFile = (database: string): string => `/run/secrets/${secretOf(database)}`
 
@@ -65,7 +64,7 @@ export interface AppDatabase extends DatabaseRecord {
   readonly service: Service
 }
 
-/** Those of one app, attached or not, by name. */
+/** Returns an app's databases, including detached ones, sorted by name. */
 export const databasesOf = (app: string, services: Iterable<Service>): AppDatabase[] =>
   [...services]
     .flatMap((service) => {
@@ -76,7 +75,7 @@ export const databasesOf = (app: string, services: Iterable<Service>): AppDataba
 
 type Access = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
 
-/** What the app gets. @param name of the database's service */
+/** The environment variables for the app. `name` is the name of the database service. */
 export function connectionOf(name: string, access: Access, password: string): Record<string, string> {
   const { engine, prefix } = access
   const { scheme, port } = engines[engine]
@@ -98,11 +97,13 @@ export function connectionOf(name: string, access: Access, password: string): Re
 
 export const variableNames = (access: Access): string[] => Object.keys(connectionOf('', access, ''))
 
-/** Whether it reaches the database over a network. */
 export const reaches = (service: Pick<Service, 'networks'>, database: Pick<Service, 'networks'>): boolean =>
   service.networks.some((id) => database.networks.includes(id))
 
-/** What an app has from its databases, by name. A copy of the app that takes these along writes into the same data. */
+/**
+ * Names of the resources that an app gets from its databases. A database's network is named after its service.
+ * A clone of the app that inherits these would write to the same data.
+ */
 export function fromDatabases(
   app: string,
   services: Iterable<Service>,
@@ -115,7 +116,7 @@ export function fromDatabases(
   }
 }
 
-/** The only node that it may run on; null where its constraints were changed to allow others, or that node has left. */
+/** The node that the database is pinned to. Null if its constraints allow several nodes, or the node has left. */
 export function nodeOf(
   { constraints }: Pick<Service, 'constraints'>,
   nodes: Iterable<SwarmNode>,
@@ -124,7 +125,10 @@ export function nodeOf(
   return others.length === 0 ? only : null
 }
 
-/** Those that take tasks, the most free disk first. @param free bytes by the id of each node that was measured */
+/**
+ * Returns the nodes that accept tasks, with the most free disk space first.
+ * @param free bytes by node ID, for nodes that have metrics
+ */
 export const nodesByRoom = (nodes: Iterable<SwarmNode>, free: ReadonlyMap<string, number>): SwarmNode[] =>
   [...nodes]
     .filter(

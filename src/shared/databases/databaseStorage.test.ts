@@ -122,7 +122,7 @@ describe('whether a database is dumped', () => {
     [['sh', '-c', 'exec redis-server /etc/redis.conf --port 1'], false],
     [['sh', '-c', 'exec docker-entrypoint.sh redis-server --requirepass "$(cat /run/secrets/a)"'], true],
     [['redis-server'], true],
-  ])('depends on a configuration file of Redis: %j', (args, dumped) => {
+  ])('depends on whether Redis uses a configuration file: %j', (args, dumped) => {
     expect(storageOf('redis:7', ['data:/data'], { args })?.dumped).toBe(dumped)
   })
 })

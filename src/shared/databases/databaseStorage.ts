@@ -1,13 +1,13 @@
-// Which services are databases, whether a dump backs them up, and which mount holds their data. Pure.
+// Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
 import { optionValue, serverWords, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
 
-/** On volumes and services: `false` excludes them from backups of everything, `volume` copies files, and a database kind forces a dump. */
+/** On volumes and services: `false` skips them in full backups, `volume` copies files, and a kind forces a dump. */
 export const backupLabel = 'swarmdeck.backup'
 
-/** By the last part of an image's path. Names are exact, because exporters and consoles are named after their database, too. */
+/** Matched exactly against the last path segment, because exporters and admin tools have similar names. */
 const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
   postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
   mysql: ['mysql', 'mariadb'],
@@ -27,7 +27,7 @@ const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
 
-/** The kind that the label or the image's name gives, whether or not it is dumped. */
+/** Detects the kind from the label or image name, whether or not the database is dumped. */
 export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
   const name = nameOf(image)
   return (
@@ -57,9 +57,9 @@ export interface ServerSettings {
 
 export interface DataLayout {
   readonly folder: string
-  /** The image's `VOLUME` paths. Each hides what a mount above it holds there. */
+  /** The image's `VOLUME` paths. Each one shadows any mount of a parent folder. */
   readonly volumes: readonly string[]
-  /** A file or folder in `folder` that every server with data has. */
+  /** A file or folder that exists in `folder` whenever the server has data. */
   readonly marker: string
 }
 
@@ -223,7 +223,7 @@ function explainNotDumped(
   if (label === kind) return null
   if (label === 'volume') return `The service has the label ${backupLabel}=volume.`
   if (!isKnownImage(kind, settings.image) || isBitnami(settings))
-    return 'A dump of this image is not known to load correctly.'
+    return 'Dumps from this image have not been verified to restore correctly.'
   return kind === 'redis' && hasRedisConfigFile(settings)
     ? 'Its configuration file may rename or move the data files.'
     : null

@@ -1,19 +1,19 @@
-// Which services can no longer talk to each other where packets between two nodes are lost.
+// Finds the services that cannot reach each other when packets between two nodes are dropped.
 import type { BrokenWay } from '../model/networkTest.ts'
 import type { Service } from '../model/service.ts'
 import type { Task } from '../model/task.ts'
 
 export interface CutOff {
-  /** The name of a service, */
+  /** The name of the source service. */
   readonly from: string
-  /** and of those that it does not reach; */
+  /** The names of the services that it cannot reach. */
   readonly to: readonly string[]
-  /** the ids of their nodes. */
+  /** Node IDs. */
   readonly fromNode: string
   readonly toNode: string
 }
 
-/** Only what runs on both ends and shares a network is concerned; replicas of one service mostly do not talk. */
+/** Considers only running services that share a network. Replicas of one service rarely talk to each other. */
 export function cutOffServices(
   ways: readonly Pick<BrokenWay, 'from' | 'to' | 'port'>[],
   services: Iterable<Pick<Service, 'id' | 'name' | 'networks'>>,

@@ -7,7 +7,7 @@ const faults = (...subnets: readonly WantedSubnet[]) =>
   subnetFaults(subnets, present).map(({ field, message }) => `${field}: ${message}`)
 
 describe('the subnets of a new network', () => {
-  it('are fine where they are whole, apart, and hold what they are given', () => {
+  it('are valid if they are aligned, do not overlap, and contain their gateway and range', () => {
     expect(
       faults(
         { subnet: '10.21.0.0/24', gateway: '10.21.0.1', ipRange: '10.21.0.128/25' },
@@ -16,31 +16,33 @@ describe('the subnets of a new network', () => {
     ).toEqual([])
   })
 
-  it('are refused at their field where they are none, or do not begin at their first address', () => {
-    expect(faults({ subnet: '10.21.0.0' })).toEqual(['subnets.0.subnet: A subnet reads like 10.20.0.0/24.'])
-    expect(faults({ subnet: '10.21.0.7/24' })[0]).toContain('begins at its first address')
-    expect(faults({ subnet: '10.21.0.0/33' })[0]).toContain('reads like')
+  it('are rejected if they are malformed or do not start at the network address', () => {
+    expect(faults({ subnet: '10.21.0.0' })).toEqual([
+      'subnets.0.subnet: Enter a subnet in CIDR notation, such as 10.20.0.0/24.',
+    ])
+    expect(faults({ subnet: '10.21.0.7/24' })[0]).toContain('first address of the subnet')
+    expect(faults({ subnet: '10.21.0.0/33' })[0]).toContain('CIDR notation')
   })
 
-  it('must not be cut from what another network has, nor from each other', () => {
+  it('must not overlap another network or each other', () => {
     expect(faults({ subnet: '10.20.0.128/25' })).toEqual([
-      'subnets.0.subnet: It overlaps with 10.20.0.0/24 of the network back.',
+      'subnets.0.subnet: This subnet overlaps with 10.20.0.0/24 in the network back.',
     ])
     expect(faults({ subnet: 'fd00:1::/48' })[0]).toContain('network back')
     expect(faults({ subnet: '10.30.0.0/16' }, { subnet: '10.30.4.0/24' })).toEqual([
-      'subnets.1.subnet: It overlaps with 10.30.0.0/16 above.',
+      'subnets.1.subnet: This subnet overlaps with 10.30.0.0/16 above.',
     ])
   })
 
-  it('hold their gateway and their range', () => {
+  it('must contain their gateway and range', () => {
     expect(faults({ subnet: '10.21.0.0/24', gateway: '10.22.0.1', ipRange: '10.21.0.0/16' })).toEqual([
-      'subnets.0.gateway: It lies outside of 10.21.0.0/24.',
-      'subnets.0.ipRange: A range is a part of 10.21.0.0/24, as in 10.21.0.0/28.',
+      'subnets.0.gateway: The gateway must be within 10.21.0.0/24.',
+      'subnets.0.ipRange: Enter a range within 10.21.0.0/24, such as 10.21.0.0/28.',
     ])
-    expect(faults({ subnet: '10.21.0.0/24', gateway: '10.21.0.1/24' })[0]).toContain('one address')
+    expect(faults({ subnet: '10.21.0.0/24', gateway: '10.21.0.1/24' })[0]).toContain('single address')
   })
 
-  it('never overlap across versions, and an address is in its own subnet only', () => {
+  it('never overlap across IP versions, and end at their last address', () => {
     expect(overlap('0.0.0.0/0', '::/0')).toBe(false)
     expect(isWithin('10.0.0.255', '10.0.0.0/24')).toBe(true)
     expect(isWithin('10.0.1.0', '10.0.0.0/24')).toBe(false)

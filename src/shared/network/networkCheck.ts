@@ -1,4 +1,4 @@
-// What is wrong with a network that is to be made, told at its field, before any engine is asked. Pure.
+// Validates a new network field by field before it is sent to Docker.
 import { isAddress, isWhole, isWithin, overlap, readSubnet } from './subnets.ts'
 
 export interface WantedSubnet {
@@ -8,12 +8,12 @@ export interface WantedSubnet {
 }
 
 export interface NetworkFault {
-  /** As in `subnets.0.gateway`. */
+  /** For example, `subnets.0.gateway`. */
   readonly field: string
   readonly message: string
 }
 
-/** @param present networks that are there, with their subnets: the swarm's must not be cut from again */
+/** @param existing the swarm's networks, whose subnets must not overlap the new ones */
 export function subnetFaults(
   subnets: readonly WantedSubnet[],
   present: ReadonlyArray<{ readonly name: string; readonly subnets: readonly string[] }>,
@@ -23,33 +23,35 @@ export function subnetFaults(
       field: `subnets.${index}.${field}`,
       message,
     })
-    if (readSubnet(subnet) === null) return [fault('subnet', 'A subnet reads like 10.20.0.0/24.')]
+    if (readSubnet(subnet) === null)
+      return [fault('subnet', 'Enter a subnet in CIDR notation, such as 10.20.0.0/24.')]
     if (!isWhole(subnet))
-      return [fault('subnet', 'A subnet begins at its first address, as in 10.20.0.0/24.')]
+      return [fault('subnet', 'Use the first address of the subnet, such as 10.20.0.0/24.')]
     const twin = subnets.findIndex((other, at) => at < index && overlap(other.subnet, subnet))
-    if (twin !== -1) return [fault('subnet', `It overlaps with ${subnets[twin]?.subnet ?? ''} above.`)]
+    if (twin !== -1)
+      return [fault('subnet', `This subnet overlaps with ${subnets[twin]?.subnet ?? ''} above.`)]
     const taken = present.find((network) => network.subnets.some((each) => overlap(each, subnet)))
     if (taken !== undefined) {
       const which = taken.subnets.find((each) => overlap(each, subnet)) ?? ''
-      return [fault('subnet', `It overlaps with ${which} of the network ${taken.name}.`)]
+      return [fault('subnet', `This subnet overlaps with ${which} in the network ${taken.name}.`)]
     }
     return [
       ...(gateway && !isAddress(gateway)
-        ? [fault('gateway', 'A gateway is one address, as in 10.20.0.1.')]
+        ? [fault('gateway', 'Enter a single address, such as 10.20.0.1.')]
         : []),
       ...(gateway && isAddress(gateway) && !isWithin(gateway, subnet)
-        ? [fault('gateway', `It lies outside of ${subnet}.`)]
+        ? [fault('gateway', `The gateway must be within ${subnet}.`)]
         : []),
       ...(ipRange && (readSubnet(ipRange) === null || !isWithin(ipRange, subnet))
-        ? [fault('ipRange', `A range is a part of ${subnet}, as in ${subnet.split('/')[0] ?? ''}/28.`)]
+        ? [fault('ipRange', `Enter a range within ${subnet}, such as ${subnet.split('/')[0] ?? ''}/28.`)]
         : []),
     ]
   })
 }
 
 /**
- * Nodes whose own address lies in a subnet: an overlay there takes the traffic that they send each other.
- * @returns a sentence, or null where there is none
+ * Checks whether a subnet contains a node's address. An overlay on it would capture traffic meant for the nodes.
+ * @returns a message, or null if there is no conflict
  */
 export function nodesNetworkFault(
   subnet: string,
@@ -57,5 +59,5 @@ export function nodesNetworkFault(
 ): string | null {
   const first = nodes.find(({ address }) => isAddress(address) && isWithin(address, subnet))
   if (first === undefined) return null
-  return `${subnet} is the nodes’ own network: ${first.hostname} has the address ${first.address}. Containers on this network could not reach the machines there.`
+  return `${subnet} overlaps the nodes’ own network: ${first.hostname} has the address ${first.address}. Containers on this network would not be able to reach hosts in that range.`
 }

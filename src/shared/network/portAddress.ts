@@ -1,17 +1,17 @@
-// Where a browser reaches a published port. Pure.
+// Builds the browser URL for a published port.
 import type { SwarmNode } from '../model/node.ts'
 import type { PublishedPort } from '../model/service.ts'
 
 export interface PortAddress {
   readonly url: string
-  /** The host name of the node that the address is of. */
+  /** The host name of the node that the URL points to. */
   readonly node: string
 }
 
 /**
- * On the first ready node, for a port in host mode the first that runs a task of it; null where there is none, or no browser
- * speaks the protocol.
- * @param runsOn ids of nodes; left out where they are not known
+ * Uses the first ready node. For a host-mode port, that node must also run one of the service's tasks. Returns
+ * null if there is no such node or the port is not TCP.
+ * @param runsOn IDs of the nodes that run a task, if known
  */
 export function portAddress(
   { published, target, protocol, mode }: PublishedPort,

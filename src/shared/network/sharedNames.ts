@@ -1,22 +1,22 @@
-// Names in a network that stand for services of several stacks: Docker's DNS answers with either.
+// Finds names that services from different stacks share on one network. Docker's DNS can resolve to any of them.
 
 export interface NamedService {
   readonly name: string
   readonly stack: string | null
-  /** By id of the network. */
+  /** Keyed by network ID. */
   readonly aliases: Readonly<Record<string, readonly string[]>>
 }
 
 export interface SharedName {
   readonly network: string
   readonly name: string
-  /** By name. */
+  /** Service names. */
   readonly services: readonly string[]
 }
 
 /**
- * Within one stack, two services share a name only where its file says so.
- * @param idOf services may call a network by its name, too
+ * Names shared within one stack are ignored, because its file must have declared them on purpose.
+ * @param idOf resolves a network to its ID, since services can also refer to it by name
  */
 export function sharedNames(
   services: Iterable<NamedService>,

@@ -1,4 +1,4 @@
-// Reads where to log in as people write it: `root@10.0.0.1:2222`, or a whole ssh command line. Pure.
+// Parses SSH targets such as `root@10.0.0.1:2222`, or an entire ssh command line.
 import { z } from 'zod'
 import { shellWords } from '../text/shellWords.ts'
 
@@ -6,21 +6,23 @@ export const hostName = z
   .string()
   .trim()
   .min(1, 'Enter a host name or an address.')
-  .max(253, 'A host name has at most 253 characters.')
-  .regex(/^[A-Za-z0-9._:%[\]-]+$/, 'A host name holds letters, digits, dots and hyphens only; no path.')
+  .max(253, 'A host name can have at most 253 characters.')
+  .regex(
+    /^[A-Za-z0-9._:%[\]-]+$/,
+    'Use only letters, digits, dots and hyphens in the host name. Do not include a path.',
+  )
 export const portNumber = z
   .number('Enter a port number.')
-  .int('A port is a whole number.')
-  .min(1, 'A port is between 1 and 65535.')
-  .max(65535, 'A port is between 1 and 65535.')
+  .int('The port must be a whole number.')
+  .min(1, 'The port must be between 1 and 65535.')
+  .max(65535, 'The port must be between 1 and 65535.')
 export const login = z
   .string()
   .trim()
-  .min(1, 'Enter the login.')
-  .max(64, 'A login has at most 64 characters.')
-  .regex(/^[^\s@:/\\]+$/, 'A login has no spaces, @, : or slashes.')
+  .min(1, 'Enter a user name.')
+  .max(64, 'A user name can have at most 64 characters.')
+  .regex(/^[^\s@:/\\]+$/, 'A user name cannot contain spaces, @, : or slashes.')
 
-/** One machine as written. */
 export interface ParsedHop {
   readonly host: string
   readonly user: string | null
@@ -31,10 +33,10 @@ export interface ParsedAddress extends ParsedHop {
   readonly jump: readonly ParsedHop[]
 }
 
-/** Options of ssh that take an argument; those that matter here are read, the others skipped with theirs. */
+/** The ssh options that take an argument. Irrelevant options are skipped along with their argument. */
 const withArgument = 'BbcDEeFIiJLlmOopQRSWw'
 
-/** Of a whole field: a machine, or `ssh …`. Answers the reason where it is neither. */
+/** Parses a target or an `ssh …` command. Returns an error message if the input is neither. */
 export function parseAddress(written: string): ParsedAddress | string {
   const text = written.trim()
   if (/^ssh\s/.test(text)) {
@@ -45,7 +47,7 @@ export function parseAddress(written: string): ParsedAddress | string {
   return typeof target === 'string' ? target : { ...target, keyPath: null, jump: [] }
 }
 
-/** `user@host:port`, `ssh://user@host:port`, an IPv6 address bare or in brackets. Answers the reason where it is none. */
+/** Parses `[ssh://]user@host:port`, with or without brackets around IPv6. Returns an error message if invalid. */
 export function parseTarget(written: string): ParsedHop | string {
   const text = written.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
   const at = text.lastIndexOf('@')
@@ -67,8 +69,8 @@ export function parseTarget(written: string): ParsedHop | string {
 }
 
 /**
- * As ssh reads them: options may stand before and after the machine, the first of a kind counts, and the next plain word
- * begins a command.
+ * Follows ssh's rules: options can come before or after the host, the first value of an option wins, and the
+ * next positional argument starts the remote command.
  */
 function sshCommand(words: readonly string[]): ParsedAddress | string {
   let host: string | null = null
@@ -94,7 +96,7 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
         const hops = value.toLowerCase() === 'none' ? [] : value.split(',').map(parseTarget)
         const wrong = hops.find((each) => typeof each === 'string')
         jump ??= hops.filter((each) => typeof each !== 'string')
-        return wrong === undefined ? null : `The jump host cannot be read: ${wrong}`
+        return wrong === undefined ? null : `Invalid jump host: ${wrong}`
       }
       default:
         return null
@@ -120,13 +122,13 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
     const glued = word.slice(word.indexOf(letter) + 1)
     if (glued === '') at += 1
     const value = glued === '' ? words[at] : glued
-    if (value === undefined) return `-${letter} has no value.`
+    if (value === undefined) return `-${letter} requires a value.`
     const [option = '', setting = ''] =
       letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [named[letter] ?? '', value]
     const problem = set(option, setting)
     if (problem !== null) return problem
   }
-  if (host === null) return 'This ssh command names no machine.'
+  if (host === null) return 'This ssh command does not specify a host.'
   return { host, user, port, keyPath, jump: jump ?? [] }
 }
 
@@ -145,12 +147,12 @@ function problemOf(
   value: unknown,
 ): string | null {
   const parsed = shape.safeParse(value)
-  return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This cannot be read.')
+  return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This value is not valid.')
 }
 
 /**
- * An endpoint, or one hop of it, as somebody gave it: where `host` holds more than the host, the rest goes to its own fields.
- * What cannot be read, or contradicts another field, stays for the schema to refuse.
+ * Moves a user, port or key path entered in `host` to its own field, for an endpoint and its jump hosts. Input
+ * that is invalid or conflicts with another field is left for the schema to reject.
  */
 export function splitAddresses(given: unknown): unknown {
   if (!isRecord(given)) return given

@@ -1,4 +1,4 @@
-// Subnets as networks are given them: read, compared, checked. IPv4 and IPv6. Pure.
+// Parses and compares IPv4 and IPv6 subnets.
 
 interface Range {
   readonly version: 4 | 6
@@ -8,7 +8,7 @@ interface Range {
   readonly prefix: number
 }
 
-/** `10.20.0.0/24`; null for anything else. */
+/** Parses CIDR notation such as `10.20.0.0/24`. Returns null if the text is invalid. */
 export function readSubnet(text: string): Range | null {
   const found = /^([0-9a-fA-F.:]+)\/(\d{1,3})$/.exec(text.trim())
   const [, address = '', bits = ''] = found ?? []
@@ -22,7 +22,7 @@ export function readSubnet(text: string): Range | null {
   return { version: at.version, first, last: first + span - 1n, prefix }
 }
 
-/** Whether `text` is the first address of its subnet, as engines want it. */
+/** Docker requires a subnet to be written with its first address. */
 export function isWhole(text: string): boolean {
   const at = readAddress(text.split('/', 1)[0] ?? '')
   const range = readSubnet(text)
@@ -35,7 +35,7 @@ export const overlap = (a: string, b: string): boolean => {
   return one.first <= other.last && other.first <= one.last
 }
 
-/** Whether an address, or a whole range, lies in a subnet. */
+/** Whether a subnet contains an address or an entire range. */
 export function isWithin(text: string, subnet: string): boolean {
   const outer = readSubnet(subnet)
   const at = text.includes('/') ? readSubnet(text) : addressRange(text)

@@ -1,5 +1,5 @@
-// The asking end of a wire: calls that resolve, streams that iterate, both ended by an AbortSignal. When the wire goes,
-// everything open fails with `rpc.disconnected`; whoever asked decides whether to ask again.
+// The RPC client. Calls return promises, streams return async iterables, and both accept an AbortSignal. If the
+// transport closes, everything pending fails with `rpc.disconnected`, and the caller decides whether to retry.
 import type { Contract, Stream } from '../contract/define.ts'
 import type { Client } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
@@ -10,7 +10,7 @@ import { openSubscription, type Receiver } from './subscription.ts'
 import type { Wire } from './wire.ts'
 
 /**
- * The typed client of a contract over one wire. Streams open on their first `next()` and are cancelled by `return()`
+ * Creates a typed client for a contract. A stream opens on its first `next()`, and is canceled by `return()`
  * (leaving the loop) or by the signal.
  */
 export function createClient<C extends Contract>(contract: C, wire: Wire): Client<C> {
@@ -21,7 +21,7 @@ export function createClient<C extends Contract>(contract: C, wire: Wire): Clien
   })
 }
 
-/** The untyped asking end, for clients that change wires underneath. */
+/** An untyped client, for wrappers that swap the underlying transport. */
 export interface Channel {
   call(name: string, input: unknown, signal?: AbortSignal): Promise<unknown>
   listen(name: string, method: Stream, input: unknown, signal?: AbortSignal): AsyncIterable<unknown>
@@ -38,7 +38,7 @@ export function openChannel(wire: Wire): Channel {
     receivers.get(frame.id)?.receive(frame)
   })
   wire.onClose((reason) => {
-    gone = new AppError('rpc.disconnected', `The link to the program is gone: ${reason}.`)
+    gone = new AppError('rpc.disconnected', `Lost the connection to Swarmdeck: ${reason}.`)
     const waiting = [...receivers.values()]
     receivers.clear()
     for (const each of waiting) each.fail(gone)
@@ -76,7 +76,7 @@ export function openChannel(wire: Wire): Channel {
 
   const listen: Channel['listen'] = (name, method, input, signal) => ({
     [Symbol.asyncIterator]: () => {
-      // Given when the stream opens, not before: the server wants ids in rising order.
+      // Assigned only when the stream opens, because the server requires increasing IDs.
       let id = 0
       return openSubscription({
         start: (receiver) => {
@@ -99,4 +99,4 @@ export function openChannel(wire: Wire): Channel {
   return { call, listen }
 }
 
-const cancelled = (): AppError => new AppError('cancelled', 'It was cancelled.')
+const cancelled = (): AppError => new AppError('cancelled', 'The request was canceled.')

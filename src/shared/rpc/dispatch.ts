@@ -1,6 +1,5 @@
-// From a method's name to its handler and back: input checked before, output stripped to the contract after. The one
-// place where a call loses and regains its types, and where it is checked who may make it; every host (IPC, WebSocket, REST)
-// goes through it.
+// Routes a method name to its handler: validates the input, checks access, and strips the output to the
+// contract. All hosts (IPC, WebSocket, REST) go through here. This is the only place where calls are untyped.
 import { admit } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
@@ -9,7 +8,7 @@ import { beyondStacks } from '../access/stackParts.ts'
 import { abortable } from './flowControl.ts'
 import { stripped, strippedInPortions } from './strip.ts'
 
-/** A handler whose types are those of its method's schemas, checked at run time around it. */
+/** Its input and output are validated at run time against the method's schemas. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown
 
 export interface FoundMethod {
@@ -44,14 +43,14 @@ const isHandler = (value: unknown): value is UntypedHandler => typeof value === 
 const isSource = (value: unknown): value is AsyncIterable<unknown> =>
   typeof value === 'object' && value !== null && Symbol.asyncIterator in value
 
-/** Runs a query or a command. Rejects with `input.invalid`, with `cancelled` as soon as the signal aborts, or as the handler does. */
+/** Runs a query or command. Rejects with `input.invalid`, the handler's error, or `cancelled` on abort. */
 export async function callMethod(
   found: FoundMethod,
   input: unknown,
   context: HandlerContext,
 ): Promise<unknown> {
   if (found.method.kind === 'stream') {
-    throw new AppError('rpc.unknownMethod', `${found.name} is a stream; listen to it.`)
+    throw new AppError('rpc.unknownMethod', `${found.name} is a stream. Use listen instead of call.`)
   }
   const parsed = parseInput(found.method, input, context)
   const checking = checkStacks(found.method, parsed, context)
@@ -63,19 +62,19 @@ export async function callMethod(
 export interface OpenStream {
   readonly method: Stream
   readonly source: AsyncIterable<unknown>
-  /** What may be sent of an item. */
+  /** Reduces an item to the fields that the caller may see. */
   readonly strip: (item: unknown) => unknown
 }
 
-/** Throws `input.invalid`, or as the handler does. */
+/** Throws `input.invalid` or the handler's error. */
 export function openStream(found: FoundMethod, input: unknown, context: HandlerContext): OpenStream {
   if (found.method.kind !== 'stream') {
-    throw new AppError('rpc.unknownMethod', `${found.name} is not a stream; call it.`)
+    throw new AppError('rpc.unknownMethod', `${found.name} is not a stream. Use call instead of listen.`)
   }
   const parsed = parseInput(found.method, input, context)
   const open = (): AsyncIterable<unknown> => {
     const source = found.handler(parsed, context)
-    if (!isSource(source)) throw new AppError('internal', `${found.name} did not answer with a stream.`)
+    if (!isSource(source)) throw new AppError('internal', `${found.name} did not return a stream.`)
     return source
   }
   const checking = checkStacks(found.method, parsed, context)
@@ -86,9 +85,9 @@ export function openStream(found: FoundMethod, input: unknown, context: HandlerC
   }
 }
 
-/** Opens it only once that has gone well. */
+/** Opens the stream only after the access check has passed. */
 function after(checking: Promise<void>, open: () => AsyncIterable<unknown>): AsyncIterable<unknown> {
-  // It may fail before anybody reads.
+  // Avoids an unhandled rejection if the check fails before the stream is read.
   checking.catch(() => {})
   return {
     async *[Symbol.asyncIterator]() {
@@ -99,9 +98,9 @@ function after(checking: Promise<void>, open: () => AsyncIterable<unknown>): Asy
 }
 
 const refusedToStacks = (): AppError =>
-  new AppError('access.denied', `${beyondStacks}.`, { hint: 'Your token is for some stacks only.' })
+  new AppError('access.denied', `${beyondStacks}.`, { hint: 'Your token is limited to specific stacks.' })
 
-/** Null where the cluster need not be asked. Errors: `access.denied`, `engine.notFound` for what is of other stacks. */
+/** Returns null if no cluster lookup is needed. Errors: `access.denied`, or `engine.notFound` for other stacks. */
 function checkStacks(
   { kind, rules }: Method,
   input: unknown,
@@ -116,14 +115,14 @@ function checkStacks(
   return access.stacks.check(typeof id === 'string' ? id : null, about, to, signal)
 }
 
-/** Errors: `input.invalid`; `access.denied`, `connection.notFound` where the caller's token does not allow it. */
+/** Errors: `input.invalid`, and `access.denied` or `connection.notFound` if the token lacks access. */
 function parseInput(
   { kind, input: schema, rules }: Method,
   input: unknown,
   { caller: { access } }: HandlerContext,
 ): unknown {
   const role = rules.role ?? (kind === 'command' ? 'operator' : 'viewer')
-  // Whoever may not call it learns nothing of its input.
+  // Check the role first, so that unauthorized callers learn nothing from validation errors.
   if (access !== undefined) admit({ role, clusters: 'none' }, access)
   if (access?.stacks && rules.stacks === undefined) throw refusedToStacks()
   const parsed = schema.safeParse(input)
@@ -141,7 +140,6 @@ function parseInput(
   return parsed.data
 }
 
-/** What the caller may see of it. */
 function shownTo(
   { caller: { access } }: HandlerContext,
   { method: { rules } }: FoundMethod,
@@ -154,13 +152,13 @@ function shownTo(
   return rules.stacks.show(shown, access.stacks, input)
 }
 
-/** Any error as one that may be shown. What is not an AppError is a fault: its text stays out of the answer. */
+/** Makes an error safe to show. Anything but an AppError is a bug, so its message is left out of the response. */
 export function asAppError(error: unknown, about: string): AppError {
   if (error instanceof AppError) return error
-  return new AppError('internal', `Swarmdeck failed unexpectedly at ${about}.`, { cause: error })
+  return new AppError('internal', `Swarmdeck failed unexpectedly in ${about}.`, { cause: error })
 }
 
-/** The typed surface of a contract over two untyped ways to ask. */
+/** Builds a typed client from untyped `call` and `listen` functions. */
 export function clientOver<C extends Contract>(
   contract: C,
   ask: {
@@ -184,7 +182,7 @@ export function clientOver<C extends Contract>(
     })
     return [domain, Object.fromEntries(verbs)] as const
   })
-  // The one cast: the object was built from the contract's own keys, which TypeScript cannot follow.
+  // The object is built from the contract's keys, which TypeScript cannot infer.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return Object.fromEntries(domains) as Client<C>
 }

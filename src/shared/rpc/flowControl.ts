@@ -1,16 +1,16 @@
-// How a stream behaves when its reader is slower than its source. The reader grants credit, one item each; the three
-// deliveries differ in what happens to items while there is none.
+// Backpressure for streams. The reader grants one credit per item. The three delivery modes differ in how they
+// handle items while there is no credit.
 import { AppError } from '../errors.ts'
 import type { CoalescedSource } from '../contract/index.ts'
 import type { Delivery } from '../contract/define.ts'
 
 /**
- * How many items a client lets come unasked. Lossless: enough to keep a link of 50 ms busy. The others: one, so that
- * a slow reader holds one old item at most, and everything newer waits merged at the source.
+ * The number of items that can be sent ahead. Lossless streams get enough to fill a connection with 50 ms
+ * latency. The others get one, so a slow reader holds at most one stale item while newer ones merge at the source.
  */
 export const initialCredit: Readonly<Record<Delivery, number>> = { lossless: 32, coalesced: 1, latest: 1 }
 
-/** Items that may still be sent. */
+/** Counts the items that may still be sent. */
 export class Credit {
   #left: number
   #wake: (() => void) | null = null
@@ -24,7 +24,7 @@ export class Credit {
     this.#wake?.()
   }
 
-  /** Resolves once an item may be sent, without using it up. Rejects with `cancelled` when the signal aborts. */
+  /** Waits for credit without spending it. Rejects with `cancelled` when the signal aborts. */
   async available(signal: AbortSignal): Promise<void> {
     while (this.#left <= 0) {
       await abortable(new Promise<void>((resolve) => (this.#wake = resolve)), signal)
@@ -37,8 +37,8 @@ export class Credit {
 }
 
 /**
- * Sends a source's items under credit until it ends, fails (rejects) or the signal aborts (rejects with `cancelled`).
- * The source's iterator is returned in every case. What was read before an end or a failure is sent first.
+ * Sends items as credit allows until the source ends, fails (rejects) or is aborted (rejects with `cancelled`).
+ * Items read before an end or failure are sent first. The source's iterator is always closed.
  */
 export async function deliver<T>(
   source: AsyncIterable<T> | CoalescedSource<T>,
@@ -55,7 +55,8 @@ export async function deliver<T>(
     }
     return deliverMerged(latest, credit, send, signal)
   }
-  if (!('merge' in source)) throw new AppError('internal', 'A coalesced stream without a merge.')
+  if (!('merge' in source))
+    throw new AppError('internal', 'A coalesced stream must provide a merge function.')
   return deliverMerged(source, credit, send, signal)
 }
 
@@ -80,7 +81,7 @@ async function deliverEach<T>(
   }
 }
 
-/** Pulls the source always; what waits for credit is merged into one item. */
+/** Pulls the source continuously, and merges items that are waiting for credit into one. */
 async function deliverMerged<T>(
   source: CoalescedSource<T>,
   credit: Credit,
@@ -140,7 +141,7 @@ async function deliverMerged<T>(
   }
 }
 
-/** Lets a source clean up without waiting for it: one that hangs must not keep a cancelled call alive. */
+/** Does not wait for cleanup, because a hanging source must not keep a canceled call alive. */
 function release(iterator: AsyncIterator<unknown>): void {
   const returned = iterator.return?.()
   if (returned !== undefined) Promise.resolve(returned).catch(() => {})
@@ -149,7 +150,7 @@ function release(iterator: AsyncIterator<unknown>): void {
 /** The promise's outcome, or `cancelled` as soon as the signal aborts. */
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise<T>((resolve, reject) => {
-    const abort = (): void => reject(new AppError('cancelled', 'It was cancelled.'))
+    const abort = (): void => reject(new AppError('cancelled', 'The request was canceled.'))
     if (signal.aborted) {
       abort()
       promise.catch(() => {})

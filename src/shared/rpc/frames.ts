@@ -1,28 +1,28 @@
-// What travels over a wire: small JSON frames, checked on arrival on both sides. Whoever breaks the form is cut off.
+// RPC messages are small JSON frames. Both sides validate them and disconnect a peer that sends a malformed one.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
-/** Raised when a frame's form changes; a page of another version is told so instead of being misread. */
+/** Increment when the frame format changes, so that a page from another version is rejected, not misread. */
 export const frameVersion = 1
 
-/** The longest frame a server accepts, in UTF-16 units: a stack with a file of 5 MB and others beside it is the largest. */
+/** In UTF-16 code units. Sized for the largest request: a stack with a 5 MB file plus additional files. */
 export const maxClientFrameLength = 16 * 1024 * 1024
 
 const v = z.literal(frameVersion)
-/** Chosen by the client, never used twice on one wire. */
+/** Chosen by the client, and never reused on the same transport. */
 const id = z.number().int().min(1)
-/** `services.list` */
+/** For example, `services.list`. */
 const method = z.string().min(1).max(200)
 const credit = z.number().int().min(1).max(10_000)
 
 export const clientFrame = z.discriminatedUnion('kind', [
-  /** Asks for one answer: `result` or `error`. */
+  /** Requests a single `result` or `error`. */
   z.object({ v, kind: z.literal('call'), id, method, input: z.unknown().optional() }),
   /** Opens a stream: `item` while there is credit, then `end` or `error`. */
   z.object({ v, kind: z.literal('listen'), id, method, input: z.unknown().optional(), credit }),
   /** Allows that many more items. */
   z.object({ v, kind: z.literal('credit'), id, credit }),
-  /** Nobody waits for this answer any more; nothing more is sent for it. */
+  /** The server sends no more frames for this ID. */
   z.object({ v, kind: z.literal('cancel'), id }),
 ])
 export type ClientFrame = z.infer<typeof clientFrame>
@@ -41,12 +41,12 @@ export function encodeFrame(frame: Unversioned<ClientFrame> | Unversioned<Server
   return JSON.stringify({ v: frameVersion, ...frame })
 }
 
-/** The frame, or null where the text is none of this version. */
+/** Returns null if the text is not a valid frame of this version. */
 export function decodeClientFrame(text: string): ClientFrame | null {
   return text.length > maxClientFrameLength ? null : decode(clientFrame, text)
 }
 
-/** The frame, or null where the text is none of this version. */
+/** Returns null if the text is not a valid frame of this version. */
 export function decodeServerFrame(text: string): ServerFrame | null {
   return decode(serverFrame, text)
 }

@@ -1,12 +1,12 @@
-// The typed client of handlers in the same process, for hosts that translate (REST): the same checks as over a wire,
-// without frames.
+// A typed client for in-process handlers, used by the REST host. It runs the same checks as a remote call,
+// without encoding frames.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Client, Handlers } from '../contract/index.ts'
 import { asAppError, callMethod, clientOver, findMethod, openStream, type OpenStream } from './dispatch.ts'
 import { abortable } from './flowControl.ts'
 import type { ServeOptions } from './server.ts'
 
-/** Rejects with AppErrors only; faults are told to `onFault`. Streams are pulled as fast as they are read. */
+/** Rejects only with AppError, and reports bugs to `onInternalError`. Streams are pulled at the reader's pace. */
 export function localClient<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,

@@ -1,4 +1,4 @@
-// The whole way over an in-memory wire: calls, streams under credit, cancellation both ways, and bad frames.
+// Tests client and server over an in-memory transport: calls, flow control, cancellation and malformed frames.
 import { setImmediate as tick } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
@@ -65,7 +65,7 @@ const failure = (promise: Promise<unknown>): Promise<AppError> =>
     (error: unknown) => (error instanceof AppError ? error : Promise.reject(new Error(String(error)))),
   )
 
-/** A value that the types forbid and that may come all the same. */
+/** Bypasses the type checker to simulate an invalid value at run time. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 const wrong = (value: unknown): never => value as never
 
@@ -73,7 +73,7 @@ async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await tick()
 }
 
-/** A source that remembers how far it was pulled and is fed by hand. */
+/** A manually fed source that counts its pulls. */
 function pushSource<T>() {
   const items: T[] = []
   let wake = (): void => {}
@@ -99,21 +99,21 @@ function pushSource<T>() {
 }
 
 describe('a call', () => {
-  it('answers with what the handler resolves to, defaults filled in', async () => {
+  it('applies input defaults and returns the handler’s result', async () => {
     const { client } = open()
     expect(await client.price({ name: 'tea' })).toBe(3)
     expect(await client.price({ name: 'tea', amount: 4 })).toBe(12)
     expect(await client.close()).toBeUndefined()
   })
 
-  it('tells the handler who calls', async () => {
+  it('passes the caller to the handler', async () => {
     const seen: Caller[] = []
     const { client } = open({ close: (_input, context) => Promise.resolve(void seen.push(context.caller)) })
     await client.close()
     expect(seen).toEqual([caller])
   })
 
-  it('refuses input that the contract refuses, naming the field, before the handler runs', async () => {
+  it('rejects invalid input with its field before the handler runs', async () => {
     const price = vi.fn()
     const { client } = open({ price })
     const error = await failure(client.price({ name: '' }))
@@ -121,7 +121,7 @@ describe('a call', () => {
     expect(price).not.toHaveBeenCalled()
   })
 
-  it('keeps back what the contract does not name', async () => {
+  it('strips fields that are not in the contract', async () => {
     const ada = { name: 'Ada', passphrase: 'hunter2' }
     const { client, near } = open({ owner: () => Promise.resolve(ada) })
     const frames: string[] = []
@@ -130,13 +130,13 @@ describe('a call', () => {
     expect(frames.join('')).not.toContain('hunter2')
   })
 
-  it('gives a long list whole and in order, each item with only what the contract names', async () => {
+  it('strips every item of a long list and preserves the order', async () => {
     const names = Array.from({ length: 4_500 }, (_, at) => ({ name: String(at) }))
     const { client } = open({ staff: () => Promise.resolve(names.map((each) => ({ ...each, pin: 1 }))) })
     expect(await client.staff()).toEqual(names)
   })
 
-  it('looks only once at a clean item of a frozen list, and strips the others each time', async () => {
+  it('validates clean items of a frozen list only once, and strips the others every time', async () => {
     const read = vi.fn(() => 'Ada')
     const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
     const all = [ada, { name: 'Bob', pin: 1 }]
@@ -150,7 +150,7 @@ describe('a call', () => {
     expect(again).toEqual([{ name: 'Ada' }, { name: 'Bob' }])
   })
 
-  it('fails as internal, without its content, when the answer is not what the contract says', async () => {
+  it('fails as internal without leaking a response that violates the contract', async () => {
     const { client, faults } = open({ owner: () => Promise.resolve(wrong({ nom: 'hunter2' })) })
     const error = await failure(client.owner())
     expect(error.code).toBe('internal')
@@ -158,13 +158,13 @@ describe('a call', () => {
     expect(faults).toHaveLength(1)
   })
 
-  it('carries an AppError over whole', async () => {
+  it('preserves all fields of an AppError', async () => {
     const sent = new AppError('ssh.hostKeyUnknown', 'Never met.', { details: { fingerprint: 'SHA256:x' } })
     const { client } = open({ close: () => Promise.reject(sent) })
     expect((await failure(client.close())).toData()).toEqual(sent.toData())
   })
 
-  it('turns any other error into a plain internal one and gives the real one to the log only', async () => {
+  it('reports other errors as internal and only logs the original', async () => {
     const real = new Error('password=hunter2 at /root')
     const { client, faults } = open({
       close: () => {
@@ -184,7 +184,7 @@ describe('a call', () => {
     'shop',
     'shop.price.x',
     '__proto__.toString',
-  ])('to %s, which is no method, fails and leaves the wire open', async (method) => {
+  ])('to the unknown method %s fails and leaves the transport open', async (method) => {
     const { client, near } = open()
     const answers: string[] = []
     near.onMessage((frame) => answers.push(frame))
@@ -212,13 +212,13 @@ describe('a call', () => {
   })
 })
 
-describe('cancelling', () => {
+describe('cancellation', () => {
   const hanging = (seen: HandlerContext[]) => (_input: void, context: HandlerContext) => {
     seen.push(context)
     return new Promise<void>(() => {})
   }
 
-  it('a call rejects at once and aborts the signal of the handler', async () => {
+  it('rejects a call immediately and aborts the handler’s signal', async () => {
     const seen: HandlerContext[] = []
     const { client, near } = open({ close: hanging(seen) })
     const answers: string[] = []
@@ -234,7 +234,7 @@ describe('cancelling', () => {
     expect(answers).toEqual([])
   })
 
-  it('a call that was never sent does not reach the handler', async () => {
+  it('does not send a call that is already aborted', async () => {
     const seen: HandlerContext[] = []
     const { client } = open({ close: hanging(seen) })
     expect((await failure(client.close(undefined, { signal: AbortSignal.abort() }))).code).toBe('cancelled')
@@ -242,7 +242,7 @@ describe('cancelling', () => {
     expect(seen).toEqual([])
   })
 
-  it('leaving a loop returns the source and aborts its signal', async () => {
+  it('leaving a loop closes the source and aborts its signal', async () => {
     const source = pushSource<number>()
     const seen: HandlerContext[] = []
     const { client } = open({
@@ -261,7 +261,7 @@ describe('cancelling', () => {
     expect(seen[0]?.signal.aborted).toBe(true)
   })
 
-  it('a signal ends a loop that waits, with cancelled', async () => {
+  it('aborting rejects a pending next()', async () => {
     const source = pushSource<number>()
     const { client } = open({ receipts: () => source })
     const abort = new AbortController()
@@ -273,7 +273,7 @@ describe('cancelling', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('return() ends an iterator whose next() still waits', async () => {
+  it('return() ends an iterator with a pending next()', async () => {
     const source = pushSource<number>()
     const { client } = open({ receipts: () => source })
     const iterator = client.receipts()[Symbol.asyncIterator]()
@@ -285,7 +285,7 @@ describe('cancelling', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('a wire that goes aborts all handlers, and fails all callers with rpc.disconnected', async () => {
+  it('closing the transport aborts all handlers and fails all callers with rpc.disconnected', async () => {
     const seen: HandlerContext[] = []
     const source = pushSource<number>()
     const { client, near } = open({ close: hanging(seen), temperature: () => source })
@@ -302,7 +302,7 @@ describe('cancelling', () => {
     expect((await failure(client.receipts()[Symbol.asyncIterator]().next())).code).toBe('rpc.disconnected')
   })
 
-  it('ending the service closes the wire', async () => {
+  it('stopping the server closes the transport', async () => {
     const { client, end } = open({ close: hanging([]) })
     const call = failure(client.close())
     end()
@@ -311,7 +311,7 @@ describe('cancelling', () => {
 })
 
 describe('a lossless stream', () => {
-  it('gives every item in order, then ends', async () => {
+  it('delivers every item in order, then ends', async () => {
     const { client } = open({ receipts: () => numbers(200) })
     const got: number[] = []
     for await (const receipt of client.receipts()) got.push(receipt)
@@ -334,7 +334,7 @@ describe('a lossless stream', () => {
     await iterator.return?.()
   })
 
-  it('tells a failure after the items before it', async () => {
+  it('delivers earlier items before reporting a failure', async () => {
     async function* broken(): AsyncGenerator<number> {
       yield 1
       await tick()
@@ -348,7 +348,7 @@ describe('a lossless stream', () => {
     expect(await iterator.next()).toEqual({ done: true, value: undefined })
   })
 
-  it('opens once for each loop over it, and not before', async () => {
+  it('opens lazily, once per loop', async () => {
     const receipts = vi.fn(() => numbers(2))
     const { client } = open({ receipts })
     const stream = client.receipts()
@@ -358,7 +358,7 @@ describe('a lossless stream', () => {
     expect(receipts).toHaveBeenCalledTimes(2)
   })
 
-  it('can open in another order than its iterators were made', async () => {
+  it('allows iterators to start in any order', async () => {
     const { client } = open({ receipts: () => numbers(1) })
     const first = client.receipts()[Symbol.asyncIterator]()
     const second = client.receipts()[Symbol.asyncIterator]()
@@ -368,7 +368,7 @@ describe('a lossless stream', () => {
 })
 
 describe('a slow reader', () => {
-  it('of a coalesced stream gets what waited merged into one', async () => {
+  it('of a coalesced stream gets pending items merged into one', async () => {
     const source = Object.assign(pushSource<Record<string, number>>(), {
       merge: (older: Record<string, number>, newer: Record<string, number>) => ({ ...older, ...newer }),
     })
@@ -386,7 +386,7 @@ describe('a slow reader', () => {
     await iterator.return?.()
   })
 
-  it('of a latest stream gets the newest, and the old ones are gone', async () => {
+  it('of a latest stream skips to the newest item', async () => {
     const source = pushSource<number>()
     const { client } = open({ temperature: () => source })
     const iterator = client.temperature()[Symbol.asyncIterator]()
@@ -400,7 +400,7 @@ describe('a slow reader', () => {
     await iterator.return?.()
   })
 
-  it('still gets what waited when the source ends or fails', async () => {
+  it('still gets the pending item when the source ends or fails', async () => {
     async function* ends(): AsyncGenerator<number> {
       for (const n of [1, 2, 3]) yield n
       await tick()
@@ -421,7 +421,7 @@ describe('a slow reader', () => {
     expect(error.code).toBe('link.lost')
   })
 
-  it('that leaves while an item waits lets the source go', async () => {
+  it('releases the source if it stops while an item is pending', async () => {
     const source = pushSource<number>()
     const { client } = open({ temperature: () => source })
     const iterator = client.temperature()[Symbol.asyncIterator]()
@@ -436,7 +436,7 @@ describe('a slow reader', () => {
     expect(source.returned).toBe(true)
   })
 
-  it('gets no item that the contract refuses', async () => {
+  it('never gets an item that violates the contract', async () => {
     const source = pushSource<number>()
     source.push(wrong('warm'))
     const { client, faults } = open({ temperature: () => source })
@@ -447,15 +447,15 @@ describe('a slow reader', () => {
 
 describe('a bad frame', () => {
   it.each([
-    ['no JSON', 'hello'],
-    ['no frame', '{}'],
+    ['not JSON', 'hello'],
+    ['not a frame', '{}'],
     ['an array', '[1]'],
     ['another version', '{"v":2,"kind":"call","id":1,"method":"shop.owner"}'],
     ['an unknown kind', '{"v":1,"kind":"dispose","id":1}'],
     ['a fractional id', '{"v":1,"kind":"cancel","id":1.5}'],
-    ['credit beyond reason', '{"v":1,"kind":"credit","id":1,"credit":1e9}'],
-    ['too long a frame', `"${'x'.repeat(maxClientFrameLength)}"`],
-  ])('(%s) closes the wire, and other wires go on', async (_what, frame) => {
+    ['excessive credit', '{"v":1,"kind":"credit","id":1,"credit":1e9}'],
+    ['an oversized frame', `"${'x'.repeat(maxClientFrameLength)}"`],
+  ])('(%s) closes only its own transport', async (_what, frame) => {
     const { near, client } = open()
     const reasons: string[] = []
     near.onClose((reason) => reasons.push(reason))
@@ -466,14 +466,14 @@ describe('a bad frame', () => {
     expect(await open().client.owner()).toEqual({ name: 'Ada' })
   })
 
-  it('from the program closes the wire too', async () => {
+  it('from the server also closes the transport', async () => {
     const { far, client } = open({ close: () => new Promise(() => {}) })
     const call = failure(client.close())
     far.send('nonsense')
     expect((await call).code).toBe('rpc.disconnected')
   })
 
-  it('that reuses an id closes the wire', async () => {
+  it('that reuses an ID closes the transport', async () => {
     const { near } = open()
     const reasons: string[] = []
     near.onClose((reason) => reasons.push(reason))
@@ -481,10 +481,10 @@ describe('a bad frame', () => {
     near.send(frame)
     near.send(frame)
     await settled()
-    expect(reasons).toEqual(['an id used twice'])
+    expect(reasons).toEqual(['a duplicate request ID'])
   })
 
-  it('for an id that is not open any more is no mistake', async () => {
+  it('for an ID that is no longer open is ignored', async () => {
     const { near, client } = open()
     near.send(encodeFrame({ kind: 'cancel', id: 77 }))
     near.send(encodeFrame({ kind: 'credit', id: 77, credit: 1 }))

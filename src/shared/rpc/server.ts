@@ -1,5 +1,4 @@
-// Answers one wire's calls with the handlers. Owns what is open on that wire: a cancelled call, or a wire that is
-// gone, aborts the handlers' signals.
+// Serves the calls on one transport. Canceling a call or closing the transport aborts the handlers' signals.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
@@ -9,7 +8,7 @@ import { decodeClientFrame, encodeFrame, type ClientFrame } from './frames.ts'
 import type { Wire } from './wire.ts'
 
 export interface ServeOptions {
-  /** Told every `internal` error with its cause, which the caller never sees. */
+  /** Called with the cause of every `internal` error, which the caller never sees. */
   readonly onFault?: (method: string, error: unknown) => void
 }
 
@@ -21,8 +20,8 @@ interface OpenCall {
 type Opening = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 
 /**
- * Serves until the wire closes or the returned function is called (which closes the wire). A frame that is malformed,
- * too long, of another version, or reuses an id closes the wire.
+ * Serves until the transport closes. The returned function closes it, and so does a frame that is malformed, too
+ * long, from another version, or reuses an ID.
  */
 export function serve<C extends Contract>(
   contract: C,
@@ -65,7 +64,7 @@ export function serve<C extends Contract>(
     switch (frame.kind) {
       case 'call':
       case 'listen': {
-        if (frame.id <= highestId) return wire.close('an id used twice')
+        if (frame.id <= highestId) return wire.close('a duplicate request ID')
         highestId = frame.id
         const credit = frame.kind === 'listen' ? new Credit(frame.credit) : null
         const call = { abort: new AbortController(), credit }
@@ -73,12 +72,12 @@ export function serve<C extends Contract>(
         void answer(frame, call)
         return
       }
-      // Both may cross an answer on its way: an id that is not open any more is no mistake.
+      // These frames can race with the response, so an ID that is no longer open is not an error.
       case 'credit':
         open.get(frame.id)?.credit?.grant(frame.credit)
         return
       case 'cancel':
-        open.get(frame.id)?.abort.abort(new AppError('cancelled', 'The caller cancelled.'))
+        open.get(frame.id)?.abort.abort(new AppError('cancelled', 'The caller canceled the request.'))
         return
     }
   }
@@ -87,9 +86,9 @@ export function serve<C extends Contract>(
   wire.onClose(() => {
     stopReading()
     for (const call of open.values()) {
-      call.abort.abort(new AppError('rpc.disconnected', 'The caller is gone.'))
+      call.abort.abort(new AppError('rpc.disconnected', 'The caller disconnected.'))
     }
     open.clear()
   })
-  return () => wire.close('the program ends')
+  return () => wire.close('Swarmdeck is shutting down')
 }

@@ -1,5 +1,5 @@
-// An answer with only what the contract names: whatever else a handler holds (a secret, an internal) never leaves. Done for every
-// answer and every item of a stream, lossless ones too.
+// Strips every response and stream item to the fields in the contract, so that secrets and internal data
+// cannot leak. This includes lossless streams.
 import { z } from 'zod'
 import type { Method } from '../contract/define.ts'
 import { AppError } from '../errors.ts'
@@ -12,21 +12,21 @@ interface Named {
   readonly method: Method
 }
 
-/** @throws AppError `internal` where it is not what the contract says */
+/** @throws AppError `internal` if the response does not match the contract */
 export function stripped({ name, method }: Named, answer: unknown): unknown {
   const parsed = parseOften(method.output, answer)
   if (parsed.success) return parsed.data
-  throw new AppError('internal', `The answer of ${name} is not what the contract says.`, {
+  throw new AppError('internal', `The response from ${name} does not match the contract.`, {
     cause: new Error(z.prettifyError(parsed.error)),
   })
 }
 
-/** Items of a list that are stripped in one go: some 20 ms. */
+/** A batch takes about 20 ms. */
 const portion = 2_000
-/** By method, the items of its frozen lists that had nothing to strip. */
+/** For each method, the items of frozen lists that had nothing to strip. */
 const clean = new WeakMap<Method, WeakSet<object>>()
 
-/** The same, with turns for others where it is a long list. A handler that freezes its list says that no item of it ever changes. */
+/** Yields to the event loop between batches of a long list. A frozen list signals that its items never change. */
 export async function strippedInPortions(
   named: Named,
   answer: unknown,

@@ -1,22 +1,22 @@
-// One open stream at the asking end, as an iterator. Written out rather than as a generator, because `return()` on a
-// generator that waits for an item would itself wait, and the stream would never be cancelled.
+// The client side of an open stream. This is not a generator, because `return()` on a generator that is waiting
+// for an item would block, and the stream would never be canceled.
 import { AppError } from '../errors.ts'
 import type { ServerFrame } from './frames.ts'
 
-/** What a channel does with the frames of one id, and with the end of the wire. */
+/** Handles the frames for one request ID. `fail` is called if the transport closes. */
 export interface Receiver {
   receive(frame: ServerFrame): void
   fail(error: AppError): void
 }
 
 export interface SubscriptionLine {
-  /** Opens the stream at the other end; called with the first `next()`. */
+  /** Opens the stream on the server. Called on the first `next()`. */
   start(receiver: Receiver): void
-  /** One item was taken: allow one more. */
+  /** Grants one more credit after an item is consumed. */
   grant(): void
-  /** No frame of this stream is wanted any more. */
+  /** Stops receiving this stream's frames. */
   forget(): void
-  /** Tells the other end so. */
+  /** Cancels the stream on the server. */
   cancel(): void
   malformed(): void
   readonly signal: AbortSignal | undefined
@@ -27,7 +27,7 @@ interface Pull {
   readonly reject: (error: AppError) => void
 }
 
-/** The iterator. Items that arrived before a failure are given out before it; after an abort they are dropped. */
+/** Buffered items are delivered before a failure, but are dropped on abort. */
 export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown> {
   const items: unknown[] = []
   const pulls: Pull[] = []
@@ -46,9 +46,9 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
     items.length = 0
     finish(error)
   }
-  const abort = (): void => stop(new AppError('cancelled', 'It was cancelled.'))
+  const abort = (): void => stop(new AppError('cancelled', 'The request was canceled.'))
 
-  /** Gives out what there is to whoever waits. A failure is told once; then the iterator is done. */
+  /** Resolves pending `next()` calls. A failure is reported once, and then the iterator is done. */
   const settle = (): void => {
     while (pulls.length > 0 && (items.length > 0 || end !== null)) {
       const pull = pulls.shift()

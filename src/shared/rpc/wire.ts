@@ -1,18 +1,18 @@
-// What carries frames between a page and the program: IPC, a WebSocket, or memory in tests. It knows nothing of them.
+// Carries opaque frames between a page and the backend over IPC, a WebSocket, or memory in tests.
 
-/** A two-way line of text frames. Frames arrive in order, whole, at most once. */
+/** A bidirectional channel for text frames. Frames arrive complete, in order and at most once. */
 export interface Wire {
-  /** Sends one frame. A closed wire drops it: whoever sent it hears of the end through `onClose`. */
+  /** A closed transport drops the frame. The sender is notified through `onClose`. */
   send(frame: string): void
-  /** Returns the unsubscribe. */
+  /** Returns an unsubscribe function. */
   onMessage(listener: (frame: string) => void): () => void
-  /** Called once, with a clause why, when the wire is gone; at once where it is gone already. Returns the unsubscribe. */
+  /** Calls the listener once with the reason, even if already closed. Returns an unsubscribe function. */
   onClose(listener: (reason: string) => void): () => void
   /** Idempotent. */
   close(reason?: string): void
 }
 
-/** The listeners of one wire: what every kind of wire would otherwise write again. */
+/** Listener management shared by all transport implementations. */
 export class WireListeners {
   readonly #message = new Set<(frame: string) => void>()
   readonly #close = new Set<(reason: string) => void>()

@@ -1,4 +1,3 @@
-// `docker service create …` for a draft, flag by flag.
 import { mountFlag, publishFlag } from './flagWords.ts'
 import { at } from '../util/json.ts'
 import type { ServiceDraft } from '../model/serviceSpec.ts'
@@ -6,7 +5,7 @@ import { settingFlags, singleFlag } from './settingFlags.ts'
 import { singleFields } from './settings.ts'
 import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
-/** The words of the command; each flag stands only where the draft differs from what docker does without it. */
+/** Returns the `docker service create` arguments for a draft, omitting flags that match Docker's defaults. */
 export function createCommand(draft: ServiceDraft): string[] {
   return [
     'docker',
@@ -28,7 +27,7 @@ export function createCommand(draft: ServiceDraft): string[] {
       partFlags(part, draft),
     ),
     ...healthFlags(draft),
-    // What `docker service update` adds, a new service is given.
+    // `service create` uses the flags of `service update` without the `-add` suffix.
     ...(draft.settings ?? []).flatMap(settingFlags).map((word) => word.replace(/^(--[a-z-]+)-add$/, '$1')),
     ...(draft.withRegistryAuth ? ['--with-registry-auth'] : []),
     draft.image,
@@ -39,7 +38,7 @@ export function createCommand(draft: ServiceDraft): string[] {
 const labelFlags = (flag: string, labels: ServiceDraft['labels']): string[] =>
   Object.entries(labels).flatMap(([key, value]) => [flag, `${key}=${value}`])
 
-/** Of a part of the draft, named as in the settings; without what is not set. */
+/** Flags for one section of the draft, whose fields are named like the settings. Unset values are omitted. */
 const partFlags = (
   part: 'limits' | 'reservations' | 'restart' | 'update' | 'rollback',
   draft: ServiceDraft,
@@ -53,7 +52,7 @@ const partFlags = (
 function healthFlags({ healthcheck }: ServiceDraft): string[] {
   if (healthcheck === null) return []
   if (healthcheck.kind === 'none') return ['--no-healthcheck']
-  // Zero means "as the image says", which is what docker does without the flag.
+  // Zero means to inherit from the image, which is Docker's default.
   const times = ['intervalNs', 'timeoutNs', 'startPeriodNs', 'retries'] as const
   return [
     '--health-cmd',

@@ -1,8 +1,8 @@
-// Values of docker's flags, for `service create` and `service update`.
+// Formats flag values for `docker service create` and `docker service update`.
 import type { PortSetting } from '../model/serviceChange.ts'
 import { csvFlag } from '../text/shellQuote.ts'
 
-/** As in `published=80,target=8080`. */
+/** For example, `published=80,target=8080`. */
 export function publishFlag(port: PortSetting): string {
   return csvFlag([
     ...(port.published === null ? [] : [['published', String(port.published)] as const]),
@@ -20,7 +20,7 @@ interface Mount {
   readonly sizeBytes?: number | null
 }
 
-/** As in `type=volume,source=data,target=/data`. */
+/** For example, `type=volume,source=data,target=/data`. */
 export function mountFlag({ type, source = '', target, readOnly = false, sizeBytes = null }: Mount): string {
   return csvFlag([
     ['type', type],
@@ -31,7 +31,7 @@ export function mountFlag({ type, source = '', target, readOnly = false, sizeByt
   ])
 }
 
-/** 500000000 → `0.5`, with all nine decimals where they count. */
+/** 500000000 → `0.5`, with up to nine decimals. */
 export function cores(nanoCpus: number): string {
   const whole = Math.floor(nanoCpus / 1e9)
   const rest = String(nanoCpus % 1e9)
@@ -40,7 +40,7 @@ export function cores(nanoCpus: number): string {
   return rest === '' ? String(whole) : `${whole}.${rest}`
 }
 
-/** As the docker CLI reads it: `512m`. */
+/** Uses the Docker CLI's format, such as `512m`. */
 export function memory(bytes: number): string {
   for (const [unit, size] of [
     ['g', 1024 ** 3],

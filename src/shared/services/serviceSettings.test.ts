@@ -1,4 +1,4 @@
-// A spec with fields that no form knows: whatever setting changes, the others keep every byte.
+// The spec includes fields that the form does not support. Changing one setting must leave all others intact.
 import { describe, expect, it } from 'vitest'
 import { at, isRecord, listOf, recordOf, type Json } from '../util/json.ts'
 import { serviceChange } from '../model/serviceChange.ts'
@@ -62,7 +62,7 @@ function differing(a: unknown, b: unknown, path = ''): string[] {
 }
 const container = 'TaskTemplate.ContainerSpec'
 
-describe('a change of one setting', () => {
+describe('changing one setting', () => {
   it.each<readonly [Record<string, unknown>, string, unknown]>([
     [{ field: 'image', to: 'api:2' }, `${container}.Image`, 'api:2'],
     [{ field: 'replicas', to: 0 }, 'Mode.Replicated.Replicas', 0],
@@ -92,7 +92,7 @@ describe('a change of one setting', () => {
     expect(at(after, ...path.split('.'))).toEqual(value)
   })
 
-  it('of one port keeps the name of the other', () => {
+  it('preserves the name of an unchanged port', () => {
     const to = [port, { ...port, published: 81, target: 81 }]
     const after = withSetting(spec, serviceChange.parse({ field: 'ports', to }), names)
     expect(listAt(after, 'EndpointSpec', 'Ports')).toEqual([
@@ -101,7 +101,7 @@ describe('a change of one setting', () => {
     ])
   })
 
-  it('of a mount keeps the options of its share, and the mounts that no form shows', () => {
+  it('preserves a mount’s driver options, and mounts that the form does not show', () => {
     const to = [
       { ...share, target: '/files', readOnly: true, was: '/share' },
       srv,
@@ -117,7 +117,7 @@ describe('a change of one setting', () => {
     ])
   })
 
-  it('of secrets and configs names them by id', () => {
+  it('references secrets and configs by ID', () => {
     const change = (field: string, to: unknown) => serviceChange.parse({ field, to })
     const key = { name: 'key', target: 'key.pem' }
     const file = { UID: '0', GID: '0', Mode: 0o444 }
@@ -142,7 +142,7 @@ describe('a change of one setting', () => {
   })
 })
 
-it('what no setting shows is told, and nothing else', () => {
+it('lists exactly the fields that no setting covers', () => {
   expect(unshownIn(spec)).toEqual({
     TaskTemplate: {
       ContainerSpec: {

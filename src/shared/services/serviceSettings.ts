@@ -1,4 +1,4 @@
-// The settings of a service in its spec (Engine API): read one, change one. Whatever else the spec holds stays as it is.
+// Reads and changes individual settings in a Docker API service spec, leaving the rest of the spec untouched.
 import { at, isRecord, listOf, numberOf, recordOf, stable, textOf, withAt, type Json } from '../util/json.ts'
 import type {
   FileSetting,
@@ -28,7 +28,7 @@ const pairs = {
 } as const
 const log = [...task, 'LogDriver'] as const
 
-/** Settings that the spec holds as they are, besides those of the table. */
+/** Settings that need no conversion and are not in the `settings` table. */
 const others = {
   image: [...container, 'Image'],
   replicas: ['Mode', 'Replicated', 'Replicas'],
@@ -38,7 +38,7 @@ const others = {
 const placeOf = (field: SingleField | keyof typeof others): readonly string[] =>
   isSingle(field) ? settings[field].at : others[field]
 
-/** What a spec names by id. */
+/** Names for the objects that a spec references by ID. */
 export interface SpecNames {
   readonly networks: readonly Named[]
   readonly secrets: readonly Named[]
@@ -60,7 +60,7 @@ export const logIn = (spec: Json): LogSetting | null => {
   return driver === '' ? null : { driver, options: texts(at(spec, ...log, 'Options')) }
 }
 
-/** Names and values, in the order of the spec. Variables without a value are left out. */
+/** Returns the pairs in spec order, omitting variables without a value. */
 export function pairsIn(spec: Json, field: PairField): Array<readonly [name: string, value: string]> {
   const value = at(spec, ...pairs[field])
   if (field !== 'env') return Object.entries(texts(value))
@@ -68,11 +68,11 @@ export function pairsIn(spec: Json, field: PairField): Array<readonly [name: str
     const [, name, rest] = /^([^=]+)=(.*)$/s.exec(textOf(each)) ?? []
     return name === undefined || rest === undefined ? [] : [[name, rest] as const]
   })
-  // Of a variable that is set twice, the last one counts.
+  // If a variable is set twice, the last value wins.
   return [...new Map(lines)]
 }
 
-/** The value of a field as a `ServiceChange` holds it; null where it is not set. */
+/** Returns a field's value in the form that `ServiceChange` uses, or null if it is not set. */
 export function settingIn(
   spec: Json,
   { field, name }: { readonly field: SettingField; readonly name?: string },
@@ -101,7 +101,7 @@ export function settingIn(
   }
 }
 
-/** Whether a setting is the same with both values. An empty variable or label is one all the same. */
+/** Unlike other settings, an empty variable or label is different from an unset one. */
 export const isSameSetting = (
   { field }: { readonly field: SettingField },
   one: unknown,
@@ -111,7 +111,7 @@ export const isSameSetting = (
     ? (one ?? null) === (other ?? null)
     : isSameValue(one, other)
 
-/** To the engine, most that is empty is not set. */
+/** Docker treats most empty values as unset. */
 export const isSameValue = (one: unknown, other: unknown): boolean => meaning(one) === meaning(other)
 
 function meaning(value: unknown): string {
@@ -122,7 +122,6 @@ function meaning(value: unknown): string {
     : stable(value.map((each: unknown) => (isRecord(each) ? without(each, 'was') : each)))
 }
 
-/** The spec with one setting changed. */
 export function withSetting(spec: Json, change: ServiceChange, names: SpecNames): Json {
   const relist = (field: keyof typeof lists, items: readonly unknown[]): Json =>
     put(spec, lists[field], items.length === 0 ? null : items)
@@ -182,16 +181,16 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
 
 const isEmpty = (value: unknown): boolean => value === '' || (Array.isArray(value) && value.length === 0)
 
-/** @param value null takes it out */
+/** @param value null deletes the field */
 function put(spec: Json, path: readonly string[], value: unknown): Json {
   if (value === null) return at(spec, ...path) === undefined ? spec : cleared(spec, path)
   const [first = ''] = path
-  // Without a policy one task at a time is replaced; in a policy, no number means all at once.
+  // Without a policy, Docker replaces one task at a time. A policy without Parallelism replaces all at once.
   const isNewPolicy = (first === 'UpdateConfig' || first === 'RollbackConfig') && !isRecord(spec[first])
   return withAt(isNewPolicy ? { ...spec, [first]: { Parallelism: 1 } } : spec, path, value)
 }
 
-/** Takes a value out, and what holds nothing then: to the engine an empty policy is another one than none. */
+/** Deletes a value and any parents left empty, because Docker treats an empty policy differently from none. */
 function cleared(spec: Json, path: readonly string[]): Json {
   const after = withAt(spec, path, undefined)
   const parent = path.slice(0, -1)
@@ -213,7 +212,7 @@ function withVariable(
   return index === -1 ? [...lines, `${name}=${value}`] : lines.with(index, `${name}=${value}`)
 }
 
-/** The wanted items: those that are there already stay as they are, and so does what `read` does not know. */
+/** Builds the desired list. Unchanged items, and items that `read` cannot parse, are preserved exactly. */
 function keeping<Item extends object>(
   now: readonly unknown[],
   read: (raw: unknown) => readonly Item[],
@@ -246,7 +245,7 @@ const rawPort = ({ published, target, protocol, mode }: PortSetting): Json => ({
   PublishMode: mode,
 })
 
-/** Of other types, as cluster volumes, the form knows nothing. */
+/** Skips types that the form does not support, such as cluster volumes. */
 function mountOf(raw: unknown): MountSetting[] {
   const type = textOf(at(raw, 'Type')) || 'volume'
   if (type !== 'volume' && type !== 'bind' && type !== 'tmpfs') return []
@@ -262,7 +261,7 @@ function mountOf(raw: unknown): MountSetting[] {
 }
 const optionsOf = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' } as const
 
-/** @param origin the mount that it was; options of another type do not go with it */
+/** @param origin the mount before the edit. Its options for other mount types are dropped. */
 function rawMount(origin: Json, { type, source, target, readOnly, sizeBytes }: MountSetting): Json {
   const key = optionsOf[type]
   const others = without(origin, 'Type', 'Source', 'ReadOnly', ...Object.values(optionsOf))
@@ -278,7 +277,7 @@ function rawMount(origin: Json, { type, source, target, readOnly, sizeBytes }: M
   }
 }
 
-/** Those that are no file in the container, as a credential spec, are left out. */
+/** Skips entries that are not mounted as a file, such as credential specs. */
 function fileOf(raw: unknown, kind: 'secrets' | 'configs'): FileSetting[] {
   const file = at(raw, 'File')
   if (!isRecord(file)) return []
@@ -317,7 +316,7 @@ const texts = (value: unknown): Record<string, string> =>
 const without = (record: Json, ...keys: readonly string[]): Json =>
   Object.fromEntries(Object.entries(record).filter(([key]) => !keys.includes(key)))
 
-/** What of the spec no setting shows: it stays as it is, whatever is changed. */
+/** The parts of the spec that no setting covers. Edits never change them. */
 export function unshownIn(spec: Json): Json {
   let rest: Json = without(spec, 'Name', 'Labels')
   for (const path of [
@@ -365,13 +364,13 @@ const unshownOfMount = (raw: unknown): readonly unknown[] =>
         'Target',
       ])
 
-/** What an item holds besides these keys, with the one that tells which item it is. */
+/** Returns an item's unknown keys, along with the key that identifies the item. */
 function besides(raw: unknown, id: string, known: readonly string[]): readonly Json[] {
   const more = recordOf(pruned(without(recordOf(raw), ...known)))
   return Object.keys(more).length === 0 ? [] : [{ [id]: at(raw, id), ...more }]
 }
 
-/** Without records in which nothing is left. */
+/** Recursively removes empty objects. */
 function pruned(value: unknown): unknown {
   if (!isRecord(value)) return value
   const entries = Object.entries(value).flatMap(([key, each]) => {

@@ -1,7 +1,7 @@
-// How serious the state of a service is. Lists, findings, alerts, badges and REST all follow from this.
+// The single source of a service's severity for lists, findings, alerts, badges and the REST API.
 import { isJob, type Service } from '../model/service.ts'
 
-/** null: well, or changing on purpose. */
+/** Returns null if the service is healthy or in an intentional transition. */
 export function serviceSeverity({
   health,
   mode,
@@ -9,7 +9,7 @@ export function serviceSeverity({
   overdue,
 }: Pick<Service, 'health' | 'mode' | 'running' | 'overdue'>): 'degraded' | 'critical' | null {
   if (health === 'crashLooping') return 'critical'
-  // An update that leaves nothing running is as bad as any other cause.
+  // Having no running tasks is critical even during an update.
   if (!isJob({ mode }) && running === 0 && overdue > 0) return 'critical'
   return health === 'degraded' || health === 'paused' ? 'degraded' : null
 }

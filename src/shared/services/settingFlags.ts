@@ -9,15 +9,15 @@ import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
 const pairs = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const
 
-/** The flag of a setting with one value, as `create` and `update` take it. */
+/** The flag for a single-value setting. It works with both `create` and `update`. */
 export function singleFlag(field: SingleField, value: unknown): string[] {
   const { flag, kind, unset } = rowOf(field)
   if (kind === 'switch') return [`${flag}=${value === true}`]
-  // Not set is said by what the engine does then.
+  // To unset a choice, pass Docker's default.
   return [flag, kind === 'choice' ? textOf(value) || unset : kinds[kind].flag(value)]
 }
 
-/** What is taken out of a list is known from `from` only. */
+/** Removals from a list appear only if the change has `from`. */
 export function settingFlags(change: ServiceChange): string[] {
   switch (change.field) {
     case 'image':
@@ -57,7 +57,7 @@ export function settingFlags(change: ServiceChange): string[] {
         (each) => `spread=${each}`,
       )
     case 'ports':
-      // Docker takes out what has the same target, protocol and mode.
+      // Docker removes the ports with the same target, protocol and mode.
       return listed(change, '--publish', publishFlag, publishFlag)
     case 'mounts':
       return listed(change, '--mount', mountFlag, ({ target }) => target)
@@ -83,7 +83,7 @@ export function settingFlags(change: ServiceChange): string[] {
   }
 }
 
-/** What is gone, then what is new. */
+/** Returns the `-rm` flags, followed by the `-add` flags. */
 function listed<Item>(
   { from, to }: { readonly from?: readonly Item[] | null | undefined; readonly to: readonly Item[] | null },
   flag: string,

@@ -6,16 +6,16 @@ import { shellLine, shlexJoin } from '../text/shellQuote.ts'
 import { shellWords } from '../text/shellWords.ts'
 import { preciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from '../text/units.ts'
 
-/** What was typed, read: its value (null: not set), or why it is none. */
+/** Either the parsed value (null if not set) or a validation message. */
 export type Read = { readonly value: unknown } | { readonly problem: string }
 
 interface Kind {
   readonly schema: z.ZodType
-  /** As the docker CLI takes it. */
+  /** Formats the value for the Docker CLI. */
   readonly flag: (value: unknown) => string
-  /** As people read it. */
+  /** Formats the value for display. */
   readonly shown: (value: unknown) => string
-  /** As it is typed into the form, and read from there. */
+  /** Formats the value for a form field. `parse` is the inverse. */
   readonly typed: (value: unknown) => string
   readonly read: (typed: string) => Read
 }
@@ -67,10 +67,10 @@ export const kinds = {
   ratio: {
     schema: z.number().min(0).max(1),
     flag: (value) => String(numberOf(value)),
-    shown: (value) => `${Math.round(numberOf(value) * 100)} %`,
-    // 0.07 * 100 is a little more than 7.
+    shown: (value) => `${Math.round(numberOf(value) * 100)}%`,
+    // Rounds away floating-point error: 0.07 * 100 is slightly more than 7.
     typed: (value) => String(Number((numberOf(value) * 100).toFixed(6))),
-    read: amount(parsePercent, 'Enter a share between 0 and 100 %.'),
+    read: amount(parsePercent, 'Enter a percentage between 0 and 100.'),
   },
   duration: {
     schema: whole,
@@ -84,7 +84,7 @@ export const kinds = {
     flag: (value) => cores(numberOf(value)),
     shown: (value) => cores(numberOf(value)),
     typed: (value) => cores(numberOf(value)),
-    read: amount(parseCpus, 'Enter cores such as 0.5 or 2.'),
+    read: amount(parseCpus, 'Enter a number of cores, such as 0.5 or 2.'),
   },
   bytes: {
     schema: whole,
@@ -101,7 +101,7 @@ export const kinds = {
     typed: (value) => shellLine(listOf(value).map(textOf)),
     read: words,
   },
-  /** Several, each with a flag of its own to add and to remove it. */
+  /** A list whose items are added and removed with separate flags. */
   texts: {
     schema: z.array(text).max(1000),
     flag: plain,
@@ -118,7 +118,7 @@ export const kinds = {
 
 export type KindName = keyof typeof kinds
 
-/** 1073741824 → `1 GiB`: the largest unit of which it is a whole number, so that nothing is lost. */
+/** 1073741824 → `1 GiB`. Uses the largest unit that divides evenly, so no precision is lost. */
 function wholeSize(bytes: number): string {
   const units = [
     ['GiB', 1024 ** 3],

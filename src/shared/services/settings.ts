@@ -1,6 +1,6 @@
-// The settings of a service that hold one value: a row each, and nothing about them stands anywhere else. From a row follow the
-// schema of its change, docker's flag, its field in the form, its name in diffs, its undo, its line on the service's page, and
-// REST. A row that lacks a part does not compile. Settings that are lists of records (ports, mounts …) are in serviceSettings.ts.
+// Defines every single-value service setting. Each row drives the change schema, Docker flag, form field, diff
+// name, undo, service page and REST API. An incomplete row does not compile. Lists of records, such as ports and
+// mounts, are in serviceSettings.ts.
 import { kinds, type KindName } from './settingKinds.ts'
 
 export type SettingSection =
@@ -15,22 +15,21 @@ export type SettingSection =
   | 'healthcheck'
 
 interface Row {
-  /** Where the spec holds it (Engine API). */
+  /** The path in the Docker API service spec. */
   readonly at: readonly [string, ...string[]]
-  /** Of `docker service update`. */
+  /** The flag for `docker service update`. */
   readonly flag: string
-  /** Its key in a stack file, by which diffs name it. */
+  /** The key in a stack file, which is also used in diffs. */
   readonly file: string
-  /** The section of the form, and of the service's page, that shows it. */
+  /** The section of the form and of the service page. */
   readonly section: SettingSection
   readonly label: string
-  /** What the form shows where it is not set: what is done then; empty where the field stays empty. */
+  /** Docker's default, which the form shows if the value is not set. Empty leaves the field blank. */
   readonly unset: string
-  /** The engine takes zero for "not set", although it does something then. */
+  /** Docker treats zero as unset and applies a nonzero default. */
   readonly zeroIsUnset?: true
-  /** In an empty field. */
   readonly placeholder?: string
-  /** Behind the field. */
+  /** Shown after the field. */
   readonly note?: string
   readonly unit?: string
 }
@@ -39,18 +38,18 @@ interface ValueRow extends Row {
 }
 interface ChoiceRow extends Row {
   readonly kind: 'choice'
-  /** By value, as the form names them. */
+  /** Labels by value. */
   readonly choices: Readonly<Record<string, string>>
 }
 
 const container = ['TaskTemplate', 'ContainerSpec'] as const
 const resources = ['TaskTemplate', 'Resources'] as const
 const restart = ['TaskTemplate', 'RestartPolicy'] as const
-const own = "the image's own"
-const orders = { 'stop-first': 'Old stops first', 'start-first': 'New starts first' } as const
-const onFailure = { pause: 'Pause', continue: 'Go on' } as const
+const own = 'image default'
+const orders = { 'stop-first': 'Stop first', 'start-first': 'Start first' } as const
+const onFailure = { pause: 'Pause', continue: 'Continue' } as const
 
-/** Of the update and of the rollback policy. */
+/** The rows that the update and rollback policies share. */
 const policy = <
   const Key extends 'UpdateConfig' | 'RollbackConfig',
   const Name extends 'update' | 'rollback',
@@ -67,7 +66,7 @@ const policy = <
       section: name,
       label: 'Tasks at a time',
       unset: '1',
-      note: '0 is all at once',
+      note: '0 means all at once',
     },
     delayNs: {
       at: [key, 'Delay'],
@@ -75,7 +74,7 @@ const policy = <
       flag: `--${name}-delay`,
       file: `${name}_config.delay`,
       section: name,
-      label: 'Pause between',
+      label: 'Delay',
       unset: '0s',
       placeholder: '10s',
     },
@@ -95,10 +94,10 @@ const policy = <
       flag: `--${name}-monitor`,
       file: `${name}_config.monitor`,
       section: name,
-      label: 'Watched for',
+      label: 'Monitor period',
       unset: '5s',
       zeroIsUnset: true,
-      note: 'how long a new task may not fail',
+      note: 'how long each new task is monitored for failure',
     },
     maxFailureRatio: {
       at: [key, 'MaxFailureRatio'],
@@ -106,9 +105,9 @@ const policy = <
       flag: `--${name}-max-failure-ratio`,
       file: `${name}_config.max_failure_ratio`,
       section: name,
-      label: 'May fail',
+      label: 'Max failure ratio',
       unset: '0',
-      unit: ' %',
+      unit: '%',
       note: 'of all tasks',
     },
   } as const
@@ -206,7 +205,7 @@ export const settings = {
     section: 'command',
     label: 'Command',
     unset: '',
-    placeholder: "the image's own entry point",
+    placeholder: "the image's entrypoint",
   },
   args: {
     at: [...container, 'Args'],
@@ -226,8 +225,8 @@ export const settings = {
     section: 'container',
     label: 'DNS servers',
     unset: '',
-    placeholder: "the node's own",
-    note: 'by commas',
+    placeholder: 'node default',
+    note: 'comma-separated',
   },
   'limits.memoryBytes': {
     at: [...resources, 'Limits', 'MemoryBytes'],
@@ -287,18 +286,18 @@ export const settings = {
     flag: '--replicas-max-per-node',
     file: 'placement.max_replicas_per_node',
     section: 'placement',
-    label: 'At most per node',
+    label: 'Max per node',
     unset: '0',
-    note: '0 is no limit',
+    note: '0 means no limit',
   },
   endpointMode: {
     at: ['EndpointSpec', 'Mode'],
     kind: 'choice',
-    choices: { vip: 'A virtual IP (vip)', dnsrr: 'The addresses of its tasks (dnsrr)' },
+    choices: { vip: 'Virtual IP (vip)', dnsrr: 'DNS round robin (dnsrr)' },
     flag: '--endpoint-mode',
     file: 'endpoint_mode',
     section: 'endpoint',
-    label: 'Reached by',
+    label: 'Endpoint mode',
     unset: 'vip',
   },
   'restart.condition': {
@@ -312,7 +311,7 @@ export const settings = {
     flag: '--restart-condition',
     file: 'restart_policy.condition',
     section: 'restart',
-    label: 'A task that ends',
+    label: 'A task that exits',
     unset: 'any',
   },
   'restart.delayNs': {
@@ -321,7 +320,7 @@ export const settings = {
     flag: '--restart-delay',
     file: 'restart_policy.delay',
     section: 'restart',
-    label: 'After',
+    label: 'Restart delay',
     unset: '5s',
   },
   'restart.maxAttempts': {
@@ -332,7 +331,7 @@ export const settings = {
     section: 'restart',
     label: 'Max attempts',
     unset: '0',
-    note: '0 is no limit',
+    note: '0 means no limit',
   },
   'restart.windowNs': {
     at: [...restart, 'Window'],
@@ -343,7 +342,7 @@ export const settings = {
     label: 'Attempt window',
     unset: '',
     placeholder: 'no limit',
-    note: 'only attempts within it count',
+    note: 'only attempts within this time count',
   },
   'update.parallelism': update.parallelism,
   'update.delayNs': update.delayNs,
@@ -381,7 +380,7 @@ export const settings = {
     flag: '--health-interval',
     file: 'healthcheck.interval',
     section: 'healthcheck',
-    label: 'Every',
+    label: 'Interval',
     unset: '',
     placeholder: 'default',
   },
@@ -391,7 +390,7 @@ export const settings = {
     flag: '--health-timeout',
     file: 'healthcheck.timeout',
     section: 'healthcheck',
-    label: 'Answer within',
+    label: 'Timeout',
     unset: '',
     placeholder: 'default',
   },
@@ -401,7 +400,7 @@ export const settings = {
     flag: '--health-start-period',
     file: 'healthcheck.start_period',
     section: 'healthcheck',
-    label: 'Time to start',
+    label: 'Start period',
     unset: '',
     placeholder: 'default',
   },
@@ -419,7 +418,6 @@ export const settings = {
 } as const satisfies Record<string, ValueRow | ChoiceRow>
 
 export type SingleField = keyof typeof settings
-/** Fields of one kind. */
 export type FieldOf<K extends KindName> = {
   [F in SingleField]: (typeof settings)[F]['kind'] extends K ? F : never
 }[SingleField]
@@ -429,7 +427,7 @@ export const singleFields = Object.keys(settings) as SingleField[]
 export const fieldsIn = (section: SettingSection): readonly SingleField[] =>
   singleFields.filter((field) => settings[field].section === section)
 export const rowOf = (field: SingleField): ValueRow | ChoiceRow => settings[field]
-/** As the form shows it. */
+/** Formats a value for its form field, falling back to the default. */
 export function typedOf(field: SingleField, value: unknown): string {
   const { kind, unset, zeroIsUnset } = rowOf(field)
   const isUnset =

@@ -1,4 +1,3 @@
-// What may go from a node, and why the rest stays.
 import { describe, expect, it } from 'vitest'
 import { planSpace, spaceCommands, type SpaceWish } from './freeSpace.ts'
 import type { EndedContainer, NodeImage, NodeSpace } from '../model/image.ts'
@@ -51,7 +50,7 @@ const wish = (part: Partial<SpaceWish> = {}): SpaceWish => ({
   ...part,
 })
 
-/** What becomes of one image: `goes` or `stays`, with the reason. */
+/** Returns the decision for one image, with its reason. */
 function fate(
   of: Partial<NodeImage>,
   chosen: Partial<SpaceWish> = {},
@@ -67,55 +66,55 @@ function fate(
 
 describe('an image', () => {
   it.each([
-    ['running', 'stays: shop_web runs it'],
+    ['running', 'stays: in use by shop_web'],
     ['starting', 'stays: shop_web is starting'],
     ['present', 'stays: version of shop_web'],
     ['previous', 'stays: previous version of shop_web'],
-  ] as const)('that is needed (%s) stays, whatever is ticked', (kind, said) => {
+  ] as const)('that is needed (%s) is kept regardless of the options', (kind, said) => {
     const needs = [{ kind, name: 'shop_web' }]
     const everything = { uncertain: true, stopped: true, volumes: true, keepHours: 0 }
     expect(fate({ needs }, everything)).toBe(said)
     expect(fate({ needs, references: [], pulled: false, lastUsedAt: null }, everything)).toBe(said)
   })
 
-  it('goes by the last task that used it, not by when it was built', () => {
-    expect(fate({ lastUsedAt: ago(200) })).toBe('goes: no task for 8 d')
+  it('is removed based on its last use, not its build time', () => {
+    expect(fate({ lastUsedAt: ago(200) })).toBe('goes: unused for 8 d')
     expect(fate({ lastUsedAt: ago(0.5) })).toBe('stays: used 30 min ago')
     expect(fate({ lastUsedAt: ago(5) }, { keepHours: 6 })).toBe('stays: used 5 h ago')
-    expect(fate({ lastUsedAt: ago(6) }, { keepHours: 6 })).toBe('goes: no task for 6 h')
+    expect(fate({ lastUsedAt: ago(6) }, { keepHours: 6 })).toBe('goes: unused for 6 h')
   })
 
-  it('stays where no task was ever seen, or no registry has it, unless that is asked for', () => {
-    expect(fate({ lastUsedAt: null })).toBe('stays: unknown when it was used')
-    expect(fate({ pulled: false })).toBe('stays: in no registry: cannot be pulled')
-    expect(fate({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no task was seen')
-    expect(fate({ pulled: false }, { uncertain: true })).toBe('goes: in no registry')
-    // Used a moment ago outweighs that, too.
+  it('is kept by default if it has no known use or is not in a registry', () => {
+    expect(fate({ lastUsedAt: null })).toBe('stays: last use unknown')
+    expect(fate({ pulled: false })).toBe('stays: not in a registry; cannot be pulled')
+    expect(fate({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no known use')
+    expect(fate({ pulled: false }, { uncertain: true })).toBe('goes: not in a registry')
+    // Recent use takes precedence over `uncertain`.
     expect(fate({ pulled: false, lastUsedAt: ago(0) }, { uncertain: true })).toBe('stays: used 0 min ago')
   })
 
-  it('that a build has left goes once it is old enough', () => {
+  it('left over from a build is removed once it is old enough', () => {
     const left = { references: [], pulled: false, lastUsedAt: null }
-    expect(fate({ ...left, createdAt: ago(3) })).toBe('goes: left by a build')
-    expect(fate({ ...left, createdAt: ago(0.2) })).toBe('stays: built a moment ago')
-    expect(fate({ ...left, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left by a build')
-    expect(fate({}, { images: 'untagged' })).toBe('stays: it has a name')
-    expect(fate({ ...left, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not ticked')
+    expect(fate({ ...left, createdAt: ago(3) })).toBe('goes: left over from a build')
+    expect(fate({ ...left, createdAt: ago(0.2) })).toBe('stays: built recently')
+    expect(fate({ ...left, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left over from a build')
+    expect(fate({}, { images: 'untagged' })).toBe('stays: tagged image')
+    expect(fate({ ...left, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not selected')
   })
 
-  it('stays with an ended container that holds it, and goes with one that goes', () => {
+  it('used by an exited container is removed only if that container is', () => {
     const held = { endedContainers: ['c1'] }
-    expect(fate(held, {}, [container()])).toBe('goes: no task for 8 d')
-    const stays = 'stays: the ended container shop_web.1.abc holds it'
+    expect(fate(held, {}, [container()])).toBe('goes: unused for 8 d')
+    const stays = 'stays: used by exited container shop_web.1.abc'
     expect(fate(held, { containers: false }, [container()])).toBe(stays)
     expect(fate(held, {}, [container({ endedAt: ago(0.5) })])).toBe(stays)
     expect(fate(held, {}, [container({ endedAt: null })])).toBe(stays)
     expect(fate(held, {}, [container({ service: null })])).toBe(stays)
-    expect(fate(held, { stopped: true }, [container({ service: null })])).toBe('goes: no task for 8 d')
+    expect(fate(held, { stopped: true }, [container({ service: null })])).toBe('goes: unused for 8 d')
   })
 })
 
-describe('the rest', () => {
+describe('a prune plan', () => {
   const full = space({
     containers: [container(), container({ id: 'c2', name: 'tool', service: null })],
     buildCache: { idle: { entries: 7, sizeBytes: 5000 }, recent: { entries: 2, sizeBytes: 60 } },
@@ -127,7 +126,7 @@ describe('the rest', () => {
   })
   const names = (items: ReadonlyArray<{ readonly name: string }>): string[] => items.map(({ name }) => name)
 
-  it('goes as it is ticked; volumes and stopped containers only where they are', () => {
+  it('follows the options, and includes volumes and standalone containers only if selected', () => {
     const usual = planSpace(full, [image()], wish(), now)
     expect(names(usual.goes)).toEqual(['Build cache', 'shop/web:1', 'shop_web.1.abc', 'old_default'])
     expect(names(usual.stays)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
@@ -138,7 +137,7 @@ describe('the rest', () => {
     expect(names(more.goes)).toEqual(['spare', 'tool'])
   })
 
-  it('is told as docker commands, a node at a time', () => {
+  it('is formatted as docker commands grouped by node', () => {
     const left = image({ id: 'sha256:bb', references: [], createdAt: ago(99), ownBytes: 1 })
     const pinned = image({
       id: 'sha256:cc',

@@ -1,36 +1,35 @@
-// What may go from a node to free space, what stays, and why. Pure: the dialog shows by it, and main removes by it.
+// Decides what a prune removes from each node, and why. The dialog and the backend use the same plan.
 import { assertNever } from '../errors.ts'
 import type { EndedContainer, ImageNeed, ImagesReading, NodeImage, NodeSpace } from '../model/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
-/** What is ticked. */
 export interface SpaceWish {
-  /** `untagged`: only those that builds have left. */
+  /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
-  /** Also images that no task was ever seen to use, or that are in no registry. */
+  /** Also removes images that no task is known to have used, or that are not in any registry. */
   readonly uncertain: boolean
   readonly buildCache: boolean
-  /** Ended containers of tasks. */
+  /** Exited task containers. */
   readonly containers: boolean
-  /** Stopped containers that are of no service. */
+  /** Stopped containers that do not belong to a service. */
   readonly stopped: boolean
   readonly networks: boolean
   readonly volumes: boolean
-  /** What was used in the last so many hours stays. */
+  /** Keeps anything used within this many hours. */
   readonly keepHours: number
 }
 export type SpaceKind = 'image' | 'container' | 'network' | 'volume' | 'buildCache'
 
 export interface SpaceItem {
   readonly kind: SpaceKind
-  /** As the engine takes it: an image’s or container’s id, a network’s id, a volume’s name. */
+  /** The ID of an image, container or network, or the name of a volume. */
   readonly id: string
   readonly name: string
   readonly bytes: number
   readonly why: string
-  /** Of an image: its names there, each of which has to go. */
+  /** An image's tags and digests on the node. All of them must be removed. */
   readonly references?: readonly string[]
-  /** How many things it stands for; 1 where left out. */
+  /** The number of objects that this item represents. Default: 1. */
   readonly count?: number
 }
 export interface SpacePlan {
@@ -38,11 +37,10 @@ export interface SpacePlan {
   readonly hostname: string
   readonly goes: readonly SpaceItem[]
   readonly stays: readonly SpaceItem[]
-  /** What goes, added up: at least so much is free afterwards. */
+  /** The total size of the removed items. At least this much space is freed. */
   readonly bytes: number
 }
 
-/** What is ticked at first. */
 export const usualSpaceWish: SpaceWish = {
   images: 'unused',
   uncertain: false,
@@ -56,7 +54,7 @@ export const usualSpaceWish: SpaceWish = {
 
 const hourMs = 3_600_000
 
-/** A plan for each node that has answered. @param now milliseconds */
+/** Returns a plan for each node that responded. `now` is in milliseconds. */
 export function planNodes(
   { images, spaces }: Pick<ImagesReading, 'images' | 'spaces'>,
   wish: SpaceWish,
@@ -69,7 +67,7 @@ export function planNodes(
   return spaces.map((space) => planSpace(space, byNode.get(space.nodeId) ?? [], wish, now))
 }
 
-/** @param now milliseconds @param images those of this node, by the name that people know them by */
+/** `images` are this node's images with their display names. `now` is in milliseconds. */
 export function planSpace(
   space: NodeSpace,
   images: ReadonlyArray<NodeImage & { readonly name: string }>,
@@ -107,16 +105,16 @@ export function planSpace(
     put(
       { kind: 'network', id, name, bytes: 0 },
       isNew
-        ? stay('made a moment ago')
+        ? stay('created recently')
         : wish.networks
           ? go('no container is attached')
-          : stay('networks are not ticked'),
+          : stay('networks are not selected'),
     )
   }
   for (const { name, sizeBytes } of space.volumes) {
     put(
       { kind: 'volume', id: name, name, bytes: sizeBytes ?? 0 },
-      wish.volumes ? go('what is in it is lost') : stay('volumes are not ticked'),
+      wish.volumes ? go('its data will be lost') : stay('volumes are not selected'),
     )
   }
   const { idle, recent } = space.buildCache
@@ -124,7 +122,7 @@ export function planSpace(
   if (idle.entries > 0)
     put(
       { ...cache, bytes: idle.sizeBytes, count: idle.entries },
-      wish.buildCache ? go('not used for a day') : stay('build cache is not ticked'),
+      wish.buildCache ? go('not used for a day') : stay('build cache is not selected'),
     )
   if (recent.entries > 0)
     put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, stay('used within a day, or in use'))
@@ -146,14 +144,14 @@ const go = (why: string): Fate => ({ goes: true, why })
 const stay = (why: string): Fate => ({ goes: false, why })
 
 function fateOfContainer({ service, endedAt }: EndedContainer, wish: SpaceWish, now: number): Fate {
-  if (endedAt === null) return stay('unknown when it ended')
-  if (isWithin(endedAt, wish.keepHours, now)) return stay(`ended ${ageWords(endedAt, now)} ago`)
+  if (endedAt === null) return stay('exit time unknown')
+  if (isWithin(endedAt, wish.keepHours, now)) return stay(`exited ${ageWords(endedAt, now)} ago`)
   if (service === null)
-    return wish.stopped ? go('log and files removed, too') : stay('stopped, of no service: may start again')
-  return wish.containers ? go('log removed, too') : stay('ended containers are not ticked')
+    return wish.stopped ? go('includes its logs and files') : stay('standalone container; may be restarted')
+  return wish.containers ? go('includes its logs') : stay('exited containers are not selected')
 }
 
-/** @param held the names of ended containers that stay, by id */
+/** @param keptContainers names, by ID, of the exited containers that are not removed */
 function fateOfImage(
   image: NodeImage,
   held: ReadonlyMap<string, string>,
@@ -163,23 +161,24 @@ function fateOfImage(
   const [need] = image.needs
   if (need !== undefined) return stay(needWords(need))
   const holder = image.endedContainers.map((id) => held.get(id)).find((name) => name !== undefined)
-  if (holder !== undefined) return stay(`the ended container ${holder} holds it`)
+  if (holder !== undefined) return stay(`used by exited container ${holder}`)
   const { lastUsedAt, createdAt, references } = image
   if (isWithin(lastUsedAt, wish.keepHours, now)) return stay(`used ${ageWords(lastUsedAt, now)} ago`)
-  if (wish.images === 'none') return stay('images are not ticked')
+  if (wish.images === 'none') return stay('images are not selected')
   if (references.length === 0) {
-    return isWithin(createdAt, wish.keepHours, now) ? stay('built a moment ago') : go('left by a build')
+    return isWithin(createdAt, wish.keepHours, now) ? stay('built recently') : go('left over from a build')
   }
-  if (wish.images === 'untagged') return stay('it has a name')
-  if (!image.pulled) return wish.uncertain ? go('in no registry') : stay('in no registry: cannot be pulled')
-  if (lastUsedAt === null) return wish.uncertain ? go('no task was seen') : stay('unknown when it was used')
-  return go(`no task for ${ageWords(lastUsedAt, now)}`)
+  if (wish.images === 'untagged') return stay('tagged image')
+  if (!image.pulled)
+    return wish.uncertain ? go('not in a registry') : stay('not in a registry; cannot be pulled')
+  if (lastUsedAt === null) return wish.uncertain ? go('no known use') : stay('last use unknown')
+  return go(`unused for ${ageWords(lastUsedAt, now)}`)
 }
 
 export function needWords({ kind, name }: ImageNeed): string {
   switch (kind) {
     case 'running':
-      return `${name} runs it`
+      return `in use by ${name}`
     case 'starting':
       return `${name} is starting`
     case 'present':
@@ -201,7 +200,7 @@ function ageWords(at: string | null, now: number): string {
   return hours < 48 ? `${hours} h` : `${Math.floor(hours / 24)} d`
 }
 
-/** The docker commands that remove what a plan lets go, node by node. */
+/** The docker commands that carry out the plans, grouped by node. */
 export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
   plans.flatMap(({ hostname, goes }) => {
     const of = (kind: SpaceKind): SpaceItem[] => goes.filter((each) => each.kind === kind)
@@ -215,7 +214,7 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
       ...line(
         ['image', 'rm'],
         of('image').flatMap(({ id, references = [] }) => {
-          // With its last tag an image's digest goes, too.
+          // Removing an image's last tag also removes its digest.
           const tags = references.filter((each) => !each.includes('@'))
           if (tags.length > 0) return tags
           const digests = new Set(references.map((each) => each.replace(/:[^:/@]+@/, '@')))

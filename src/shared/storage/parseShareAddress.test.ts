@@ -36,7 +36,7 @@ describe('parseShareAddress', () => {
     ],
   ]
 
-  it.each(forms)('splits %s, also when it is pasted with clutter', (text, fields) => {
+  it.each(forms)('parses %s, even with surrounding quotes, whitespace or comments', (text, fields) => {
     for (const pasted of [
       text,
       `\uFEFF${text}  \r\n`,
@@ -59,5 +59,5 @@ describe('parseShareAddress', () => {
     'https://nas.test/a',
     'a:/x\nb:/y',
     '/dev/sda1 /mnt ext4 defaults 0 0',
-  ])('does not take %j for an address', (text) => expect(parseShareAddress(text)).toBeNull())
+  ])('rejects %j', (text) => expect(parseShareAddress(text)).toBeNull())
 })

@@ -21,7 +21,7 @@ const cifs = share.parse({
 })
 
 describe('the driver options of a share', () => {
-  it('are those of the local driver for NFS', () => {
+  it('use the local driver’s format for NFS', () => {
     expect(shareOptions(nfs)).toEqual({
       type: 'nfs',
       device: ':/srv/data',
@@ -29,19 +29,19 @@ describe('the driver options of a share', () => {
     })
   })
 
-  it('name a version always, as the kernel takes 3 by itself', () => {
+  it('always specify a version, because the kernel defaults to 3', () => {
     const any = share.parse({ kind: 'nfs', server: 's', path: '/x', version: 'auto' })
     expect(shareOptions(any)['o']).toBe('addr=s,nfsvers=4,rw,hard')
     expect(share.parse({ kind: 'nfs', server: 's', path: '/x' })).toEqual(any)
   })
 
-  it('ask for no lock daemon with version 3, unless told otherwise', () => {
+  it('disable locking for version 3 by default', () => {
     const three = share.parse({ kind: 'nfs', server: 's', path: '/x', version: '3', retry: 'soft' })
     expect(shareOptions(three)['o']).toBe('addr=s,nfsvers=3,rw,soft,nolock')
     expect(shareOptions({ ...three, extra: 'lock' })['o']).toBe('addr=s,nfsvers=3,rw,soft,lock')
   })
 
-  it('carry the login for CIFS, and a guest where there is none', () => {
+  it('include the CIFS credentials, or use guest if there are none', () => {
     expect(shareOptions(cifs, 'hunter2')).toEqual({
       type: 'cifs',
       device: '//files/team',
@@ -52,20 +52,20 @@ describe('the driver options of a share', () => {
     )
   })
 
-  it('double the commas of a password, as the kernel reads them', () => {
+  it('escape commas in a password by doubling them', () => {
     const options = shareOptions(cifs, 'ab,cd')
     expect(options['o']).toContain(',password=ab,,cd,domain=')
     expect(volumeYaml('team', options)).toContain('password=${SHARE_PASSWORD},domain=')
   })
 
-  it('take the domain out of the user’s name, unless one is given', () => {
+  it('split the domain from the user name unless a domain is set', () => {
     const login = (domain: string) =>
       shareOptions(share.parse({ kind: 'cifs', server: 'files', share: 'team', user: 'ACME\\web', domain }))
     expect(login('')['o']).toContain('username=web,domain=ACME,')
     expect(login('LAB')['o']).toContain('username=ACME\\web,domain=LAB,')
   })
 
-  it('never show the password in a command or a stack’s file', () => {
+  it('never show the password in a command or stack file', () => {
     const options = shareOptions(cifs, 'hunter2')
     const [line] = commandLine({
       kind: 'volume.create',
@@ -80,7 +80,7 @@ describe('the driver options of a share', () => {
     expect(volumeYaml('team', shareOptions(cifs, 'hunter2'))).toContain('password=${SHARE_PASSWORD}')
   })
 
-  it('are read back as what they are made of', () => {
+  it('can be read back as a volume kind and address', () => {
     expect(volumeKind('local', shareOptions(nfs))).toBe('nfs')
     expect(shareAddress(shareOptions(nfs))).toBe('10.0.0.5:/srv/data')
     expect(volumeKind('local', shareOptions(cifs))).toBe('cifs')
@@ -89,13 +89,13 @@ describe('the driver options of a share', () => {
     expect(volumeKind('rclone', {})).toBe('rclone')
   })
 
-  it('refuse what would break out of its option', () => {
+  it('reject an invalid server or path', () => {
     expect(share.safeParse({ kind: 'nfs', server: 'a b', path: '/x' }).success).toBe(false)
     expect(share.safeParse({ kind: 'nfs', server: 'a', path: 'x' }).success).toBe(false)
   })
 })
 
-it('an address is the share that the form of a volume would make of it', () => {
+it('parses an address into a share with the volume form’s defaults', () => {
   const plain = (given: object) => share.parse(given)
   expect(shareAt(' nas.lab:/srv ')).toEqual(plain({ kind: 'nfs', server: 'nas.lab', path: '/srv' }))
   expect(shareAt('[fd00::5]:/srv')).toEqual(plain({ kind: 'nfs', server: 'fd00::5', path: '/srv' }))

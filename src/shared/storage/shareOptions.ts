@@ -1,4 +1,4 @@
-// The driver options that mount a share, as the engine’s local driver takes them; and what options say about a share.
+// Converts between network shares and the options of Docker's local volume driver.
 import { assertNever } from '../errors.ts'
 import { share as shareSchema, type Share } from '../model/share.ts'
 import { parseShareAddress } from './parseShareAddress.ts'
@@ -6,12 +6,12 @@ import { maskedOptions, passwordOption } from './volumeOptions.ts'
 
 type Options = Readonly<Record<string, string>>
 
-/** Stands where the password goes in what is shown; a real one is put in its place in main only. */
+/** Shown instead of the password. Only the backend substitutes the real one. */
 export const passwordPlace = '…'
 
 /**
- * `type`, `device` and `o` for `docker volume create`. @param password empty where there is none; `passwordPlace` for what
- * is shown.
+ * Returns `type`, `device` and `o` for `docker volume create`.
+ * @param password empty for no password, or `passwordPlaceholder` for display
  */
 export function shareOptions(share: Share, password = ''): Record<string, string> {
   switch (share.kind) {
@@ -21,20 +21,19 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         `nfsvers=${share.version}`,
         share.readOnly ? 'ro' : 'rw',
         share.retry,
-        // The kernel asks for locks of version 3 from a daemon that an engine's node rarely runs.
+        // NFSv3 locking needs a daemon that Docker nodes rarely run.
         share.version === '3' && !/(?:^|,)(?:no)?lock(?:,|$)/.test(share.extra) ? 'nolock' : '',
         share.extra,
       ]
       return { type: 'nfs', device: `:${share.path}`, o: joined(o) }
     }
     case 'cifs': {
-      // mount.cifs, which an engine does not use, splits `ACME\web`; the kernel takes it for a user’s name.
+      // mount.cifs splits `ACME\web`, but Docker bypasses it, and the kernel would treat it all as the user name.
       const [, domain = share.domain, user = share.user] =
         (share.domain === '' ? /^([^\\]+)\\(.+)$/.exec(share.user) : null) ?? []
       const o = [
         `addr=${share.server}`,
-        // The kernel knows no option `guest`: that is mount.cifs's, which an engine does not use. Servers take any
-        // unknown user for a guest.
+        // `guest` is a mount.cifs option that the kernel does not support. Servers treat any unknown user as a guest.
         `username=${user === '' ? 'guest' : user}`,
         user === '' || password === '' ? '' : passwordOption(password),
         domain === '' ? '' : `domain=${domain}`,
@@ -51,7 +50,7 @@ export function shareOptions(share: Share, password = ''): Record<string, string
 
 const joined = (parts: readonly string[]): string => parts.filter((part) => part !== '').join(',')
 
-/** One option within `o`, as in `addr`; null where it is not there. */
+/** Reads one option, such as `addr`, from `o`. Returns null if it is absent. */
 export const mountOption = (options: Options, name: string): string | null => {
   for (const part of (options['o'] ?? '').split(',')) {
     const [key = '', ...rest] = part.split('=')
@@ -60,7 +59,7 @@ export const mountOption = (options: Options, name: string): string | null => {
   return null
 }
 
-/** What a volume is made of: `nfs`, `cifs`, `tmpfs`, `bind` of the local driver, `local`, or the driver's own name. */
+/** Returns `nfs`, `cifs`, `tmpfs`, `bind` or `local` for the local driver, and the driver name otherwise. */
 export function volumeKind(driver: string, options: Options): string {
   if (driver !== 'local') return driver
   const type = options['type'] ?? ''
@@ -70,7 +69,7 @@ export function volumeKind(driver: string, options: Options): string {
   return type === '' || type === 'none' ? 'local' : type
 }
 
-/** `10.0.0.5:/srv/data`, `//files/team`; null where it is no share. */
+/** For example `10.0.0.5:/srv/data` or `//files/team`. Null if the volume is not a share. */
 export function shareAddress(options: Options): string | null {
   const device = options['device'] ?? ''
   if (device === '') return null
@@ -81,11 +80,11 @@ export function shareAddress(options: Options): string | null {
 export const shareAt = (text: string): Share | null =>
   shareSchema.safeParse(parseShareAddress(text)).data ?? null
 
-/** The variable for the password of a share or volume of that name: each has one, since their passwords differ. */
+/** Each share or volume gets its own variable, because their passwords can differ. */
 export const passwordVariable = (name: string): string =>
   `SHARE_PASSWORD_${name.toUpperCase().replace(/[^A-Z0-9]+/g, '_')}`
 
-/** Driver options as a stack’s file has them: a password is left as the variable, so that the file can be shared. */
+/** Formats driver options for a stack file. A variable replaces the password, so the file is safe to share. */
 export const optionsInFile = (options: Options, variable = 'SHARE_PASSWORD'): Record<string, string> =>
   maskedOptions(
     Object.fromEntries(Object.entries(options).map(([name, value]) => [name, value.replaceAll('$', '$$$$')])),
@@ -93,8 +92,8 @@ export const optionsInFile = (options: Options, variable = 'SHARE_PASSWORD'): Re
   )
 
 /**
- * What stands beneath a volume’s name in a stack’s file, line by line; empty for a plain local one.
- * @param name where the volume is to have just this name, without the stack’s before it
+ * The YAML lines under a volume's key in a stack file. Empty for a plain local volume.
+ * @param name an exact volume name, to avoid the stack prefix
  */
 export function volumeEntry(options: Options, name?: string, variable?: string): string[] {
   const given = Object.entries(optionsInFile(options, variable))
@@ -105,6 +104,6 @@ export function volumeEntry(options: Options, name?: string, variable?: string):
   ]
 }
 
-/** The same with the top-level key, to paste. */
+/** A complete `volumes:` section, ready to paste. */
 export const volumeYaml = (name: string, options: Options): string =>
   ['volumes:', `  ${name}:`, ...volumeEntry(options).map((line) => `    ${line}`), ''].join('\n')

@@ -1,7 +1,7 @@
-// Which nodes a service's placement constraints allow, by the rules of swarmkit's constraint package.
+// Evaluates placement constraints the same way as SwarmKit's constraint package.
 import type { SwarmNode } from '../model/node.ts'
 
-/** Whether a node meets every constraint. One that cannot be judged from here (node.ip) counts as met. */
+/** A constraint that cannot be evaluated here (node.ip) counts as met. */
 export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
   constraints.every((constraint) => constraintTest(constraint)(node))
 
@@ -21,7 +21,7 @@ const partsOf = (constraint: string): readonly [key: string, operator: string, w
   return match === null ? null : [match[1] ?? '', match[2] ?? '', match[3] ?? '']
 }
 
-/** As people say it: `node.labels.disk==ssd` → `disk = ssd`. */
+/** Formats a constraint for display: `node.labels.disk==ssd` → `disk = ssd`. */
 export function constraintLabel(constraint: string): string {
   const parts = partsOf(constraint)
   if (parts === null) return constraint
@@ -30,18 +30,18 @@ export function constraintLabel(constraint: string): string {
   return `${name} ${operator === '==' ? '=' : '≠'} ${wanted}`
 }
 
-/** What the node has where the constraint asks; empty where nothing. */
+/** The node's value for the constraint's key, or an empty string if it has none. */
 export function constraintValue(node: SwarmNode, constraint: string): string {
   const parts = partsOf(constraint)
   return (parts === null ? null : valuesOf(node, parts[0]))?.[0] ?? ''
 }
 
-/** Whether a node meets one constraint, read once for many nodes. */
+/** Parses a constraint once, so that it can be tested against many nodes. */
 export function constraintTest(constraint: string): (node: SwarmNode) => boolean {
   const parts = partsOf(constraint)
   if (parts === null) return () => true
   const [key, operator] = parts
-  // Keys of labels are exact, values are compared without regard to case.
+  // Label keys are case-sensitive, but values are not.
   const wanted = parts[2].trim().toLowerCase()
   return (node) => {
     const values = valuesOf(node, key)
@@ -50,7 +50,7 @@ export function constraintTest(constraint: string): (node: SwarmNode) => boolean
   }
 }
 
-/** All spellings of what the node has there; null where it cannot be known here. */
+/** The node's value for a key, with any aliases. Null if the key cannot be evaluated here. */
 function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
   const lower = key.toLowerCase()
   if (lower.startsWith('node.labels.')) return [node.labels[key.slice('node.labels.'.length)] ?? '']
@@ -71,7 +71,7 @@ function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
   }
 }
 
-/** The kernel's and Go's names for the same processor both count. */
+/** Both the kernel's and Go's name for an architecture match. */
 export function spellingsOf(architecture: string): readonly string[] {
   const pairs: Readonly<Record<string, string>> = {
     x86_64: 'amd64',

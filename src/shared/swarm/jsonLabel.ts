@@ -1,7 +1,6 @@
-// Labels that hold more than a word: JSON, read again by its schema. Pure.
 import type { z } from 'zod'
 
-/** @returns null where there is no such label, or it holds something else */
+/** Parses a label that contains JSON. Returns null if the label is missing or does not match the schema. */
 export function jsonLabel<Schema extends z.ZodType>(
   schema: Schema,
   text: string | undefined,

@@ -1,6 +1,6 @@
 type Labels = Readonly<Record<string, string>>
 
-/** Which keys differ between two sets of labels, each list in the order of the keys. */
+/** Compares two sets of labels. Each list preserves the original key order. */
 export function labelChanges(
   from: Labels,
   to: Labels,

@@ -1,4 +1,2 @@
-// Raft decides by majority.
-
-/** How many of so many managers have to answer for anything to be decided. */
+/** The number of managers that Raft needs for a quorum. */
 export const majority = (managers: number): number => (managers === 0 ? 0 : Math.floor(managers / 2) + 1)

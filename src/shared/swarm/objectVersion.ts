@@ -1,13 +1,13 @@
-// Versions of secrets and configs by name: `db_password`, `db_password_v2`, `db_password_v3` are one thing. Pure.
+// Secrets and configs are versioned by name: `db_password_v2` and `db_password_v3` are versions of `db_password`.
 
 export interface ObjectVersion {
   /** The name without its version, as in `db_password`. */
   readonly base: string
-  /** 1 where the name says none. */
+  /** 1 if the name has no version suffix. */
   readonly version: number
 }
 
-/** Only `_v2`, `-v2` and `.v2` count: a plain number may mean anything. */
+/** Only suffixes like `_v2`, `-v2` and `.v2` count, because a plain number could mean anything. */
 export function versionOf(name: string): ObjectVersion {
   const found = /^(.+)[-_.]v(\d{1,6})$/.exec(name)
   const [, base, number] = found ?? []
@@ -16,7 +16,7 @@ export function versionOf(name: string): ObjectVersion {
     : { base, version: Number(number) }
 }
 
-/** The name of the version after the newest of `names`, as in `db_password_v3`; written as `name` writes it. */
+/** The next version after the highest in `names`, such as `db_password_v3`. Keeps the separator of `name`. */
 export function nextVersionName(name: string, names: readonly string[]): string {
   const { base } = versionOf(name)
   const taken = names.map(versionOf).filter((each) => each.base === base)
@@ -25,6 +25,6 @@ export function nextVersionName(name: string, names: readonly string[]): string 
   return `${base}${separator}v${newest + 1}`
 }
 
-/** The newest first. */
+/** Sorts newest first. */
 export const byVersion = (a: { readonly name: string }, b: { readonly name: string }): number =>
   versionOf(b.name).version - versionOf(a.name).version || a.name.localeCompare(b.name, 'en')

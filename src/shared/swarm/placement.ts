@@ -1,5 +1,5 @@
-// Where a task may be placed, by the filters of swarmkit's scheduler: state, resources, plugins, constraints, platform,
-// host ports, replicas a node. Pure, over what a manager tells.
+// Predicts where a task can be placed, using the filters of SwarmKit's scheduler: state, resources, plugins,
+// constraints, platform, host ports and replicas per node. It uses only data that a manager reports.
 import {
   constraintLabel,
   constraintTest,
@@ -12,17 +12,17 @@ import type { PublishedPort, Service } from '../model/service.ts'
 import type { Task } from '../model/task.ts'
 import { preciseBytes } from '../text/units.ts'
 
-/** What the tasks on one node hold. */
+/** The resources reserved by the tasks on one node. */
 export interface Load {
   nanoCpus: number
   memoryBytes: number
   /** Generic resources by kind. */
   readonly generic: Map<string, number>
-  /** As in `80/tcp`. */
+  /** For example, `80/tcp`. */
   readonly hostPorts: Set<string>
-  /** Tasks by service. */
+  /** Task counts by service ID. */
   readonly tasks: Map<string, number>
-  /** All of them. */
+  /** The total number of tasks. */
   count: number
 }
 
@@ -33,30 +33,29 @@ export type Obstacle =
 export interface Refused {
   readonly node: SwarmNode
   readonly obstacle: Obstacle
-  /** One clause about that node, as in `node1 has 512 MiB of memory free, web reserves 2 GiB`. */
+  /** A clause such as `node1 has 512 MiB of memory free, web reserves 2 GiB`. */
   readonly why: string
 }
 
-/** What of a service decides where its tasks may run. */
+/** The service fields that affect placement. */
 export interface Placeable extends Pick<Service, 'id' | 'name' | 'constraints' | 'needs'> {
   readonly ports: readonly Published[]
 }
 type Published = Omit<PublishedPort, 'target' | 'protocol'> & { readonly protocol: string }
 
-/** Ports of a service that it takes on the very node, as in `80/tcp`. */
+/** The ports published in host mode, such as `80/tcp`. */
 export const hostPortsOf = ({ ports }: Pick<Placeable, 'ports'>): string[] =>
   ports
     .filter(({ mode, published }) => mode === 'host' && published !== null)
     .map(({ published, protocol }) => `${published}/${protocol}`)
 
-/** What all live tasks hold, by node. Those still stopping hold their part too. */
+/** Sums the reservations per node. Tasks that are still stopping count too. */
 export function loadsOf(tasks: Iterable<Task>, services: ReadonlyMap<string, Placeable>): Map<string, Load> {
   const loads = new Map<string, Load>()
   for (const task of tasks) addTask(loads, task, services)
   return loads
 }
 
-/** Puts a task onto the load of its node. */
 export function addTask(
   loads: Map<string, Load>,
   { nodeId, serviceId, phase }: Task,
@@ -79,13 +78,11 @@ export const emptyLoad = (): Load => ({
   count: 0,
 })
 
-/** Puts one more task of a service onto a node's load. */
 export function add(load: Load, service: Placeable): void {
   hold(load, service, 1)
   for (const port of hostPortsOf(service)) load.hostPorts.add(port)
 }
 
-/** Takes back what `add` put there. */
 export function release(load: Load, service: Placeable): void {
   hold(load, service, -1)
   for (const port of hostPortsOf(service)) load.hostPorts.delete(port)
@@ -100,18 +97,18 @@ function hold(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
   load.count += sign
 }
 
-/** One thing that the scheduler asks of a node before it gives it a task of the service. */
+/** A condition that a node must meet before the scheduler assigns it a task. */
 export interface PlacementRule {
   readonly obstacle: Obstacle
-  /** As in `disk = ssd` or `2 GiB free`. */
+  /** For example, `disk = ssd` or `2 GiB free`. */
   readonly label: string
-  /** The constraint that it stands for, as the service has it. */
+  /** The original constraint, if the rule comes from one. */
   readonly constraint?: string
-  /** What the node has instead, as in `hdd`, and the same as a clause; null where it passes. */
+  /** Returns the node's actual value (such as `hdd`) and an explanation, or null if the node passes. */
   readonly fails: (node: SwarmNode, load: Load) => { readonly has: string; readonly why: string } | null
 }
 
-/** All rules that apply to a service, in the order in which they are told. */
+/** Returns the rules that apply to a service, in display order. */
 export function placementRules(service: Placeable): readonly PlacementRule[] {
   const { constraints, needs, name } = service
   return [
@@ -153,7 +150,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
             label: needs.platforms.join(', '),
             fails: (node: SwarmNode) => {
               const has = `${node.os}/${node.architecture}`
-              const why = `${node.hostname} is ${has}, for which the image is not made`
+              const why = `${node.hostname} is ${has}, which the image does not support`
               return runsOn(node, needs.platforms) ? null : { has, why }
             },
           } as const,
@@ -170,7 +167,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
       obstacle: 'hostPort',
       label: `Port ${port} free`,
       fails: ({ hostname }, { hostPorts }) =>
-        hostPorts.has(port) ? { has: 'in use', why: `${hostname} has port ${port} taken` } : null,
+        hostPorts.has(port) ? { has: 'in use', why: `${hostname} has port ${port} in use` } : null,
     })),
     ...(needs.maxPerNode === 0
       ? []
@@ -193,7 +190,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
 }
 
 function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
-  /** @param free null where the node does not say how much it has */
+  /** A node that does not report its CPU or memory capacity is assumed to have enough. */
   const rule = (
     label: string,
     wanted: string,
@@ -237,12 +234,12 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
 
 interface Rules {
   readonly all: readonly PlacementRule[]
-  /** Those that depend on what runs on the node. */
+  /** The rules that depend on the node's current tasks. */
   readonly ofLoad: readonly PlacementRule[]
 }
 const loadObstacles: ReadonlySet<Obstacle> = new Set<Obstacle>(['hostPort', 'full', 'resources'])
 
-/** A forecast holds each service against each node many times. */
+/** Cached because a forecast checks each service against each node many times. */
 const known = new WeakMap<Placeable, Rules>()
 function rulesOf(service: Placeable): Rules {
   const found = known.get(service)
@@ -254,7 +251,7 @@ function rulesOf(service: Placeable): Rules {
 }
 const idle: Load = emptyLoad()
 
-/** Why this node cannot take one more task of the service; null where it can. */
+/** Explains why the node cannot take another task of the service, or returns null if it can. */
 export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle): Refused | null {
   for (const { obstacle, fails } of rulesOf(service).all) {
     const failure = fails(node, load)
@@ -266,18 +263,19 @@ export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle
   return null
 }
 
-/** Whether a node that suits the service has room for one more task of it. */
+/** Whether an otherwise eligible node has capacity for another task of the service. */
 export const hasRoom = (node: SwarmNode, service: Placeable, load: Load = idle): boolean =>
   rulesOf(service).ofLoad.every(({ fails }) => fails(node, load) === null)
 
-/** The scheduler spreads by the tasks of that service first, then by all. */
+/** The scheduler balances by the service's task count first, then by the total task count. */
 const weight = (load: Load | undefined, serviceId: string): number =>
   load === undefined ? 0 : (load.tasks.get(serviceId) ?? 0) * 1e6 + load.count
 const oneMore = 1e6 + 1
 
 /**
- * Gives out tasks of a service as the scheduler would. Answers how many find a place.
- * @param nodes those with room for one @param on what a node holds now @param take puts one more there
+ * Assigns a service's tasks to nodes as the scheduler would, and returns how many were placed.
+ * @param nodes the nodes with capacity for at least one task
+ * @param assign adds a task to the node's load
  */
 export function giveOut(
   service: Placeable,
@@ -287,7 +285,7 @@ export function giveOut(
   take: (nodeId: string) => void,
 ): number {
   const isOpen = (node: SwarmNode): boolean => hasRoom(node, service, on(node.id))
-  // Nobody gains room meanwhile, so only these can take one.
+  // No node gains capacity during the loop, so the list only shrinks.
   let open = nodes.map((node) => ({ node, weight: weight(on(node.id), service.id) }))
   let placed = 0
   while (placed < count && open.length > 0) {
@@ -301,9 +299,10 @@ export function giveOut(
 }
 
 /**
- * What keeps a new task from starting while the old ones still run, as `order: start-first` wants it: one reason for each node
- * that would do if they were gone. Null where there is room, or where no node would do anyway.
- * @param service as it will be, under the id of the one that runs
+ * Finds what blocks a `start-first` update, in which a new task starts while the old ones are still running.
+ * Returns one reason per node that would qualify without the old tasks. Returns null if some node has capacity,
+ * or if no node would qualify anyway.
+ * @param service the updated service, with the ID of the running one
  */
 export function obstaclesBeside(
   service: Placeable,
@@ -338,7 +337,7 @@ function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
   })
 }
 
-/** Plugins are told with their tag, drivers are often written without. Older engines tell none for logs. */
+/** Docker reports plugins with a tag, which driver names often omit. Older engines do not report log plugins. */
 function hasPlugin({ plugins }: SwarmNode, { type, name }: Service['needs']['plugins'][number]): boolean {
   const told = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
   return told.length === 0 || told.some((each) => each.type === type && bare(each.name) === bare(name))

@@ -1,4 +1,3 @@
-// Nodes against rules, as in the service's Why?
 import { describe, expect, it } from 'vitest'
 import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
 import { placementTable } from './placementTable.ts'
@@ -25,8 +24,8 @@ const nodes = [
 const tasks = ['node5', 'node6'].map((nodeId) => sampleTask({ id: nodeId, nodeId }))
 const table = placementTable(search, nodes, tasks, new Map([[search.id, search]]))
 
-describe('nodes against rules', () => {
-  it('names each rule that applies, without a platform that every node has', () => {
+describe('placementTable', () => {
+  it('lists the applicable rules, omitting a platform that every node has', () => {
     expect(table.rules).toEqual([
       'Ready',
       'Active',
@@ -37,7 +36,7 @@ describe('nodes against rules', () => {
     ])
   })
 
-  it('puts the nearest node first and says what each has instead', () => {
+  it('lists the closest match first and shows each node’s actual values', () => {
     const rows = table.rows.map(({ node: { hostname }, cells, verdict }) => [
       hostname,
       cells.filter((cell) => cell !== null).join(', '),
@@ -47,13 +46,13 @@ describe('nodes against rules', () => {
       ['node7', 'drained', 'One step away'],
       ['node8', 'not set', 'One step away'],
       ['node4', 'hdd', 'Constraint not met'],
-      ['node5', 'has 1', 'At its maximum'],
-      ['node6', 'has 1', 'At its maximum'],
+      ['node5', 'has 1', 'At max replicas'],
+      ['node6', 'has 1', 'At max replicas'],
       ['node1', 'not set, manager', '2 rules fail'],
     ])
   })
 
-  it('offers what would help, the safest first, each as a button', () => {
+  it('suggests fixes with a button each, safest first', () => {
     expect(table.remedies.map(({ title }) => title)).toEqual([
       'Make node7 active again',
       'Label node8 with disk=ssd',
@@ -68,7 +67,7 @@ describe('nodes against rules', () => {
     ])
   })
 
-  it('counts what other tasks hold, and names who has a port', () => {
+  it('accounts for other tasks and names the service that uses a port', () => {
     const port = { published: 80, target: 80, protocol: 'tcp', mode: 'host' } as const
     const proxy = sampleService({ id: 'p', name: 'proxy', ports: [port] })
     const web = sampleService({ id: 'w', name: 'web', running: 0, ports: [port] })
@@ -79,13 +78,13 @@ describe('nodes against rules', () => {
     expect(remedies).toMatchObject([
       {
         title: 'Free port 80/tcp on node5',
-        detail: 'proxy publishes it there.',
+        detail: 'proxy publishes this port on the node.',
         button: { does: { open: 'service', name: 'proxy' } },
       },
     ])
   })
 
-  it('offers to go without a constraint that only a node that is down meets', () => {
+  it('suggests removing a constraint if the only matching node is down', () => {
     const db = sampleService({ name: 'db', running: 0, constraints: ['node.hostname==node3'] })
     const all = [node('node1'), node('node2'), node('node3', { state: 'down' })]
     expect(placementTable(db, all, [], new Map()).remedies).toMatchObject([
@@ -98,7 +97,7 @@ describe('nodes against rules', () => {
   })
 })
 
-it('tells who holds the room that is missing', () => {
+it('names the services that reserve the missing resource', () => {
   const holder = (name: string, gibs: number) =>
     sampleService({ id: name, name, needs: { ...sampleService().needs, memoryBytes: gibs * gib } })
   const [wide, db, cache] = [holder('wide', 3), holder('db', 2), holder('cache', 1)]
@@ -110,7 +109,7 @@ it('tells who holds the room that is missing', () => {
     new Map([wide, db, cache].map((each) => [each.id, each])),
   )
   const less = remedies.find(({ title }) => title === 'Reserve less')
-  expect(less?.detail).toContain('There, db reserves 2 GiB and cache 1 GiB.')
+  expect(less?.detail).toContain('On this node, db reserves 2 GiB and cache 1 GiB.')
   expect(less?.button).toMatchObject({
     label: 'Reserve 1 GiB…',
     does: { changes: [{ field: 'reservations.memoryBytes', from: 3 * gib, to: gib }] },

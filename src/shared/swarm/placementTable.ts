@@ -1,4 +1,5 @@
-// Why a service's tasks find no node: every node against every rule, nearest first, and what would help. Pure.
+// Explains why a service's tasks cannot be placed: checks every node against every rule, lists the closest
+// matches first and suggests fixes.
 import { byName } from '../text/byName.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
 import type { ActionInput } from '../actions/index.ts'
@@ -18,23 +19,23 @@ import { preciseBytes } from '../text/units.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
-  /** For each rule, what the node has instead; null where it passes. */
+  /** For each rule, the node's actual value, or null if the node passes. */
   readonly cells: readonly (string | null)[]
-  /** In a few words, as in `One step away`. */
+  /** A short summary, such as `One step away`. */
   readonly verdict: string
-  /** Whether one easy change would let it take the task. */
+  /** Whether one simple change would make the node eligible. */
   readonly isNear: boolean
 }
 
-/** Something that would let a task be placed. */
+/** A suggested fix that would allow a task to be placed. */
 export interface PlacementRemedy {
-  /** As in `Make node7 active again`. */
+  /** For example, `Make node7 active again`. */
   readonly title: string
-  /** What follows from it. */
+  /** The consequences of the fix. */
   readonly detail: string
   readonly button: {
     readonly label: string
-    /** What it does, or the object where that is done. */
+    /** The action to run, or the page to open. */
     readonly does:
       ActionInput | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
   }
@@ -50,13 +51,12 @@ interface Candidate {
   readonly node: SwarmNode
   readonly load: Load
   readonly cells: readonly (string | null)[]
-  /** The rules that it fails. */
   readonly failed: readonly PlacementRule[]
 }
 
 const mostRemedies = 4
 
-/** @param tasks those that hold resources, of all services */
+/** @param tasks the tasks of all services that currently reserve resources */
 export function placementTable(
   service: Service,
   nodes: readonly SwarmNode[],
@@ -70,7 +70,7 @@ export function placementTable(
     const cells = all.map((rule) => rule.fails(node, load)?.has ?? null)
     return { node, load, cells, failed: all.filter((_, index) => cells[index] !== null) }
   })
-  // A platform or a plugin that every node has explains nothing.
+  // Hide platform and plugin rules that every node passes.
   const isShown = all.map(
     ({ obstacle }, index) =>
       (obstacle !== 'platform' && obstacle !== 'plugin') || judged.some(({ cells }) => cells[index] !== null),
@@ -91,11 +91,10 @@ export function placementTable(
   }
 }
 
-/** The only rule that a node fails. */
 const only = ({ failed }: Candidate): PlacementRule | null =>
   failed.length === 1 ? (failed[0] ?? null) : null
 
-/** A constraint on a label that the node does not have yet; one with another value is there for a reason. */
+/** The key of a required label that the node lacks. A label with a different value is assumed to be intentional. */
 function missingLabel(candidate: Candidate): string | null {
   const constraint = only(candidate)?.constraint
   const key = constraint === undefined || constraint.includes('!=') ? null : labelKeyOf(constraint)
@@ -109,16 +108,16 @@ const distance = (candidate: Candidate): number =>
   candidate.failed.length +
   (isNear(candidate) ? (only(candidate)?.obstacle === 'inactive' ? -0.5 : -0.25) : 0)
 
-/** What a node is told by that fails only this. */
+/** The verdict for a node that fails exactly one rule. */
 const verdicts: Readonly<Record<Obstacle, string>> = {
   down: 'Not ready',
   inactive: 'Not active',
   constraints: 'Constraint not met',
-  platform: 'Other platform',
+  platform: 'Unsupported platform',
   plugin: 'Plugin missing',
   hostPort: 'Port in use',
-  full: 'At its maximum',
-  resources: 'Too little free',
+  full: 'At max replicas',
+  resources: 'Insufficient resources',
 }
 
 function verdictOf(candidate: Candidate): string {
@@ -165,7 +164,7 @@ function remedies(
   if (idle !== undefined) {
     found.push({
       title: `Make ${idle.hostname} active again`,
-      detail: 'It fits at once. It then takes tasks of other services, too.',
+      detail: 'It can run the task immediately, and will also accept tasks from other services.',
       button: {
         label: 'Activate…',
         does: { kind: 'node.availability', node: idle.id, availability: 'active', from: idle.availability },
@@ -179,7 +178,7 @@ function remedies(
     const { node } = bare
     found.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
-      detail: `Only if that is true of the machine: other services may rely on the label.${startsEmpty}`,
+      detail: `Add the label only if it is accurate, because other services may rely on it.${startsEmpty}`,
       button: {
         label: 'Add label…',
         does: {
@@ -220,7 +219,7 @@ function remedies(
     const holders = holdersOf(service, taken.node, services, tasks)
     found.push({
       title: `Free ${label} on ${taken.node.hostname}`,
-      detail: `${holders.length === 0 ? 'Another service' : holders.join(', ')} publishes it there.`,
+      detail: `${holders.length === 0 ? 'Another service' : holders.join(', ')} publishes this port on the node.`,
       button: openService(holders[0] ?? name),
     })
   }
@@ -231,13 +230,13 @@ function remedies(
     const holders = shortage.heldBy(services)
     const left = Math.floor(Math.max(0, free) / step) * step
     found.push({
-      title: field === null ? `Free it on ${short.node.hostname}` : 'Reserve less',
-      detail: `${only(short)?.fails(short.node, short.load)?.why ?? ''}. ${inWords(holders, shown)}A reservation is kept free even if it is not used.`,
+      title: field === null ? `Free up resources on ${short.node.hostname}` : 'Reserve less',
+      detail: `${only(short)?.fails(short.node, short.load)?.why ?? ''}. ${inWords(holders, shown)}Reserved resources count even if they are not in use.`,
       button:
         field === null
           ? openService(holders[0]?.name ?? name)
           : {
-              label: left === 0 ? 'Reserve nothing…' : `Reserve ${shown(left)}…`,
+              label: left === 0 ? 'Remove reservation…' : `Reserve ${shown(left)}…`,
               does: edit({ field, from: shortage.wanted, to: left === 0 ? null : left }),
             },
     })
@@ -245,7 +244,7 @@ function remedies(
   if (mode.kind === 'replicated' && running > 0 && running < mode.replicas) {
     found.push({
       title: `Run ${running} ${running === 1 ? 'replica' : 'replicas'}`,
-      detail: 'Nothing is missing then. The replicas that run stay as they are.',
+      detail: 'The service then has all its replicas. Running replicas are not affected.',
       button: {
         label: `Scale to ${running}…`,
         does: { kind: 'service.scale', service: name, replicas: running, from: mode.replicas },
@@ -283,18 +282,18 @@ interface Holder {
 }
 
 interface Shortage {
-  /** The setting that asks for it; null for generic resources, which are no setting. */
+  /** The reservation setting. Null for generic resources, which cannot be edited. */
   readonly field: 'reservations.memoryBytes' | 'reservations.nanoCpus' | null
   readonly wanted: number
   readonly free: number
-  /** What a smaller reservation is rounded to. */
+  /** A suggested reservation is rounded down to a multiple of this. */
   readonly step: number
   readonly shown: (amount: number) => string
-  /** Who reserves the rest of it on that node, the largest first. */
+  /** The services that reserve this resource on the node, largest first. */
   readonly heldBy: (services: ReadonlyMap<string, Service>) => readonly Holder[]
 }
 
-/** What the node has too little of. */
+/** Finds the first resource that the node is short of. */
 function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | undefined {
   const shortage = (
     field: Shortage['field'],
@@ -348,19 +347,19 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
   ].find(({ wanted, free }) => wanted > free)
 }
 
-/** As in `There, db reserves 3 GiB and cache 512 MiB. ` */
+/** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */
 function inWords(held: readonly Holder[], shown: Shortage['shown']): string {
   const named = held
     .slice(0, 3)
     .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${shown(amount)}`)
   const more = held.length - named.length
-  const parts = more > 0 ? [...named, `${more} more services the rest`] : named
+  const parts = more > 0 ? [...named, `${more} more services reserve the rest`] : named
   const last = parts.pop()
   if (last === undefined) return ''
-  return `There, ${parts.length === 0 ? last : `${parts.join(', ')} and ${last}`}. `
+  return `On this node, ${parts.length === 0 ? last : `${parts.join(', ')} and ${last}`}. `
 }
 
-/** The services that hold one of the host ports on that node. */
+/** The services that already use one of the requested host ports on the node. */
 function holdersOf(
   service: Service,
   node: SwarmNode,

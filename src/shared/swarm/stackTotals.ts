@@ -1,8 +1,8 @@
-// What a stack is in all, the same for pages and REST.
+// Summarizes a stack for both the UI and the REST API.
 import type { Network } from '../model/network.ts'
 import { isJob, type Service, type ServiceHealth } from '../model/service.ts'
 
-/** From bad to well: a stack is as its worst service. */
+/** A stack has the health of its worst service. */
 const worstFirst: readonly ServiceHealth[] = [
   'crashLooping',
   'degraded',
@@ -16,15 +16,15 @@ const worstFirst: readonly ServiceHealth[] = [
 ]
 
 export interface StackTotals {
-  /** Without jobs, whose tasks are meant to end. */
+  /** Excludes jobs, whose tasks are expected to exit. */
   readonly running: number
   readonly desired: number
   readonly health: ServiceHealth
-  /** The newest change of a service, or when its newest network was made. */
+  /** The time of the latest service update or network creation. */
   readonly updatedAt: string
 }
 
-/** @param services of one stack, as are the networks */
+/** The services and networks must belong to a single stack. */
 export function stackTotals(services: readonly Service[], networks: readonly Network[]): StackTotals {
   const lasting = services.filter((service) => !isJob(service))
   const times = [...services.map(({ updatedAt }) => updatedAt), ...networks.map(({ createdAt }) => createdAt)]

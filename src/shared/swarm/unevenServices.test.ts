@@ -34,32 +34,32 @@ test.each([
   expect(found([service('web')], on('web', ...nodes))).toEqual(expected)
 })
 
-test('only nodes that may run it count', () => {
+test('considers only eligible nodes', () => {
   const tied = service('web', { constraints: ['node.hostname!=node3'] })
   expect(found([tied], on('web', 'node1', 'node2'))).toEqual([])
   const drained = [node('node1'), node('node2'), node('node3', { availability: 'drain' })]
   expect(found([service('web')], on('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual([])
 })
 
-test('a node without room for one more, or for which the image is not made, takes nothing', () => {
+test('ignores nodes without capacity or with an unsupported platform', () => {
   const needs = { ...service('web').needs, memoryBytes: 2 ** 30 }
   const pair = [node('node1'), node('node2', { memoryBytes: 2 ** 30 })]
   const piled = on('web', 'node1', 'node1', 'node1')
   expect(found([service('web', { needs })], piled, pair)).toEqual(['web 1'])
   const other = service('db', { needs })
   expect(found([service('web', { needs }), other], [...piled, ...on('db', 'node2')], pair)).toEqual([])
-  // What it holds there itself leaves no room either.
+  // The service's own task also uses up the node's capacity.
   expect(found([service('web', { needs })], [...piled, ...on('web', 'node2')], pair)).toEqual([])
   const amd = service('web', { needs: { ...needs, platforms: ['linux/amd64'] } })
   expect(found([amd], piled, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual([])
 })
 
-test('a service with placement preferences is left out: it may lie as they ask', () => {
+test('skips a service with placement preferences', () => {
   const zoned = service('web', { spreadOver: ['node.labels.zone'] })
   expect(found([zoned], on('web', 'node1', 'node1', 'node2'))).toEqual([])
 })
 
-test('global services, and those under an update, are left out; the rest by how much moves', () => {
+test('skips global and updating services, and sorts the rest by number of moves', () => {
   const services = [
     service('few', { health: 'starting' }),
     service('many'),

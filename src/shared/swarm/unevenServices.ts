@@ -1,4 +1,4 @@
-// Which services lie unevenly on the nodes that may run them, as after a node came back. Pure, over the live picture.
+// Finds services whose tasks are unevenly spread across eligible nodes, for example after a node comes back.
 import { fittingNodes } from './constraintMatch.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
@@ -7,15 +7,16 @@ import { loadsOf, refusalOf, type Load } from './placement.ts'
 
 export interface UnevenService {
   readonly service: Service
-  /** The nodes that may run it, fullest first, with how many of its tasks each has. */
+  /** Task counts for the eligible nodes, highest first. */
   readonly spread: ReadonlyArray<{ readonly node: SwarmNode; readonly tasks: number }>
-  /** How many tasks run on another node once they lie evenly. */
+  /** The number of tasks that rebalancing would move. */
   readonly moves: number
 }
 
 /**
- * The replicated services that would move tasks if they were placed anew, most moves first. One whose update is under way
- * or stopped is left out: another change would replace it. So is one with placement preferences, which may ask for just that.
+ * Returns the replicated services that rebalancing would change, most moves first. Services with an update in
+ * progress or paused are skipped, because another change would replace the update. So are services with
+ * placement preferences, which can be uneven on purpose.
  * @param tasks the live tasks of all services
  */
 export function unevenServices(
@@ -36,7 +37,7 @@ export function unevenServices(
           ['running', 'starting', 'degraded'].includes(health) &&
           spreadOver.length === 0,
       )
-      // Thousands of nodes need not be held against thousands of services: one a node is as even as can be.
+      // A shortcut for large swarms: a service with at most one task per node is already balanced.
       .filter(({ id }) => liesTwice(byService.get(id) ?? []))
       .map((service) => spreadOf(service, all, byService.get(service.id) ?? [], loads))
       .filter(({ moves }) => moves > 0)
@@ -55,8 +56,9 @@ function liesTwice(tasks: readonly Task[]): boolean {
 }
 
 /**
- * How one service's tasks lie on the nodes that run it or could take one now.
- * @param tasks its own @param loads what the tasks of all services hold
+ * Counts a service's tasks on each node that runs one or could take one now.
+ * @param tasks the tasks of this service
+ * @param loads the reservations of all services
  */
 export function spreadOf(
   service: Service,
@@ -72,12 +74,12 @@ export function spreadOf(
     .filter((each) => each.tasks > 0 || takers.has(each.node))
     .sort((a, b) => b.tasks - a.tasks || a.node.hostname.localeCompare(b.node.hostname, 'en'))
   const mean = here.length / spread.length
-  // One that has few but no room for more keeps what it has.
+  // Exclude nodes that are below average but have no capacity for more.
   const open = spread.filter((each) => each.tasks > mean || takers.has(each.node))
   return { service, spread, moves: movesOf(open.map((each) => each.tasks)) }
 }
 
-/** @param counts fullest first; an even share goes up by one for the fullest where it does not come out even */
+/** @param counts highest first. If the tasks do not divide evenly, the fullest nodes keep one extra. */
 function movesOf(counts: readonly number[]): number {
   if (counts.length < 2) return 0
   const total = counts.reduce((sum, each) => sum + each, 0)

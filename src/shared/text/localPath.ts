@@ -16,7 +16,7 @@ export const toPosixPath = (path: string, platform: string): string =>
 /** Removes surrounding whitespace, and the quotes that "Copy as path" on Windows adds. */
 export const cleanTypedPath = (text: string): string => text.trim().replace(/^"(.*)"$/, '$1')
 
-/** Splits a path of any system, or a Git address, into its names. */
+/** Splits a path from any operating system, or a Git URL, into segments. */
 export const pathSegments = (path: string): string[] =>
   cleanTypedPath(path)
     .split(/[\\/:]/)

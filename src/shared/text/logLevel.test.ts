@@ -18,13 +18,13 @@ describe('the level of a line', () => {
   })
 
   it.each(['GET /errors 200', 'there was no error here', 'line 4 from node1', ''])(
-    '%j names none',
+    '%j has no level',
     (text) => {
       expect(logLevel(text)).toBe('none')
     },
   )
 
-  it('looks only near the beginning of a very long line', () => {
+  it('scans only the start of a very long line', () => {
     expect(logLevel(`${'x'.repeat(10_000)} ERROR late`)).toBe('none')
   })
 })
@@ -34,10 +34,10 @@ describe('a frame of a stack trace', () => {
     '    at PaymentClient.charge (/app/client.js:88:13)',
     '  File "/app/main.py", line 3, in <module>',
     'Caused by: java.io.IOException',
-  ])('%j goes on from the line before', (text) => {
+  ])('%j continues the previous line', (text) => {
     expect(isTraceFrame(text)).toBe(true)
   })
-  it('an ordinary line stands alone', () => {
+  it('an ordinary line is not a frame', () => {
     expect(isTraceFrame('at your service')).toBe(false)
   })
 })

@@ -1,4 +1,4 @@
-// The level a line says of itself. Read from the text only: a line that names none has none.
+// Detects a log line's level from its text alone.
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug' | 'none'
 export const logLevels: readonly LogLevel[] = ['error', 'warn', 'info', 'debug', 'none']
@@ -27,7 +27,7 @@ const words: Readonly<Record<string, LogLevel>> = {
 const names = Object.keys(words).join('|')
 /** `level=warn`, `"level":"error"`, `severity: INFO`. */
 const labelled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
-/** `[error]`, `ERROR:`, `WARN `, in capitals or brackets, near the beginning, after a time stamp at the most. */
+/** An uppercase or bracketed level near the start of the line: `[error]`, `ERROR:`, `WARN `. */
 const bare = new RegExp(`(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`)
 const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
 /** `Error: no such file`, `warning: the disk is nearly full`. */
@@ -36,10 +36,7 @@ const leading = new RegExp(`^(${names}):\\s`, 'i')
 const numbered = /"level":\s*(\d0)\b/
 const nearBeginning = 160
 
-/**
- * Reads the level that a log line names.
- * @param text the line without its line end
- */
+/** @param text a log line without its line ending */
 export function logLevel(text: string): LogLevel {
   const head = text.length > nearBeginning ? text.slice(0, nearBeginning) : text
   const named = labelled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
@@ -59,7 +56,7 @@ function fromNumber(level: number): LogLevel {
   return 'debug'
 }
 
-/** A line of a stack trace that goes on from the line before it. */
+/** Whether a line continues a stack trace. */
 export function isTraceFrame(text: string): boolean {
   return /^(?:\s+at\s|\s+File "|\s*\.{3} \d+ more|Caused by: |\t\S+\(|\s{4,}\S.*:\d+(?::\d+)?\)?$|goroutine \d+ \[)/.test(
     text,

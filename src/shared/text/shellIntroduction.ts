@@ -1,5 +1,5 @@
 /**
- * The private sequence (OSC) by which a shell that Swarmdeck started introduces itself; no terminal shows it. Its text, separated
- * by semicolons: the mark given to it, its pid, when it began, its path, its user, its device, and the shells that are there.
+ * The private OSC code that a shell started by Swarmdeck uses to identify itself. Terminals do not display it.
+ * The payload is separated by semicolons: marker, PID, start time, path, user, device and available shells.
  */
 export const shellIntroduction = 777

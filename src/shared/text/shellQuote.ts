@@ -1,15 +1,14 @@
 // Quoting for command lines that people paste: POSIX shells, the docker CLI's own word splitter, and its CSV flags.
 
-/** One argument as a POSIX shell reads it back unchanged; left bare where nothing in it is special. */
+/** Quotes an argument for a POSIX shell, unless it has no special characters. */
 export function shellQuote(word: string): string {
   if (/^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+:,./=-]*$/.test(word)) return word
   return `'${word.replaceAll("'", `'\\''`)}'`
 }
 
-/** A whole command line. */
 export const shellLine = (words: readonly string[]): string => words.map(shellQuote).join(' ')
 
-/** Words for a flag that the docker CLI splits itself (`--entrypoint`): double quotes, which its splitter knows. */
+/** Joins arguments for a flag that the Docker CLI splits itself (`--entrypoint`), using double quotes. */
 export function shlexJoin(words: readonly string[]): string {
   return words
     .map((word) =>

@@ -11,6 +11,6 @@ it.each([
   expect(shellWords(line)).toEqual({ words })
 })
 
-it.each(['"open', "it's", 'end\\'])('%j is refused with the reason', (line) => {
+it.each(['"open', "it's", 'end\\'])('rejects %j with a reason', (line) => {
   expect(shellWords(line)).toHaveProperty('problem')
 })

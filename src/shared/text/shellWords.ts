@@ -1,10 +1,9 @@
-// Splits a command line into words as a POSIX shell would quote them, without expanding anything.
+// Splits a command line into words using POSIX quoting rules, without expanding anything.
 
 /**
- * @param line as in `sh -c "echo hi"`
- * @param rules `asDocker`: as the docker CLI splits the commands of stack files, where a word may begin a comment with #, and a
- * backslash in double quotes always escapes
- * @returns the words, or the reason why the line is not whole
+ * With `asDocker`, follows the Docker CLI's rules for commands in stack files: a word starting with # begins a
+ * comment, and a backslash in double quotes always escapes.
+ * @returns the words, or an error message if the line is incomplete
  */
 export function shellWords(
   line: string,
@@ -20,7 +19,7 @@ export function shellWords(
       else word = (word ?? '') + char
     } else if (char === '\\') {
       const next = line.charAt(at + 1)
-      if (next === '') return { problem: 'The last backslash escapes nothing.' }
+      if (next === '') return { problem: 'The command ends with an unescaped backslash.' }
       // Within double quotes a backslash is literal unless it escapes one of these (POSIX 2.2.3).
       word = (word ?? '') + (quote === '"' && !asDocker && !'"\\$`'.includes(next) ? `\\${next}` : next)
       at++
@@ -40,7 +39,7 @@ export function shellWords(
       word = (word ?? '') + char
     }
   }
-  if (quote !== null) return { problem: `A ${quote} is opened and not closed.` }
+  if (quote !== null) return { problem: `The closing quote (${quote}) is missing.` }
   if (word !== null) words.push(word)
   return { words }
 }

@@ -4,18 +4,18 @@ import { terminalLine } from './terminalLine.ts'
 const esc = '\u001B['
 
 it.each([
-  ['a progress bar at its end', '  5% copied\r 40% copied\r100% copied', '100% copied'],
-  ['what a shorter text leaves', 'downloading\rdone', 'doneloading'],
+  ['the final state of a progress bar', '  5% copied\r 40% copied\r100% copied', '100% copied'],
+  ['a partly overwritten line', 'downloading\rdone', 'doneloading'],
   ['an erased line', `downloading\r${esc}Kdone`, 'done'],
-  ['a line with a return at its end', 'plain\r', 'plain'],
+  ['a line with a trailing carriage return', 'plain\r', 'plain'],
   ['a spinner', 'wait |\b/\b-', 'wait -'],
   ['a link', '\u001B]8;;http://a.test\u0007here\u001B]8;;\u0007', 'here'],
-  ['a column that is set', `one two${esc}5Gsix`, 'one six'],
+  ['text after a cursor move', `one two${esc}5Gsix`, 'one six'],
 ])('shows %s', (_, raw, text) => {
   expect(terminalLine(raw)).toEqual({ text, colours: [] })
 })
 
-it('keeps colours apart from the text', () => {
+it('separates colors from the text', () => {
   expect(terminalLine(`${esc}32mok${esc}0m, ${esc}1;91mbad${esc}39m`)).toEqual({
     text: 'ok, bad',
     colours: [0, 2, 2, 4, 7, 9],

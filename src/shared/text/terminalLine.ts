@@ -1,21 +1,21 @@
-// One line of output as a terminal would show it: progress bars at their last state, and colours apart from the text.
-/* oxlint-disable no-control-regex -- the control characters are what is looked for */
+// Renders a line of output as a terminal would: progress bars show their final state, and colors are extracted.
+/* oxlint-disable no-control-regex -- these patterns match control characters on purpose */
 
 export interface TerminalLine {
   readonly text: string
-  /** Coloured parts, three numbers each: from, to, and the colour from 0 to 15 as terminals count them. */
+  /** Colored ranges as triples: start, end, and the ANSI color from 0 to 15. */
   readonly colours: readonly number[]
 }
 
 const none: readonly number[] = []
-/** Control sequences (ECMA-48), titles and links (OSC), returns, backspaces, and the text between them. */
+/** Control sequences (ECMA-48), titles and links (OSC), carriage returns, backspaces, and plain text. */
 const pieces =
   /\u001B\[([0-?]*)[ -/]*([@-~])|\u001B\][^\u0007\u001B]*(?:\u0007|\u001B\\)|\u001B[@-_]|\r|\u0008|[^\u001B\r\u0008]+/g
 
 export function terminalLine(raw: string): TerminalLine {
   if (!/[\u001B\r\u0008]/.test(raw)) return { text: raw, colours: none }
   let text = ''
-  /** The colour of each character, as a digit from 0 to f; a blank for none. */
+  /** The color of each character as a hex digit, or a space for none. */
   let inks = ''
   let ink = ' '
   let at = 0
@@ -44,7 +44,7 @@ export function terminalLine(raw: string): TerminalLine {
   return { text, colours }
 }
 
-/** After the parameters of a colour sequence (SGR). Of the 256 colours and RGB, those beyond the first 16 count as none. */
+/** Applies a color sequence (SGR). RGB colors and palette colors beyond the first 16 count as no color. */
 function inkAfter(before: string, parameters: string): string {
   const codes = parameters.split(/[;:]/).map(Number)
   let ink = before

@@ -11,10 +11,10 @@ describe('durations', () => {
   ])('%j is %d ns', (text, ns) => {
     expect(parseDuration(text)).toBe(ns)
   })
-  it.each(['', '10', '-1s', '1s2', 's', '1 s', '1d'])('%j is none', (text) => {
+  it.each(['', '10', '-1s', '1s2', 's', '1 s', '1d'])('%j is invalid', (text) => {
     expect(parseDuration(text)).toBeNull()
   })
-  it.each([0, 90e9, 5e8, 3661e9, 1500])('%d ns come back from what is written', (ns) => {
+  it.each([0, 90e9, 5e8, 3661e9, 1500])('%d ns round-trips through formatting', (ns) => {
     expect(parseDuration(formatDuration(ns))).toBe(ns)
   })
 })
@@ -29,10 +29,10 @@ describe('sizes', () => {
   ])('%j is %d bytes', (text, bytes) => {
     expect(parseBytes(text)).toBe(bytes)
   })
-  it.each(['', 'x', '-1m', '1mm', '1 e'])('%j is none', (text) => {
+  it.each(['', 'x', '-1m', '1mm', '1 e'])('%j is invalid', (text) => {
     expect(parseBytes(text)).toBeNull()
   })
-  it('are written in binary units', () => {
+  it('are formatted in binary units', () => {
     expect(preciseBytes(1610612736)).toBe('1.5 GiB')
     expect(preciseBytes(0)).toBe('0 B')
     expect(preciseBytes(16 * 1024 ** 3)).toBe('16 GiB')
@@ -40,7 +40,7 @@ describe('sizes', () => {
 })
 
 describe('cores', () => {
-  it('are read', () => {
+  it('are parsed as nano-CPUs', () => {
     expect(parseCpus('0.5')).toBe(500_000_000)
     expect(parseCpus('two')).toBeNull()
   })

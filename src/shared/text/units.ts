@@ -1,4 +1,4 @@
-// Amounts as people write them (1m30s, 512MiB, 0.5 cores) and as the Engine API counts them (ns, bytes, nano-CPUs).
+// Converts between readable amounts (1m30s, 512MiB, 0.5 cores) and Docker API units (ns, bytes, nano-CPUs).
 
 const durationUnits: Readonly<Record<string, number>> = {
   ns: 1,
@@ -10,7 +10,7 @@ const durationUnits: Readonly<Record<string, number>> = {
   h: 3600e9,
 }
 
-/** Parses a Go duration such as `1m30s` or `500ms`. @returns nanoseconds, or null where it is none */
+/** Parses a Go duration such as `1m30s` or `500ms`. @returns nanoseconds, or null if invalid */
 export function parseDuration(text: string): number | null {
   const trimmed = text.trim()
   if (trimmed === '0') return 0
@@ -22,7 +22,7 @@ export function parseDuration(text: string): number | null {
   return Math.round(total)
 }
 
-/** Writes nanoseconds the way the docker CLI reads them: `90e9` → `1m30s`. */
+/** Formats nanoseconds for the Docker CLI: `90e9` → `1m30s`. */
 export function formatDuration(nanoseconds: number): string {
   if (nanoseconds === 0) return '0s'
   let left = nanoseconds
@@ -52,7 +52,7 @@ export function parseBytes(text: string): number | null {
   return Math.floor(Number(match[1]) * (byteUnits[(match[2] ?? '').toLowerCase()] ?? 1))
 }
 
-/** For settings: `1610612736` → `1.5 GiB`, `15.6 GiB`. Figures on pages are shorter (`ui/format.ts`). */
+/** Formats a size for settings: `1610612736` → `1.5 GiB`. Metrics use the shorter format in `ui/format.ts`. */
 export function preciseBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let amount = bytes

@@ -1,6 +1,6 @@
-// Files as PowerShell and old editors save them. A stack file may be one: docker stack deploy tells it by its byte order mark.
+// PowerShell and older editors save files as UTF-16. `docker stack deploy` detects this by the byte order mark.
 
-/** Null where it has no byte order mark of UTF-16, or is none after it. */
+/** Returns null if there is no UTF-16 byte order mark or the contents are invalid. */
 export function utf16Text(bytes: Uint8Array): string | null {
   const mark = `${bytes[0]} ${bytes[1]}`
   const encoding = mark === '255 254' ? 'utf-16le' : mark === '254 255' ? 'utf-16be' : null
@@ -12,6 +12,6 @@ export function utf16Text(bytes: Uint8Array): string | null {
   }
 }
 
-/** The same for files of YAML alone: others are for containers, which are to get them as they are. */
+/** Decodes only YAML files. Other files are meant for containers and must be passed on unchanged. */
 export const yamlInUtf16 = (path: string, bytes: Uint8Array): string | null =>
   /\.ya?ml$/i.test(path) ? utf16Text(bytes) : null

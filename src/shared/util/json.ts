@@ -1,4 +1,4 @@
-// Looking into JSON whose whole shape nobody here knows.
+// Helpers for JSON values of unknown shape.
 
 export type Json = Readonly<Record<string, unknown>>
 
@@ -10,14 +10,14 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 export const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
 
-/** What is at this path; undefined where the way ends before. */
+/** Returns undefined if the path does not exist. */
 export function at(value: unknown, ...path: readonly string[]): unknown {
   let here: unknown = value
   for (const key of path) here = isRecord(here) ? here[key] : undefined
   return here
 }
 
-/** The same record with another value at the end of `path`; undefined takes it away. */
+/** Returns a copy with a new value at `path`. Passing undefined deletes the key. */
 export function withAt(value: Json, path: readonly string[], given: unknown): Json {
   const [key, ...rest] = path
   if (key === undefined) return value
@@ -26,7 +26,7 @@ export function withAt(value: Json, path: readonly string[], given: unknown): Js
   return next === undefined ? others : { ...value, [key]: next }
 }
 
-/** Text that is the same for the same value, whatever the order of its keys. */
+/** Serializes with sorted keys, so that equal values produce the same text. */
 export function stable(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(stable).join(',')}]`
   if (!isRecord(value)) return JSON.stringify(value) ?? 'null'

@@ -4,7 +4,7 @@ import { service } from '../model/service.ts'
 import { sampleService } from '../../testing/shared/samples.ts'
 import { parseOften } from './parseOften.ts'
 
-it('strips and refuses the same once a schema is compiled', () => {
+it('strips and rejects the same values after a schema is compiled', () => {
   let now = 0
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 100))
   const schema = z.array(service)

@@ -1,7 +1,7 @@
-// Checks with a schema, and compiles those that turn out to be busy: they then check faster, but compiling all would slow the start.
+// Compiles only heavily used schemas. Compiled schemas parse faster, but compiling them all would slow startup.
 import { z } from 'zod'
 
-/** Milliseconds that a schema has taken in all. */
+/** A schema is compiled once its total parse time exceeds this. */
 const worthIt = 30
 /** A value with a list of this length comes from a large swarm, so its schema is compiled at once. */
 const longList = 500
@@ -10,7 +10,7 @@ const WARM_UP_CALLS = 10
 const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()
 
-/** As `schema.safeParse`. Not for the page, which may not compile. */
+/** Like `schema.safeParse`. Do not use it in the renderer, which is not allowed to compile code. */
 export function parseOften<S extends z.ZodType>(schema: S, value: unknown): z.ZodSafeParseResult<z.output<S>>
 export function parseOften(schema: z.ZodType, value: unknown): z.ZodSafeParseResult<unknown> {
   if (!compiled.has(schema) && hasLongList(value)) compiled.set(schema, z.compile(schema))

@@ -1,4 +1,4 @@
-/** Waits so many milliseconds, or until `signal` aborts; never rejects. */
+/** Waits for `ms` milliseconds or until `signal` aborts. Never rejects. */
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

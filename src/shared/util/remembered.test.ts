@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { remembered } from './remembered.ts'
 
-it('makes an answer again only where an argument is another one', () => {
+it('recomputes only when an argument changes', () => {
   const make = vi.fn((services: ReadonlySet<string>, nodes: ReadonlySet<string>) => [...services, ...nodes])
   const joined = remembered(make)
   const [web, one, two] = [new Set(['web']), new Set(['node1']), new Set(['node2'])]

@@ -1,6 +1,6 @@
-// What was made of parts of the picture is made once: those parts never change, so the same ones give the same answer.
+// Cluster state is immutable, so values derived from it can be cached by object identity.
 
-/** `make`, but for the answer to the latest other arguments beside each first one, which is given again. */
+/** Caches one result per first argument, and reuses it while the other arguments stay identical. */
 export function remembered<First extends object, Others extends readonly unknown[], Made>(
   make: (first: First, ...others: Others) => Made,
 ): (first: First, ...others: Others) => Made {
