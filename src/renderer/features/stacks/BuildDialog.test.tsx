@@ -7,7 +7,7 @@ import { BuildDialog } from './BuildDialog.tsx'
 
 const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
 
-it('a Dockerfile that the Compose file holds goes along with the folder', async () => {
+it('sends the inline Dockerfile from the Compose file along with the folder', async () => {
   const held: unknown[] = []
   const build = {
     image: 'reg.lab/web:1',
@@ -29,7 +29,7 @@ it('a Dockerfile that the Compose file holds goes along with the folder', async 
     },
   )
   await userEvent.type(await screen.findByRole('textbox', { name: 'Folder' }), '/srv/web')
-  await userEvent.click(screen.getByRole('button', { name: 'Look what happens' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
   await waitFor(() =>
     expect(held).toMatchObject([
       {

@@ -1,4 +1,4 @@
-// Builds an image on a node and pushes it: what is built from is chosen and held first, then the build is confirmed.
+// Builds an image on a node and pushes it. The build context is staged first, then the user confirms the build.
 import { Select, Switch, Textarea, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import type { BuildOrigin, HeldContext } from '../../../shared/contract/builds.ts'
@@ -19,16 +19,15 @@ import classes from '../standalone/Standalone.module.css'
 export interface BuildDialogProps {
   readonly connectionId: string
   readonly control: DialogControl
-  /** The image's name, as it is proposed. */
+  /** The suggested image name. */
   readonly image: string
-  /** What a Compose file says about the build. */
+  /** The service's `build` section in the Compose file. */
   readonly build?: Adaptation['build']
-  /** Nodes to choose from; the dialog stands outside of the cluster's pages. */
+  /** Passed as a prop because the dialog renders outside the cluster's React context. */
   readonly nodes: readonly { readonly id: string; readonly hostname: string }[]
   readonly onAccepted?: (operation: Operation, image: string) => void
 }
 
-/** The ready nodes of the cluster at hand, for the dialog's choice. */
 export function useBuildNodes(): readonly { readonly id: string; readonly hostname: string }[] {
   const nodes = useClusterSelect((picture) => picture.nodes)
   return useMemo(
@@ -46,9 +45,9 @@ interface BuildForm extends SourceForm {
   readonly node: string
   readonly dockerfile: string
   readonly target: string
-  /** `KEY=value`, one a line. */
+  /** One `KEY=value` per line. */
   readonly args: string
-  /** The same, for `RUN --mount=type=secret`. */
+  /** One `KEY=value` per line, for `RUN --mount=type=secret`. */
   readonly secrets: string
   readonly push: boolean
 }
@@ -83,7 +82,7 @@ export function BuildDialog(props: BuildDialogProps) {
       }),
     )
   if (held !== null) return <Confirm {...props} form={values} held={held} />
-  // Main names them, and keeps their values.
+  // The main process sends a placeholder instead of the value for variables saved with the last deploy.
   const hidden = Object.entries(argsOf(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )
@@ -92,7 +91,7 @@ export function BuildDialog(props: BuildDialogProps) {
       form={form}
       onSubmit={hold}
       onCancel={control.close}
-      submitLabel="Look what happens"
+      submitLabel="Preview"
       disabled={!isGiven(values) || values.image.trim() === '' || hidden.length > 0}
     >
       <SourceFields
@@ -104,16 +103,16 @@ export function BuildDialog(props: BuildDialogProps) {
         placeholder="FROM nginx:1.27"
       />
       {build !== undefined && build.context !== '.' && (
-        <p className={classes.quiet}>The Compose file builds from {build.context}, from where it lies.</p>
+        <p className={classes.quiet}>The Compose file builds from {build.context}, relative to its folder.</p>
       )}
       {build?.inline !== undefined && (
         <p className={classes.quiet}>
-          The Dockerfile stands in the Compose file and goes along. Where it copies no files, choose Text.
+          The inline Dockerfile from the Compose file is included. If it copies no files, choose Text.
         </p>
       )}
       <TextInput
         label="Image"
-        description="With the registry that every node reaches."
+        description="Include a registry that every node can reach."
         placeholder="registry.example.com/shop/web:1.0"
         {...form.text('image')}
         {...monoText}
@@ -122,7 +121,7 @@ export function BuildDialog(props: BuildDialogProps) {
         <Select
           label="Build on"
           data={[
-            { value: '', label: 'The connected engine' },
+            { value: '', label: 'The connected Docker host' },
             ...nodes.map(({ id, hostname }) => ({ value: id, label: hostname })),
           ]}
           {...form.select('node')}
@@ -130,7 +129,7 @@ export function BuildDialog(props: BuildDialogProps) {
         <TextInput label="Dockerfile" placeholder="Dockerfile" {...form.text('dockerfile')} {...plainText} />
         <TextInput
           label="Target"
-          description="Empty: the last stage."
+          description="Defaults to the last stage."
           {...form.text('target')}
           {...plainText}
         />
@@ -140,7 +139,7 @@ export function BuildDialog(props: BuildDialogProps) {
           {...form.text('args')}
           error={
             hidden.length > 0 &&
-            `Type the value of ${hidden.join(', ')}: it was given for the last deploy, and is not shown.`
+            `Enter a value for ${hidden.join(', ')}. Values from the last deploy are hidden.`
           }
           rows={2}
           classNames={{ input: classes.lowArea ?? '' }}
@@ -148,14 +147,17 @@ export function BuildDialog(props: BuildDialogProps) {
         />
         <Textarea
           label="Build secrets"
-          description="KEY=value, one per line, for RUN --mount=type=secret. Not kept in the image."
+          description="KEY=value, one per line, for RUN --mount=type=secret. Not stored in the image."
           {...form.text('secrets')}
           rows={2}
           classNames={{ input: classes.lowArea ?? '' }}
           spellCheck={false}
         />
       </div>
-      <Switch label="Push it to its registry, so that every node can pull it" {...form.checkbox('push')} />
+      <Switch
+        label="Push the image to its registry so that every node can pull it"
+        {...form.checkbox('push')}
+      />
     </DialogForm>
   )
 
@@ -201,7 +203,7 @@ function Confirm({
       },
     ]
   }, [form, held])
-  // Arguments often are passwords: the page's cache keeps none.
+  // Build arguments often contain passwords, so they are omitted from the query cache.
   const keptAs = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'image.build', context: held.id, image: form.image.trim() }],
     [form, held],

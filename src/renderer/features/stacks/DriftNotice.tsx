@@ -1,4 +1,4 @@
-// What somebody changed of a stack since it was deployed from here, with the way to the plan that puts it back.
+// Lists manual changes to a stack since Swarmdeck last deployed it, and links to a plan that reverts them.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -14,11 +14,11 @@ export interface DriftNoticeProps {
 }
 const mostShown = 3
 
-/** Nothing where all is as it was deployed, or was not deployed from here. */
+/** Renders nothing if there is no drift or Swarmdeck did not deploy the stack. */
 export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
   const services = useClusterSelect((picture) => picture.services)
-  // Asked again whenever a service of it was changed, by whomever.
+  // Part of the query key, so that any change to one of the stack's services triggers a refetch.
   const state = services.flatMap((each) => (each.stack === stack ? [`${each.name} ${each.updatedAt}`] : []))
   const { data } = useQuery({
     queryKey: ['c', connectionId, 'stackDrift', stack, state.toSorted().join()],
@@ -30,16 +30,16 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const fields = (data?.services ?? []).flatMap(({ service, fields: changed }) =>
     changed.map(
       ({ name, now, after }) =>
-        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is ${now ?? 'gone'}`,
+        `${nameInFile(stack, service)} ${name} ${after === null ? '' : `was ${after}, `}is ${now ?? 'not set'}`,
     ),
   )
   if (data === undefined || fields.length === 0) return null
   const more = fields.length - mostShown
   return (
-    <div className={classes.drift} role="status" aria-label="Changed by hand">
+    <div className={classes.drift} role="status" aria-label="Changed manually">
       <StatusGlyph status="warn" size={14} />
       <span>
-        Changed by hand since revision {data.revision}: {fields.slice(0, mostShown).join('; ')}
+        Changed manually since revision {data.revision}: {fields.slice(0, mostShown).join('; ')}
         {more > 0 && `; and ${more} more`}.
       </span>
       <Link to={`${address.editStack(connectionId, stack)}?step=plan`}>See the plan</Link>

@@ -1,4 +1,4 @@
-// What is live as a stack file: of a stack, or of one service; to be copied or saved.
+// Exports a running stack or service as a stack file that the user can copy or save.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { StackFile } from '../../../shared/model/stack.ts'
@@ -18,7 +18,6 @@ export interface Exported {
   readonly service?: string
 }
 
-/** Opens the dialog for a stack or a service. */
 export function openExport(wanted: Exported): void {
   const name = wanted.stack ?? wanted.service ?? ''
   openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog wanted={wanted} onClose={close} />, 720)
@@ -56,7 +55,7 @@ function ExportDialog({ wanted, onClose }: { readonly wanted: Exported; readonly
           </pre>
           {files.length > 1 && (
             <p className={typography.note}>
-              With {files.flatMap((file) => (file === main ? [] : file.path)).join(', ')}.
+              Also includes {files.flatMap((file) => (file === main ? [] : file.path)).join(', ')}.
             </p>
           )}
         </>

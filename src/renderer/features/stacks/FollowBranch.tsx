@@ -1,4 +1,4 @@
-// Whether new commits of the branch that a stack came from are deployed by themselves: a rule, switched where the stack is.
+// Controls for the automation rule that deploys new commits from a stack's Git branch.
 import { Button, Checkbox, Switch } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useCallback } from 'react'
@@ -15,10 +15,10 @@ import { tellFailure } from '../connections/tellFailure.ts'
 import { revisionsQuery } from './editor/startingSource.ts'
 
 const what =
-  'New commits that change its files are planned and deployed. A commit that is not safe to deploy unattended is held back with an alert.'
+  'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
 
 interface Follow {
-  /** Undefined until the rules are read. */
+  /** Undefined while the rules are loading; null if the stack has no rule. */
   readonly rule: AutomationState | null | undefined
   readonly busy: boolean
   readonly set: (follows: boolean) => void
@@ -54,13 +54,13 @@ interface FollowBranchProps {
   readonly stack: string
 }
 
-/** Null where it came from no repository. */
+/** Returns null if the stack was not deployed from Git. */
 export function usePlaceInGit(connectionId: string, stack: string): GitOrigin | null {
   const { data } = useQuery(revisionsQuery(useClient(), connectionId, stack))
   return lastReadFromGit(data ?? []) ?? null
 }
 
-/** A commit has no branch to follow. */
+/** False for a commit hash, which cannot be followed. */
 export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
 
 export function FollowBranch({
@@ -116,7 +116,7 @@ interface FollowChoiceProps {
   readonly onChange: (checked: boolean) => void
 }
 
-/** Beside the button that deploys files from Git. */
+/** Shown next to the Deploy button when the files come from Git. */
 export const FollowChoice = ({ checked, onChange }: FollowChoiceProps) => (
   <Checkbox
     label="Follow this branch"

@@ -1,4 +1,4 @@
-// What a stack's repository has had since the stack was deployed from it, with the way to the plan for its newest files.
+// Lists the commits pushed since a stack was deployed, and links to a plan for the latest commit.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { mostCommits } from '../../../shared/model/app.ts'
@@ -16,10 +16,10 @@ export interface NewCommitsNoticeProps {
 }
 const mostShown = 2
 
-/** Nothing where there are none, or the stack came from no repository. */
+/** Renders nothing if there are no new commits or the stack was not deployed from Git. */
 export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps) {
   const client = useClient()
-  // Asked again once something of it was deployed, also where that changed nothing.
+  // Refetch after any service update and after every deploy, even a deploy that changed nothing.
   const changedAt = useClusterSelect(({ services }) =>
     services.reduce(
       (last, each) => (each.stack === stack && each.updatedAt > last ? each.updatedAt : last),
@@ -46,14 +46,13 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
     <div className={classes.drift} role="status" aria-label="New commits">
       <StatusGlyph status="warn" size={14} />
       <span>
-        {commits.length === 1 ? '1 commit waits' : `${count} commits wait`} in {placeIn(place)}:{' '}
+        {commits.length === 1 ? '1 new commit' : `${count} new commits`} in {placeIn(place)}:{' '}
         {subjects.join(', ')}
-        {commits.length > mostShown && ' and earlier ones'}.
+        {commits.length > mostShown && ' and more'}.
       </span>
       {draft !== null && isTouched(draft) && !isDeployed(draft, operations) ? (
         <span>
-          Its files have{' '}
-          <Link to={address.editStack(connectionId, stack)}>changes that are not deployed</Link>.
+          The stack’s files have <Link to={address.editStack(connectionId, stack)}>undeployed changes</Link>.
         </span>
       ) : (
         <Link to={address.newestPlan(connectionId, stack)}>See the plan</Link>

@@ -1,4 +1,4 @@
-// Says that the template a stack was made of has a newer version, with the way to its plan.
+// Shown when a stack's template has a newer version. Links to the upgrade plan.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
@@ -12,10 +12,9 @@ export interface NewTemplateNoticeProps {
   readonly stack: string
 }
 
-/** Nothing where there is none. */
 export function NewTemplateNotice({ connectionId, stack }: NewTemplateNoticeProps) {
   const client = useClient()
-  // Asked again once it was deployed.
+  // Refetch after every deploy.
   const deploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
@@ -31,7 +30,7 @@ export function NewTemplateNotice({ connectionId, stack }: NewTemplateNoticeProp
       <StatusGlyph status="warn" size={14} />
       <span>
         {from === to
-          ? `The template ${name} has changed since this stack was made.`
+          ? `The template ${name} has changed since this stack was created.`
           : `The template ${name} has a newer version: ${to} instead of ${from}.`}
       </span>
       <Link to={address.newestPlan(connectionId, stack)}>See the plan</Link>

@@ -1,4 +1,4 @@
-// What is no stack of the cluster now, but can be one again: the draft of a new one, and those that were removed.
+// Lists stacks that are not running but can be deployed: the draft of a new stack, and removed stacks.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -12,12 +12,11 @@ import classes from './StacksPage.module.css'
 
 export interface NotRunningProps {
   readonly connectionId: string
-  /** Names of the stacks that are there: asked again when they change. */
+  /** Stack names. The removed stacks are refetched when this list changes. */
   readonly live: readonly string[]
 }
 const mostShown = 3
 
-/** Nothing where there is neither. */
 export function NotRunning({ connectionId, live }: NotRunningProps) {
   const client = useClient()
   const [showsAll, setShowsAll] = useState(false)

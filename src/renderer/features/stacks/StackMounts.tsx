@@ -1,4 +1,5 @@
-// Mounts that tasks of a stack fail at. Asked for only while a service of it is not as asked, and again when that changes.
+// Shows a stack's failed mounts. They are fetched only while a service has a problem, and refetched when the
+// problem changes.
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

@@ -1,4 +1,4 @@
-// One stack: its services, what was deployed before, and what can be done with it.
+// The stack detail page: services, logs, metrics, history and actions.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import {
   IconArchive,
@@ -70,7 +70,7 @@ export function StackPage() {
         list={{ to: address.stacks(connection.id), name: 'stacks' }}
         action={
           <Button component={Link} variant="default" to={address.stackHistory(connection.id, name)}>
-            Look at its history
+            View history
           </Button>
         }
       />
@@ -128,7 +128,7 @@ interface PartProps {
 
 interface HeadProps {
   readonly name: string
-  /** Null where it is no more. */
+  /** Null if the stack no longer exists. */
   readonly stack: StackRow | null
   readonly connectionId: string
 }
@@ -143,7 +143,7 @@ function Head({ name, stack, connectionId }: HeadProps) {
     <DetailHead
       crumb={{ label: 'Stacks', to: address.stacks(connectionId) }}
       title={name}
-      pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not there'}</Pill>}
+      pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not running'}</Pill>}
       actions={
         <>
           <Button
@@ -204,7 +204,6 @@ function Head({ name, stack, connectionId }: HeadProps) {
   )
 }
 
-/** A deploy of this stack that is not ended leads to its progress. */
 function UnderWay({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
   const deploy = useOperations().find(
     (each) =>
@@ -219,7 +218,7 @@ function UnderWay({ connectionId, stack }: { readonly connectionId: string; read
     <div className={classes.underWay} role="status">
       <StatusGlyph status="busy" size={14} />
       <span>{deploy.title}.</span>
-      <Link to={`${address.editStack(connectionId, stack)}?${query.toString()}`}>Show its steps</Link>
+      <Link to={`${address.editStack(connectionId, stack)}?${query.toString()}`}>View progress</Link>
     </div>
   )
 }
@@ -238,7 +237,7 @@ export function StackFacts({ stack, connectionId }: PartProps) {
           label: 'Networks',
           value:
             stack.networks.length === 0 ? (
-              'none of its own'
+              'none'
             ) : (
               <Link to={`${address.networks(connectionId)}?stack=${encodeURIComponent(stack.name)}`}>
                 {stack.networks.map((network) => network.name).join(', ')}
@@ -288,7 +287,7 @@ export function StackServices({ stack, connectionId }: PartProps) {
 
       href={(service) => address.service(connectionId, service.name)}
       bulk={bulkActions}
-      empty={<EmptyState title="No services">Only networks of this stack are left.</EmptyState>}
+      empty={<EmptyState title="No services">Only this stack’s networks remain.</EmptyState>}
     />
   )
 }

@@ -1,4 +1,4 @@
-// Beside the list of stacks in a wide window: the services of the marked one and its figures.
+// Shows the selected stack's services and metrics next to the stack list in wide windows.
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'

@@ -1,4 +1,4 @@
-// Beside the stacks that run: those that can be had back, and the way to the newest commits of one.
+// Tests the list of removed stacks and drafts, and the notice about new commits.
 import { screen } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
 import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
@@ -12,7 +12,7 @@ beforeEach(() => {
   for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
 })
 
-it('removed stacks lead to their history and to a new deploy, a draft to its editor', async () => {
+it('lists drafts and removed stacks, with links to view the history and deploy again', async () => {
   keepDraft(draftKey('c1', null), { name: 'blog', source: source('services: {}\n'), begun: '' })
   const at = '2026-01-01T00:00:00.000Z'
   drawCluster(<StacksPage />, {
@@ -29,7 +29,7 @@ it('removed stacks lead to their history and to a new deploy, a draft to its edi
   expect(screen.getByText('blog')).toBeVisible()
 })
 
-it('new commits lead to their plan after a deploy', async () => {
+it('links to the plan for new commits once the draft is deployed', async () => {
   const files = source('services: {}\n')
   const key = draftKey('c1', 'shop')
   keepDraft(key, { name: 'shop', source: files, begun: '', operation: 'o1' })
@@ -39,7 +39,7 @@ it('new commits lead to their plan after a deploy', async () => {
       'stacks.newCommits': () => ({ place: { url: '/srv/shop', ref: '', path: '' }, commits: [commit] }),
     },
   })
-  expect(await screen.findByRole('link', { name: 'changes that are not deployed' })).toBeVisible()
+  expect(await screen.findByRole('link', { name: 'undeployed changes' })).toBeVisible()
   drawn.operate(operation({ id: 'o1', state: 'converged' }))
   expect(await screen.findByRole('link', { name: 'See the plan' })).toHaveAttribute(
     'href',

@@ -1,4 +1,4 @@
-// All stacks of the cluster in one table.
+// Lists the cluster's stacks.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -43,8 +43,8 @@ export function StacksPage() {
       create={newStack}
       empty={
         <EmptyState title="No stacks are running" action={newStack}>
-          A stack is a set of services from one compose file. Begin one here, or deploy one with docker stack
-          deploy and it shows here.
+          A stack is a group of services defined in a Compose file. Create one here. Stacks deployed with
+          docker stack deploy also appear in this list.
         </EmptyState>
       }
     >

@@ -1,4 +1,4 @@
-// The columns of the table of stacks.
+// Column definitions for the stack list.
 import { address } from '../../api/addresses.ts'
 import type { SettledFigures } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
@@ -15,7 +15,7 @@ import { statusOrder } from '../services/serviceColumns.tsx'
 import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
-/** @param settled what the columns of measured figures sort by */
+/** @param sortMetrics the values used to sort the metric columns */
 export function stackColumns(connectionId: string, settled: SettledFigures): readonly Column<StackRow>[] {
   return [
     {

@@ -1,4 +1,4 @@
-// Volumes that may lie on a share: saved ones are chosen by name, others are typed and should be tried first.
+// Tests moving a volume to a network share, either a saved share or one that the user enters.
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -24,7 +24,7 @@ const adaptation = {
 }
 const nothing = (): void => {}
 
-it('a share that is typed leads to its test on the nodes, one that was saved does not', async () => {
+it('links to the share test for a manually entered share, but not for a saved one', async () => {
   let way = 'share:1'
   const drawn = drawCluster(
     <AdaptPanel stack="shop" source={source('')} onApply={nothing} onShow={nothing} onClose={nothing} />,
@@ -38,13 +38,13 @@ it('a share that is typed leads to its test on the nodes, one that was saved doe
       },
     },
   )
-  const choice = await screen.findByRole('combobox', { name: 'How: The volume db' })
+  const choice = await screen.findByRole('combobox', { name: 'Method: The volume db' })
   expect(choice).toHaveValue('The saved share team')
   expect(screen.queryByRole('link', { name: 'Test it on the nodes' })).toBeNull()
   way = 'nfs'
   await userEvent.click(choice)
   await userEvent.click(await screen.findByRole('option', { name: 'An NFS share' }))
-  await userEvent.type(await screen.findByLabelText('Text: The volume db'), 'nas:/db')
+  await userEvent.type(await screen.findByLabelText('Value: The volume db'), 'nas:/db')
   expect(screen.getByRole('link', { name: 'Test it on the nodes' })).toHaveAttribute(
     'href',
     '/c/c1/storage/%2Bnew?share=nas%3A%2Fdb',

@@ -1,4 +1,4 @@
-// What it takes to make files for one machine fit a swarm: each change with its reason, a switch, and its ways.
+// Lists the changes that adapt single-host Compose files to Swarm, each with a reason, a toggle and options.
 import { Button, Select, Switch, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
@@ -69,9 +69,9 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
         {answer.error !== null && (
           <ErrorNotice error={errorData(answer.error)} onRetry={() => void answer.refetch()} />
         )}
-        {answer.isPending && <LoadingRows label="Reading what Swarm cannot take as it is" />}
+        {answer.isPending && <LoadingRows label="Checking the files for Swarm compatibility" />}
         {answer.data !== undefined && list.length === 0 && (
-          <p className={classes.quiet}>Nothing to adapt: Swarm takes these files as they are.</p>
+          <p className={classes.quiet}>Nothing to adapt. These files are compatible with Swarm.</p>
         )}
         <ul>
           {list.map((each) => (
@@ -101,7 +101,10 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
   )
 }
 
-/** Workers, if there are any: what fills a manager's disk stops the cluster. Managers come last, for services that need one. */
+/**
+ * Lists workers first, because a full disk on a manager can stop the cluster. Managers come last, for services
+ * that must run on one.
+ */
 function placesForData(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
   const nodes = all
     .filter(({ state, availability }) => state === 'ready' && availability === 'active')
@@ -149,7 +152,7 @@ function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
       </p>
       {ways.length > 1 && (
         <Select
-          aria-label={`How: ${title}`}
+          aria-label={`Method: ${title}`}
           data={ways.map(({ id, label }) => ({ value: id, label }))}
           value={way}
           onChange={(value) => {
@@ -159,7 +162,7 @@ function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
       )}
       {text !== null && (
         <TextInput
-          aria-label={`Text: ${title}`}
+          aria-label={`Value: ${title}`}
           value={text}
           onChange={(event) => onChoose({ text: event.currentTarget.value })}
           autoComplete="off"
@@ -178,25 +181,25 @@ function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
   )
 }
 
-/** Leads to the test that new volumes have; the draft stays, and a share that is saved there is among the ways then. */
+/** Links to the share test on the New volume page. The draft is preserved while the user is there. */
 function TestShare({ typed }: { readonly typed: string }) {
   const page = address.newVolume(useConnectionId())
   if (useStacksBlock() !== null) return null
   return (
     <p className={classes.quiet}>
       <Link to={`${page}?share=${encodeURIComponent(typed)}`}>Test it on the nodes</Link> before a service
-      relies on it. Saved there, it is offered here by its name.
+      relies on it. If you save the share there, you can select it here by name.
     </p>
   )
 }
 
-// Where a service was built on its machine: builds that image on a node, and pushes it to where every node finds it.
+// For services with a `build` section: builds the image on a node and pushes it to a registry.
 
 interface BuildButtonProps {
   readonly adaptation: Adaptation
-  /** The image’s name, as it is typed now. */
+  /** The image name currently in the input. */
   readonly image: string
-  /** The name was changed in the dialog. */
+  /** Called if the user changes the name in the build dialog. */
   readonly onImage: (image: string) => void
 }
 
@@ -206,7 +209,7 @@ function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
   const nodes = useBuildNodes()
   const { build } = adaptation
   if (build === undefined) return null
-  // What was typed a moment ago has not been read yet; else its variables are filled in, which stay in the file.
+  // Prefer `build.image`, which has its variables resolved. It is stale until the latest input has been processed.
   const image = typed === adaptation.text ? build.image : typed
   const open = () =>
     openDialog(

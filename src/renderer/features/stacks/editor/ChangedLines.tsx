@@ -1,4 +1,4 @@
-// What changes in a text, one line below the other, for places too narrow for two sides. What stays the same is folded away.
+// A unified diff with unchanged lines collapsed, for layouts too narrow for a side-by-side diff.
 import { yaml } from '@codemirror/lang-yaml'
 import { unifiedMergeView } from '@codemirror/merge'
 import { EditorState } from '@codemirror/state'

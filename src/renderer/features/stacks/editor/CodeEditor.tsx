@@ -1,4 +1,4 @@
-// CodeMirror as a React part: one view, one state a file, so that each file keeps its undo, folds and cursor.
+// A React wrapper for CodeMirror. Each file has its own editor state, preserving undo history, folds and cursor.
 import {
   autocompletion,
   closeBrackets,
@@ -29,10 +29,10 @@ import { dockerfileLanguage, isDockerfile } from './dockerfileLanguage.ts'
 import { isYaml } from './sourceEdits.ts'
 import { indentUnder } from './yamlPath.ts'
 
-/** Characters above which a file is shown plain: highlighting one of this size would hold up typing. */
+/** Larger files are shown as plain text, because highlighting them would slow down typing. */
 export const plainAbove = 1_000_000
 const mostMarks = 500
-/** The words of the search panel, as the rest of the program writes them. */
+/** Overrides CodeMirror's search labels to match the rest of the interface. */
 const searchWords = {
   Find: 'Find',
   Replace: 'Replace with',
@@ -46,10 +46,10 @@ const searchWords = {
   'replace all': 'Replace all',
   close: 'Close',
 }
-/** Marks what the page put in itself, which it need not be told. */
+/** Marks changes that come from the `text` prop, so that they do not trigger `onChange`. */
 const fromOutside = Annotation.define<boolean>()
 
-/** Where to put the cursor; another object asks again. */
+/** A cursor position. Pass a new object to jump to the same position again. */
 export interface Jump {
   readonly file: string
   readonly line: number
@@ -60,9 +60,9 @@ export interface CodeEditorProps {
   readonly path: string
   readonly text: string
   readonly onChange: (path: string, text: string) => void
-  /** Mod-S. */
+  /** Called on Ctrl+S or Cmd+S. */
   readonly onPlan: () => void
-  /** F8 and Shift-F8, with the line and column of the cursor from 1. */
+  /** Called on F8 and Shift+F8 with the cursor's 1-based line and column. */
   readonly onNextProblem: (line: number, column: number, back: boolean) => void
   readonly problems: readonly ComposeProblem[]
   readonly names: KnownNames
@@ -81,7 +81,7 @@ export function CodeEditor(props: CodeEditorProps) {
   const view = useRef<EditorView | null>(null)
   const shown = useRef(path)
   const states = useRef(new Map<string, EditorState>())
-  // The last text that the page has: what is typed after it was told must not be put back.
+  // The last text synced with the parent. When it comes back as a prop, it must not overwrite newer typing.
   const told = useRef<string | null>(null)
 
   useEffect(() => {
@@ -106,7 +106,7 @@ export function CodeEditor(props: CodeEditorProps) {
       shown.current = path
       editor.setState(states.current.get(path) ?? stateOf(path, text, latest, told))
     }
-    // Replaced from outside (adapted, uploaded): as one change, so that undo takes it back.
+    // The parent replaced the text, for example after an upload. Apply it as one change so that it can be undone.
     if (text !== told.current && !equals(editor.state.doc, text)) {
       editor.dispatch({
         changes: { from: 0, to: editor.state.doc.length, insert: text },
@@ -136,7 +136,7 @@ export function CodeEditor(props: CodeEditorProps) {
   return <div ref={parent} style={{ height: '100%', minHeight: 0 }} data-testid="code" />
 }
 
-/** Without making one string of a large text: CodeMirror keeps a text in pieces. */
+/** Compares lengths first, because converting a large CodeMirror document to a string is expensive. */
 const equals = (doc: Text, text: string): boolean => doc.length === text.length && doc.toString() === text
 
 interface Latest {
@@ -151,7 +151,7 @@ function stateOf(path: string, text: string, latest: Latest, told: Told): Editor
 interface Told {
   current: string | null
 }
-/** Of a larger text, the page is told only after a pause: everything that it does with the whole of it takes long. */
+/** `onChange` is debounced for large files, because the parent reprocesses the whole text on every change. */
 const toldAtOnceUpTo = 50_000
 const tellPauseMs = 400
 
@@ -231,12 +231,12 @@ function extensionsFor(path: string, isPlain: boolean, latest: Latest, told: Tol
         later(update.state.doc)
     }),
     EditorView.domEventHandlers({ blur: tell }),
-    // The page is left, or another file opened, without a click.
+    // Leaving the page or switching files does not always fire a blur event.
     ViewPlugin.define(() => ({ destroy: tell })),
   ]
 }
 
-/** Enter after a key without a value: what comes belongs under it, which the language itself does not know before it is there. */
+/** Indents the new line after a key with no value. The YAML mode only indents once nested content exists. */
 function newLineUnderKey(editor: EditorView): boolean {
   const { state } = editor
   const { main, ranges } = state.selection
@@ -255,7 +255,7 @@ const composeSupport = (latest: Latest): Extension => [
   composeHover,
 ]
 
-/** Places outside the text, as after the user went on typing, are put at its end. */
+/** Clamps the position to the document, which may have changed since the position was computed. */
 function offsetOf(doc: Text, line: number, column: number): number {
   const at = doc.line(Math.min(Math.max(1, line), doc.lines))
   return Math.min(at.from + Math.max(0, column - 1), at.to)

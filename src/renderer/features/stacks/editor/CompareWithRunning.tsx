@@ -1,5 +1,5 @@
-// The edited files beside what they began as, or beside what runs: then both are written by the same hand, so that only
-// what differs in the swarm does.
+// Compares the edited files with the original files or with the running stack. For the running stack, both sides
+// go through the same serializer, so formatting differences do not show up.
 import { SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -18,7 +18,7 @@ export interface CompareWithRunningProps {
   readonly stack: string
   readonly source: StackSource
   readonly starting: StartingSource
-  /** Of the file that is open. */
+  /** The path of the open file. */
   readonly path: string
 }
 
@@ -26,19 +26,19 @@ export function CompareWithRunning(props: CompareWithRunningProps) {
   const { connectionId, stack, source, starting, path } = props
   const [shows, setShows] = useState('running')
   const before =
-    starting.revision === null ? 'as made from what is live' : `of revision ${starting.revision.number}`
+    starting.revision === null
+      ? 'as generated from the running stack'
+      : `of revision ${starting.revision.number}`
   return (
     <div className={classes.comparing}>
       <SegmentedControl
         aria-label="Compared with"
         data={[
-          { value: 'running', label: 'With what runs' },
+          { value: 'running', label: 'With running stack' },
           {
             value: 'files',
             label:
-              starting.revision === null
-                ? 'With the file as it was'
-                : `With revision ${starting.revision.number}`,
+              starting.revision === null ? 'With original file' : `With revision ${starting.revision.number}`,
           },
         ]}
         value={shows}
@@ -70,13 +70,13 @@ function Running({ connectionId, stack, source }: RunningProps) {
     retry: false,
   })
   if (error !== null) return <LoadError error={error} onRetry={() => void refetch()} />
-  if (data === undefined) return <LoadingRows label={`Reading what runs of ${stack}`} />
+  if (data === undefined) return <LoadingRows label={`Loading the running configuration of ${stack}`} />
   return (
     <SideBySide
       left={data.live}
       right={data.files}
-      leftLabel={`${stack} as it runs`}
-      rightLabel={`${stack} as these files make it`}
+      leftLabel={`${stack} as it runs now`}
+      rightLabel={`${stack} after deploying these files`}
     />
   )
 }

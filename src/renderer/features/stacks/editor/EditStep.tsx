@@ -1,4 +1,4 @@
-// The editor: files beside it, problems beneath, what adapts them at the right, and the comparison with what runs.
+// The edit step: the code editor with its file list, problems, Adapt panel and diff view.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
 import { useId, useState } from 'react'
@@ -88,7 +88,7 @@ export function EditStep(props: EditStepProps) {
             {stack === null && (
               <TextInput
                 className={classes.name ?? ''}
-                aria-label="Name of the stack"
+                aria-label="Stack name"
                 placeholder="Name"
                 value={draft.name}
                 onChange={(event) => onDraft({ ...draft, name: event.currentTarget.value })}
@@ -127,7 +127,7 @@ export function EditStep(props: EditStepProps) {
       />
       {check !== null && !check.fitsSwarm && !isAdapting && (
         <div className={classes.banner} role="status">
-          <span>These files were written for one machine; Swarm does not take all of it as it is.</span>
+          <span>These files were written for a single host. Some settings do not work in Swarm.</span>
           <Button size="xs" variant="default" onClick={() => setAdapting(true)}>
             See what to adapt
           </Button>
@@ -153,7 +153,7 @@ export function EditStep(props: EditStepProps) {
       )}
       {starting !== null && starting.notes.length > 0 && !isTouched(draft) && (
         <div className={classes.banner} role="status">
-          <span>Made from what is live. {starting.notes.join(' ')}</span>
+          <span>Generated from the running stack. {starting.notes.join(' ')}</span>
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}
@@ -182,7 +182,7 @@ export function EditStep(props: EditStepProps) {
               />
             ) : file === undefined || file.encoding === 'base64' ? (
               <p className={classes.noText}>
-                {path} is no text, so it is not shown. It is deployed as it is.
+                {path} is a binary file and cannot be shown. It is deployed unchanged.
               </p>
             ) : (
               <CodeEditor
@@ -202,12 +202,12 @@ export function EditStep(props: EditStepProps) {
           <p className={classes.codeFoot} id={hintId}>
             {file !== undefined && file.text.length > plainAbove && (
               <b>
-                {formatBytes(file.text.length)}: shown without colours and completion, so that typing stays
-                quick.{' '}
+                {formatBytes(file.text.length)}: highlighting and autocomplete are off to keep typing
+                responsive.{' '}
               </b>
             )}
-            Ctrl+Space completes · Ctrl+F finds · Ctrl+S plans · Tab indents; Escape, then Tab leaves the
-            editor
+            Ctrl+Space to autocomplete · Ctrl+F to find · Ctrl+S to plan · Tab to indent · Esc, then Tab to
+            leave the editor
           </p>
           {error !== null && (
             <div className={classes.notice}>
@@ -235,7 +235,7 @@ export function EditStep(props: EditStepProps) {
 }
 
 function nameProblemOf(name: string, ownStacks: readonly string[] | null): string | null {
-  if (ownStacks?.includes(name.trim()) === false) return `Your token is for ${ownStacks.join(', ')}.`
+  if (ownStacks?.includes(name.trim()) === false) return `Your token is limited to ${ownStacks.join(', ')}.`
   const parsed = stackName.safeParse(name)
   return parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter a name.')
 }
@@ -246,7 +246,7 @@ function noteOf(draft: StackDraft, starting: StartingSource | null): string {
     starting === null
       ? ''
       : starting.revision === null
-        ? 'from what is live'
+        ? 'generated from the running stack'
         : `revision ${starting.revision.number}`
   return [from, changed].filter((each) => each !== '').join(' · ')
 }
@@ -268,7 +268,7 @@ function DiscardMenu({ isNew, isDraft, onDiscard }: DiscardMenuProps) {
       </Menu.Target>
       <Menu.Dropdown>
         <Menu.Item color="red" onClick={onDiscard}>
-          {isNew ? 'Discard and start over' : 'Discard what was changed'}
+          {isNew ? 'Discard and start over' : 'Discard changes'}
         </Menu.Item>
       </Menu.Dropdown>
     </Menu>

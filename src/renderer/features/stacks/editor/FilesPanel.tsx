@@ -1,4 +1,4 @@
-// The files of the stack: compose files in the order in which they are merged, then all others.
+// Lists a stack's files: Compose files in merge order, then all other files.
 import { ActionIcon, Button, FileButton, Menu, TextInput } from '@mantine/core'
 import { IconDots, IconFilePlus, IconUpload } from '@tabler/icons-react'
 import type { ComposeProblem, StackCheck, StackFile, StackSource } from '../../../../shared/model/stack.ts'
@@ -79,9 +79,9 @@ export function FilesPanel({ source, open, problems, missing, onOpen, onChange }
         ))}
         {keptFiles(source).map((path) => (
           <li key={`kept ${path}`} className={classes.missing}>
-            <StatusGlyph status="idle" size={13} label="Kept" />
+            <StatusGlyph status="idle" size={13} label="Unchanged" />
             <span>
-              {path} <small>a secret, stays as it is live</small>
+              {path} <small>secret, keeps its deployed value</small>
             </span>
             <Button variant="default" size="xs" aria-label={`Replace ${path}`} onClick={() => create(path)}>
               Replace

@@ -1,4 +1,4 @@
-// A new stack: from nothing, a template, files of this computer, a folder of Swarmdeck's machine, or Git; then the editor.
+// Starts a new stack from an empty file, a template, uploaded files, a folder on the Swarmdeck host, or Git.
 import { Button, FileButton } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState, type DragEvent, type ReactNode } from 'react'
@@ -35,7 +35,7 @@ import { useProgramBlock } from '../../actions/useBlocked.ts'
 
 export interface NewStackPageProps {
   readonly connectionId: string
-  /** @param name a name that suggests itself; may be empty */
+  /** @param name the suggested stack name; may be empty */
   readonly onBegin: (source: StackSource, name: string) => void
 }
 
@@ -54,12 +54,12 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
           title="Empty"
           action={
             <Button size="xs" onClick={() => onBegin(sourceOf(emptyFile), '')}>
-              Begin with an empty file
+              Start with an empty file
             </Button>
           }
         >
           <p className={classes.quiet}>
-            One service to change into what you need; keys are completed as you type.
+            Includes one example service to edit. The editor suggests keys as you type.
           </p>
         </Panel>
         <FromFiles onBegin={onBegin} />
@@ -70,7 +70,6 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
   )
 }
 
-/** So many are named here. */
 const mostNamed = 12
 
 function Templates({ connectionId }: Pick<NewStackPageProps, 'connectionId'>) {
@@ -101,8 +100,8 @@ type Begin = NewStackPageProps['onBegin']
 async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
   const source = sourceOfFiles(await readFiles(chosen))
   if (source === null) {
-    throw new AppError('input.invalid', 'There is no YAML file among them.', {
-      hint: 'Choose the compose file too, as in docker-compose.yml.',
+    throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
+      hint: 'Include the Compose file, such as docker-compose.yml.',
     })
   }
   return source
@@ -110,7 +109,7 @@ async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
 
 function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
   const [isOver, setOver] = useState(false)
-  // The desktop app chooses folders in the next panel, which also learns their path.
+  // In the desktop app, the next panel handles folders, because its native dialog also returns the path.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {
@@ -128,7 +127,7 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
     read.mutate(droppedOf(event.dataTransfer))
   }
   return (
-    <Panel title="From files of this computer">
+    <Panel title="From files on this computer">
       <div
         className={classes.drop}
         data-over={isOver || undefined}
@@ -139,7 +138,7 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
         onDragLeave={() => setOver(false)}
         onDrop={drop}
       >
-        <p>Drop a compose file, or the folder with all that it needs.</p>
+        <p>Drop a Compose file, or a folder with the Compose file and the files it uses.</p>
         <div className={classes.dropButtons}>
           <FileButton multiple onChange={(files) => take(chosenOf(files))}>
             {(props) => (
@@ -162,7 +161,7 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
     <>
       <input
         ref={(element) => {
-          // React knows no such attribute; every browser that draws this page does.
+          // React has no prop for this attribute, but all supported browsers implement it.
           element?.setAttribute('webkitdirectory', '')
           setInput(element)
         }}
@@ -190,7 +189,7 @@ function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
   })
   return (
     <Beginning
-      title={isLocal ? 'From a folder on this computer' : 'From a folder of Swarmdeck’s machine'}
+      title={isLocal ? 'From a folder on this computer' : 'From a folder on the Swarmdeck server'}
       verb="Read folder"
       form={form}
       onSubmit={async (path) => onBegin(await client.stacks.readFolder({ path }), suggestName(path))}
@@ -271,9 +270,9 @@ interface BeginningProps<Values, Data> {
   readonly verb: string
   readonly form: FormState<Values, Data>
   readonly onSubmit: Send<Data>
-  /** Asked for where a repository is private. */
+  /** The credentials form, shown if the repository is private. */
   readonly login?: ReactNode
-  /** Takes one of the Compose files that were found instead. */
+  /** Called when the user picks one of the Compose files that the error suggests. */
   readonly onChoice?: (path: string) => void
   readonly children: ReactNode
 }

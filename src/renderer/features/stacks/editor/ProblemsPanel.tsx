@@ -1,4 +1,4 @@
-// Everything there is to say about the files, each line leading to its place.
+// Lists errors, warnings and notes for a stack's files. Clicking one jumps to its location.
 import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
@@ -7,7 +7,7 @@ import { problemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
 
 export interface ProblemsPanelProps {
-  /** Sorted. */
+  /** Must already be sorted. */
   readonly problems: readonly ComposeProblem[]
   /** False while the files are still being checked. */
   readonly isCurrent: boolean
@@ -26,7 +26,7 @@ export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProp
         <span role="status" data-current={isCurrent || undefined}>
           {isCurrent ? (problems.length === 0 ? 'none' : problemCounts(problems)) : 'checking'}
         </span>
-        {problems.length > 0 && <span className={classes.keys}>F8 goes to the next one</span>}
+        {problems.length > 0 && <span className={classes.keys}>Press F8 for the next problem</span>}
       </header>
       {shown.length > 0 && (
         <ul>

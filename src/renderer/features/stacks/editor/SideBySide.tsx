@@ -1,4 +1,4 @@
-// Two texts side by side, with what differs marked and what does not folded away. Nothing is edited here.
+// A read-only side-by-side diff with unchanged lines collapsed.
 import { yaml } from '@codemirror/lang-yaml'
 import { EditorState } from '@codemirror/state'
 import { MergeView } from '@codemirror/merge'
@@ -45,7 +45,7 @@ export function SideBySide({ left, right, leftLabel, rightLabel }: SideBySidePro
         <span>{leftLabel}</span>
         <span>{rightLabel}</span>
       </div>
-      {left === right && <p className={classes.same}>The two are the same.</p>}
+      {left === right && <p className={classes.same}>No differences.</p>}
       <div className={classes.view} ref={parent} />
     </div>
   )

@@ -1,4 +1,4 @@
-// The editor of a stack: begins with what was deployed or what is live, says what is wrong at its place, and keeps a draft.
+// Tests how the stack editor loads files, reports problems and saves drafts.
 import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -46,17 +46,17 @@ const deployed: Answers = {
 const code = () => screen.findByRole('textbox', { name: 'docker-compose.yml' })
 
 describe('a new stack', () => {
-  it('begins empty, or with files, and wants a name before it is planned', async () => {
+  it('starts from an empty file and requires a name before planning', async () => {
     const drawn = draw('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
     expect(await screen.findByRole('heading', { name: 'New stack' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Begin with an empty file' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Start with an empty file' }))
     expect(await code()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
-    expect(screen.getByRole('textbox', { name: 'Name of the stack' })).toBeInvalid()
+    expect(screen.getByRole('textbox', { name: 'Stack name' })).toBeInvalid()
     expect(drawn.inputsOf('stacks.plan')).toEqual([])
-    await userEvent.type(screen.getByRole('textbox', { name: 'Name of the stack' }), 'shop')
+    await userEvent.type(screen.getByRole('textbox', { name: 'Stack name' }), 'shop')
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
     await waitFor(() => expect(drawn.inputsOf('stacks.plan')).toHaveLength(1))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
@@ -64,13 +64,13 @@ describe('a new stack', () => {
     expect(await code()).toBeVisible()
   })
 
-  it('takes files of this computer, and says what is missing among them', async () => {
+  it('accepts uploaded files and reports a missing YAML file', async () => {
     draw('/c/c1/stacks/+new')
     await screen.findByRole('heading', { name: 'New stack' })
     const field = document.querySelector('input[type=file]')
     if (!(field instanceof HTMLInputElement)) throw new Error('There is no file field.')
     await userEvent.upload(field, [new File(['hello'], 'README.md')])
-    expect(await screen.findByText('There is no YAML file among them.')).toBeVisible()
+    expect(await screen.findByText('None of the selected files is a YAML file.')).toBeVisible()
     await userEvent.upload(field, [new File(['services: {}'], 'compose.yaml'), new File(['A=1'], '.env')])
     const files = await screen.findByRole('region', { name: 'Files' })
     expect(within(files).getByRole('button', { name: /^compose.yaml/ })).toBeVisible()
@@ -84,7 +84,7 @@ describe('a new stack', () => {
       const field = await screen.findByRole('textbox', { name: 'Folder or compose file' })
       fireEvent.change(field, { target: { value: path } })
       fireEvent.submit(field)
-      expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+      expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
     },
   )
 
@@ -94,7 +94,7 @@ describe('a new stack', () => {
       Object.assign(new File(['services: {}'], 'file'), { webkitRelativePath }),
     )
     fireEvent.change(await screen.findByLabelText('Folder'), { target: { files } })
-    expect(await screen.findByLabelText('Name of the stack')).toHaveValue('shop')
+    expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
     expect(screen.getByRole('region', { name: 'Files' })).not.toHaveTextContent('HEAD')
   })
 
@@ -102,35 +102,35 @@ describe('a new stack', () => {
     ['stacks/shop', 'shop'],
     ['shop/deploy/compose.yml', 'shop'],
     ['deploy', 'infra'],
-  ])('from the path %s of a repository is named %s', async (path, name) => {
+  ])('from the repository path %s is named %s', async (path, name) => {
     draw(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
       'stacks.readGit': () => source('services: {}'),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Read repository' }))
-    expect(await screen.findByLabelText('Name of the stack')).toHaveValue(name)
+    expect(await screen.findByLabelText('Stack name')).toHaveValue(name)
   })
 
-  it('from Git says why it could not be read', async () => {
+  it('loads its files from Git and is named after the repository', async () => {
     const drawn = draw('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
     expect(await code()).toHaveTextContent('services')
-    expect(screen.getByRole('textbox', { name: 'Name of the stack' })).toHaveValue('shop')
+    expect(screen.getByRole('textbox', { name: 'Stack name' })).toHaveValue('shop')
     expect(drawn.inputsOf('stacks.readGit')).toEqual([
       { url: 'https://x.example/shop.git', ref: '', path: '' },
     ])
   })
 })
 
-describe('a stack that is there', () => {
-  it('begins with the files that were deployed last', async () => {
+describe('an existing stack', () => {
+  it('opens with the last deployed files', async () => {
     draw('/c/c1/stacks/shop/edit', deployed)
     expect(await code()).toHaveTextContent('image: nginx:3')
     expect(screen.getByText('revision 3')).toBeVisible()
   })
 
-  it('that was made elsewhere begins with what is live, and says what that cannot tell', async () => {
+  it('opens with an export and its caveats if it was deployed outside Swarmdeck', async () => {
     draw('/c/c1/stacks/shop/edit', {
       'stacks.revisions': () => [],
       'stacks.export': () => ({
@@ -142,7 +142,7 @@ describe('a stack that is there', () => {
     expect(screen.getByText(/Secrets hold no value/)).toBeVisible()
   })
 
-  it('takes the newest files of its repository in place of a draft, which can be brought back', async () => {
+  it('replaces a draft with the latest files from Git, and offers undo', async () => {
     const key = draftKey('c1', 'shop')
     keepDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
     const newest = source('services: {a: {image: theirs}}')
@@ -180,7 +180,7 @@ describe('a stack that is there', () => {
     expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
   })
 
-  it('begins anew once what was drafted runs, however the deploy was left', async () => {
+  it('drops the draft once it is deployed, even if the user left the deploy page', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
     keepDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
@@ -193,13 +193,13 @@ describe('a stack that is there', () => {
     expect(readDraft(key)).toBeNull()
   })
 
-  it('keeps a way back to a discarded draft', async () => {
+  it('can undo discarding a draft', async () => {
     const files = source('services:\n  web:\n    image: mine:1\n')
     keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
     draw('/c/c1/stacks/shop/edit', deployed)
     expect(await code()).toHaveTextContent('image: mine:1')
     await userEvent.click(screen.getByRole('button', { name: 'Draft' }))
-    await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard what was changed' }))
+    await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard changes' }))
     await waitFor(() => expect(readDraft(draftKey('c1', 'shop'))).toBeNull())
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     await waitFor(() =>
@@ -207,7 +207,7 @@ describe('a stack that is there', () => {
     )
   })
 
-  it('keeps what was changed and did not get there, and nothing else', async () => {
+  it('keeps the draft after a failed deploy only if it has edits', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
     const left = { name: 'shop', source: old, operation: 'o1' }
@@ -223,7 +223,7 @@ describe('a stack that is there', () => {
     )
   })
 
-  it('gives a secret whose value the engine refused a new name, and plans that', async () => {
+  it('renames a secret whose new value Docker rejected, and plans again', async () => {
     const files = source('secrets:\n  key:\n    file: ./key.txt\n')
     keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
     const drawn = draw('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
@@ -233,14 +233,14 @@ describe('a stack that is there', () => {
     const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' }
     const error = { code: 'engine.conflict', message: 'Another value.', hint: '', retryable: false } as const
     drawn.operate(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
-    await userEvent.click(await screen.findByRole('button', { name: /^Give it a new name in the file/ }))
+    await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     const text = 'secrets:\n  key:\n    name: shop_key_v2\n    file: ./key.txt\n'
     expect(drawn.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
     expect(readDraft(draftKey('c1', 'shop'))?.source).toEqual(source(text))
   })
 
-  it('lists what is wrong, and puts the cursor there', async () => {
+  it('lists problems and moves the cursor to the selected one', async () => {
     draw('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ problems: [problem()] }) })
     await code()
     const problems = within(await screen.findByRole('region', { name: 'Problems' }))
@@ -251,7 +251,7 @@ describe('a stack that is there', () => {
     expect(document.querySelector('.cm-lintRange-error')).toHaveTextContent('image:')
   })
 
-  it('shows where the values of variables come from, and sends those that are given', async () => {
+  it('shows the source of each variable and sends entered values', async () => {
     const drawn = draw('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () =>
@@ -275,7 +275,7 @@ describe('a stack that is there', () => {
     )
   })
 
-  it('asks for files that are named and not there', async () => {
+  it('offers to add files that are referenced but missing', async () => {
     draw('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ missingFiles: [{ path: 'db.txt', neededBy: 'secrets.db' }] }),
@@ -287,7 +287,7 @@ describe('a stack that is there', () => {
     expect(await screen.findByRole('textbox', { name: 'db.txt' })).toBeVisible()
   })
 
-  it('written for one machine is adapted as chosen, and that is taken back', async () => {
+  it('applies the selected Swarm adaptations and can undo them', async () => {
     const adapted: StackSource = source('services:\n  web:\n    image: adapted\n')
     const drawn = draw('/c/c1/stacks/shop/edit', {
       ...deployed,
@@ -331,7 +331,7 @@ describe('a stack that is there', () => {
     expect(await code()).toHaveTextContent('image: nginx:3')
   })
 
-  it('builds an image under the name that an engine takes, while the file keeps its variable', async () => {
+  it('builds an image under its resolved name and keeps the variable in the file', async () => {
     const image = 'reg.lab/web:${TAG:-1}'
     draw('/c/c1/stacks/shop/edit', {
       ...deployed,
@@ -368,11 +368,11 @@ describe('a stack that is there', () => {
     await userEvent.click(await screen.findByRole('button', { name: 'See what to adapt' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Build reg.lab/web:1…' }))
     expect(within(await screen.findByRole('dialog')).getByLabelText('Image')).toHaveValue('reg.lab/web:1')
-    expect(screen.getByText(/^Type the value of TOKEN: it was given for the last deploy/)).toBeVisible()
-    expect(screen.getByLabelText(/^Text: build/)).toHaveValue(image)
+    expect(screen.getByText(/^Enter a value for TOKEN\. Values from the last deploy/)).toBeVisible()
+    expect(screen.getByLabelText(/^Value: build/)).toHaveValue(image)
   })
 
-  it('keeps what was changed when the page is left', async () => {
+  it('keeps edits after the user leaves the page', async () => {
     const drawn = draw('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ profiles: ['debug'] }),

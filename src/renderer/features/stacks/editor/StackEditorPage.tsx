@@ -1,5 +1,4 @@
-// The page of a stack's files: chooses where they come from, then edits, plans and deploys them. Loaded when it is first
-// opened, since it brings the code editor with it.
+// The page for editing, planning and deploying a stack's files. Lazy-loaded because it includes the code editor.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useMemo } from 'react'
 import { useNavigate, useParams, useSearchParams } from 'react-router'
@@ -66,15 +65,15 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const { data } = answer
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
-  // What was deployed is a revision by now, with variables that the page may have lost: the editor begins with the newest. What
-  // was changed and did not get there stays at hand.
+  // Once a draft is deployed, start from the latest revision, which has variables that the draft may have lost.
+  // Edits that failed to deploy stay in the draft.
   const isRetired = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
     if (!isRetired) return
     setDraft(null)
     void queryClient.resetQueries({ queryKey: starting.queryKey })
   })
-  // Held still: another object would be checked and planned anew.
+  // Memoized because a new object would trigger another check and plan.
   const fresh = useMemo(() => (data === undefined ? null : begin(data.source, stack)), [data, stack])
   const shown = isRetired ? null : (draft ?? fresh)
   const wantsNewest = search.get('files') === 'newest'
@@ -87,7 +86,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     refetchOnWindowFocus: false,
     retry: false,
   })
-  // The newest commit takes the place of what was edited here, which can be brought back.
+  // The latest commit replaces any local edits. The user can undo this.
   const takeFiles = (source: StackSource) => {
     if (draft !== null && !isRetired && isTouched(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })
@@ -96,7 +95,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   }
   useEffect(() => {
     if (wantsNewest && newest.data !== undefined) takeFiles(newest.data.source)
-    // Once for each answer.
+    // Run once per response.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [newest.data])
   const place = usePlaceInGit(connectionId, stack)
@@ -107,8 +106,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     return (
       <DetailPage
         head={<DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
-        loading={wantsSource ? null : `Reading the ${wantsNewest ? 'newest ' : ''}files of ${stack}`}
-        errorTitle={`The ${wantsNewest ? 'newest ' : ''}files of ${stack} could not be read.`}
+        loading={wantsSource ? null : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`}
+        errorTitle={`The ${wantsNewest ? 'latest ' : ''}files of ${stack} could not be read.`}
         error={reading.error}
         onRetry={() => void reading.refetch()}
       >

@@ -1,5 +1,5 @@
-// The steps of a stack's files: edit, plan, deploy. The step is in the address, so that back goes back; the editor stays
-// mounted behind the plan, with its undo and its place.
+// Switches between the edit, plan and deploy steps. The step is stored in the URL so that Back works. The editor
+// stays mounted during the other steps to preserve its undo history and cursor position.
 import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
@@ -19,10 +19,10 @@ import classes from './Editor.module.css'
 
 export interface StackWorkbenchProps {
   readonly connectionId: string
-  /** Null: a new one. */
+  /** Null for a new stack. */
   readonly stack: string | null
   readonly draft: StackDraft
-  /** What it is compared with; null where nothing runs, or not read yet. */
+  /** The baseline for comparisons. Null for a new stack or while loading. */
   readonly starting: StartingSource | null
   readonly onDraft: (draft: StackDraft) => void
   readonly onDiscard: () => void
@@ -89,7 +89,7 @@ export function StackWorkbench(props: StackWorkbenchProps) {
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             const key = draftKey(connectionId, stack)
-            // Its reader may have gone back to the files meanwhile, and typed on.
+            // The user may have returned to the editor and made more changes in the meantime.
             if ((readDraft(key) ?? draft).source === draft.source)
               onDraft({ ...draft, operation: accepted.id })
             moveDraft(key, draftKey(connectionId, name))
@@ -139,7 +139,7 @@ function StepHead({ connectionId, stack, title, note, children }: StepHeadProps)
           ? { label: stack, to: address.stack(connectionId, stack) }
           : { label: 'Stacks', to: address.stacks(connectionId) }
       }
-      title={isThere ? title : `${title} of ${stack}`}
+      title={isThere ? title : `${title}: ${stack}`}
       note={note}
       actions={children}
     />

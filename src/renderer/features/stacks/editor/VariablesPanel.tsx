@@ -1,4 +1,4 @@
-// The variables that the files use, where the value of each comes from, and a value of one's own.
+// Lists the variables that the files use, shows where each value comes from, and lets the user override it.
 import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
@@ -15,11 +15,11 @@ export interface VariablesPanelProps {
 type Variable = StackCheck['variables'][number]
 
 const froms: Readonly<Record<Variable['from'], string>> = {
-  given: 'given here',
-  revision: 'as in the last deploy',
+  given: 'entered here',
+  revision: 'from the last deploy',
   envFile: 'from .env',
   default: 'default in the file',
-  missing: 'has no value',
+  missing: 'not set',
 }
 
 export function VariablesPanel({ source, variables, onChange }: VariablesPanelProps) {
@@ -47,7 +47,7 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
                   (given !== undefined || variable.from === 'revision') && (
                     <ActionIcon
                       size="xs"
-                      aria-label={`Take back the value of ${variable.name}`}
+                      aria-label={`Clear the value of ${variable.name}`}
                       onClick={() =>
                         onChange(
                           given === undefined
@@ -92,7 +92,7 @@ export function ProfilesPanel({ source, profiles, onChange }: ProfilesPanelProps
             onChange={(event) => onChange(withProfile(source, profile, event.currentTarget.checked))}
           />
         ))}
-        <small>Services of profiles that are off stay out.</small>
+        <small>Services in unselected profiles are not deployed.</small>
       </div>
     </section>
   )

@@ -1,4 +1,4 @@
-// The help that the editor shows for the key under the pointer.
+// Tests the hover help for Compose keys.
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { EditorView } from '@codemirror/view'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -13,10 +13,10 @@ const text = `services:
 let view: EditorView
 afterEach(() => view.destroy())
 
-/** Rests the pointer on the first place of `word`. @returns what is called once the editor looks there */
+/** Hovers over the first occurrence of `word`. Returns a spy that is called when the editor handles the hover. */
 function pointAt(word: string) {
   view = new EditorView({ doc: text, extensions: composeHover, parent: document.body })
-  // jsdom lays nothing out, so that the place under the pointer is said here.
+  // jsdom has no layout, so the position under the pointer is mocked.
   vi.spyOn(view, 'posAtCoords').mockReturnValue(text.indexOf(word) + 1)
   const looks = vi.spyOn(view, 'coordsAtPos').mockReturnValue({ left: 0, right: 10, top: 0, bottom: 10 })
   const [line] = view.contentDOM.children
@@ -28,13 +28,13 @@ function pointAt(word: string) {
 it.each([
   ['image', 'image textThe image that tasks run, with its tag or digest.'],
   ['container_name', /^container_name text.+Swarm names containers itself/],
-])('says of %s what it is, and what Swarm makes of it', async (key, help) => {
+])('describes %s and how Swarm handles it', async (key, help) => {
   pointAt(key)
   const name = await screen.findByText(key, { selector: '.sd-hover b' })
   expect(name.parentElement).toHaveTextContent(help)
 })
 
-it.each(['nginx', 'mine'])('says nothing at %s, which is no key that it knows', async (word) => {
+it.each(['nginx', 'mine'])('shows no help for %s, which is not a known key', async (word) => {
   const looks = pointAt(word)
   await waitFor(() => expect(looks).toHaveBeenCalled())
   expect(document.querySelector('.sd-hover')).toBeNull()

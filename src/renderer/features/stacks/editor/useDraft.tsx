@@ -1,4 +1,4 @@
-// The draft of a stack's files, as the pages that begin, change and discard it hold it.
+// React state for a stack's draft. The draft is saved on every change.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { useEffect, useState } from 'react'
@@ -14,11 +14,10 @@ import {
   type StackDraft,
 } from './stackDraft.ts'
 
-/** The draft of a key, kept with every change. */
 interface UseDraft {
   readonly draft: StackDraft | null
   readonly setDraft: (draft: StackDraft | null) => void
-  /** Drops it, and tells so with the way back. @param path of its editor */
+  /** Deletes the draft and shows a notification with Undo. @param path the editor URL that Undo opens */
   readonly discard: (path: string) => void
 }
 
@@ -38,7 +37,7 @@ export function useDraft(key: string): UseDraft {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
-      // What was begun meanwhile is not lost for it either.
+      // Undo replaces any draft started in the meantime, so offer to restore that draft too.
       if (other !== null) tellDiscarded(other, path)
       void navigate(path)
     }

@@ -1,4 +1,4 @@
-// Two revisions side by side: what they ask for field by field, their files, and what each one's deploy did.
+// Compares two revisions by configuration, by files, or by the changes that each deploy made.
 import { Button, SegmentedControl, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { lazy, Suspense, useState } from 'react'
@@ -15,7 +15,7 @@ import { kindHeads, nameInFile } from '../plan/planWords.ts'
 import { ComparedPlans } from './ComparedPlans.tsx'
 import classes from './History.module.css'
 
-// It brings the code editor along, which the page of a stack does not need.
+// Lazy-loaded to keep the code editor out of the stack page's bundle.
 const SideBySide = lazy(async () => ({ default: (await import('../editor/SideBySide.tsx')).SideBySide }))
 
 export interface RevisionPair {
@@ -59,11 +59,11 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
           }}
         />
         <SegmentedControl
-          aria-label="Shown"
+          aria-label="Compare by"
           data={[
-            { value: 'services', label: 'What they ask for' },
+            { value: 'services', label: 'Configuration' },
             { value: 'files', label: 'Files' },
-            { value: 'plan', label: 'What they did' },
+            { value: 'plan', label: 'Changes made' },
           ]}
           value={shows}
           onChange={setShows}
@@ -140,17 +140,15 @@ function Files({ left, right, names }: FilesProps) {
   )
 }
 
-// What differs between the files of two revisions. Pure.
-
 export interface FilePair {
   readonly path: string
-  /** Empty where that side has no such file. */
+  /** Empty if the file does not exist in that revision. */
   readonly left: string
   readonly right: string
   readonly change: 'same' | 'changed' | 'added' | 'removed'
 }
 
-/** Every file of either side: those that differ first, compose files before others. */
+/** Pairs all files of both revisions by path. Changed files come first; within each group, Compose files do. */
 export function filePairs(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {
@@ -169,7 +167,7 @@ const pathsOf = (source: StackSource): readonly string[] => source.files.map((fi
 const textOf = (source: StackSource, path: string): string | null =>
   source.files.find((file) => file.path === path)?.text ?? null
 
-// What two revisions ask the swarm for: a panel for each service or other thing that differs, with its fields side by side.
+// Shows a field diff for each service or other resource that differs between two revisions.
 
 interface ComparedThingsProps {
   readonly connectionId: string
@@ -188,12 +186,12 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
     retry: false,
   })
   if (error !== null) return <LoadError error={error} />
-  if (data === undefined) return <LoadingRows label="Comparing what they ask for" />
+  if (data === undefined) return <LoadingRows label="Comparing configurations" />
   if (data.unread.length > 0)
     return (
       <p className={classes.none}>
-        The variables that were given for revision {data.unread.join(' and ')} are no longer known, so only
-        the files can be compared.
+        The variables of revision {data.unread.join(' and ')} are no longer available, so only the files can
+        be compared.
       </p>
     )
   const ordered = kindHeads.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
@@ -202,7 +200,7 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
   const heads = [`Revision ${left.number}`, `Revision ${right.number}`] as const
   return (
     <div className={classes.things}>
-      {differ.length === 0 && <p className={classes.none}>Both ask for the same.</p>}
+      {differ.length === 0 && <p className={classes.none}>Both revisions have the same configuration.</p>}
       {differ.map((item) => (
         <Panel key={`${item.kind} ${item.name}`} title={item.name} count={clauseOf(item, heads)} flush>
           <FieldDiff item={item} heads={heads} />
@@ -210,7 +208,7 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
       ))}
       {same.length > 0 && (
         <p className={typography.note}>
-          The same in both: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
+          Unchanged: {same.map((item) => `${item.kind} ${nameInFile(stack, item.name)}`).join(', ')}.
         </p>
       )}
     </div>

@@ -1,4 +1,4 @@
-// What the deploys of two revisions did, side by side: their outcomes, and a row for each thing that either of them changed.
+// Compares the deploys of two revisions: their outcomes, and one row for each resource that either changed.
 import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/stack.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../../ui/SimpleTable.tsx'
@@ -29,7 +29,7 @@ export function ComparedPlans({ stack, left, right }: ComparedPlansProps) {
   return (
     <div className={classes.things}>
       <SimpleTable
-        label="What they did"
+        label="Changes made"
         rows={changed}
         rowId={itemKey}
         overflow="break"
@@ -54,7 +54,7 @@ export function ComparedPlans({ stack, left, right }: ComparedPlansProps) {
           })),
         ]}
       />
-      {changed.length === 0 && <p className={classes.none}>Neither changed anything.</p>}
+      {changed.length === 0 && <p className={classes.none}>Neither deploy changed anything.</p>}
     </div>
   )
 }
@@ -75,8 +75,8 @@ function Outcome({ revision }: { readonly revision: StackRevision }) {
 }
 
 function Did({ plan, item }: { readonly plan: StackPlan | null; readonly item: PlanItem | undefined }) {
-  if (plan === null) return <span className={typography.note}>its plan was not kept</span>
-  if (item === undefined) return <span className={typography.note}>not in it</span>
+  if (plan === null) return <span className={typography.note}>plan not saved</span>
+  if (item === undefined) return <span className={typography.note}>not included</span>
   const fields = item.verb === 'update' ? changedFields(item).map((field) => field.name) : []
   return (
     <span className={classes.outcome}>

@@ -1,4 +1,4 @@
-// Back to what an earlier revision deployed: the whole plan of it against what is live, and the button that does it.
+// Shows the plan for rolling a stack back to an earlier revision, and lets the user deploy it.
 import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -26,7 +26,7 @@ export function RestorePage() {
   if (data === undefined) {
     return (
       <DetailPage
-        head={<DetailHead crumb={crumb} title="Go back" />}
+        head={<DetailHead crumb={crumb} title="Roll back" />}
         loading="Reading the revision"
         error={error}
         onRetry={() => void refetch()}
@@ -37,10 +37,10 @@ export function RestorePage() {
   const draft = readDraft(draftKey(connectionId, stack))
   const inTheWay =
     draft !== null && isTouched(draft)
-      ? `The editor holds other changes of ${stack}: discard them first`
+      ? `The editor has undeployed changes to ${stack}. Discard them first`
       : null
   const edit = () => {
-    // An empty mark: what it is compared with is another revision, so it counts as changed.
+    // An empty fingerprint marks the draft as changed, because the editor compares it with a different revision.
     keepDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }
@@ -50,16 +50,15 @@ export function RestorePage() {
       stack={stack}
       planned={planned}
       choices={{ prune: undefined, resolveImage: plan?.resolveImage ?? 'always' }}
-      confirm={`Go back to revision ${revision.number}`}
+      confirm={`Roll back to revision ${revision.number}`}
       renderHead={(note) => (
         <DetailHead
           crumb={crumb}
-          title={`Go back to revision ${revision.number}`}
+          title={`Roll back to revision ${revision.number}`}
           note={
             <>
               revision {revision.number} {note}
-              {(source.kept ?? []).length > 0 &&
-                ' · services get the secrets that the files name, with what those hold now'}
+              {(source.kept ?? []).length > 0 && ' · secrets named in the files keep their current values'}
             </>
           }
           actions={

@@ -1,4 +1,4 @@
-// What was deployed before: outcomes, the comparison of two, and the way back.
+// Tests the revision list, revision comparison and rollback links.
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
@@ -29,30 +29,30 @@ const draw = (revisions = three) =>
     },
   })
 
-it('each revision says how it ended, and the newest cannot be gone back to', async () => {
+it('shows the outcome of each revision and disables rollback to the current one', async () => {
   draw()
   const rows = within(await screen.findByRole('table', { name: 'Revisions of shop' })).getAllByRole('row')
   expect(rows).toHaveLength(4)
   expect(rows[2]).toHaveTextContent('2Rolled back1 updated shop_web did not start.')
   expect(rows[3]).toHaveTextContent('4 created')
-  expect(screen.getByRole('button', { name: 'Go back to 3…' })).toHaveAccessibleDescription(
-    'This is what was deployed last; Redeploy puts back what was changed by hand',
+  expect(screen.getByRole('button', { name: 'Roll back to 3…' })).toHaveAccessibleDescription(
+    'This is the current revision. Use Redeploy to revert manual changes',
   )
   expect(await accessibilityFindings()).toEqual([])
-  expect(screen.getByRole('link', { name: 'Go back to 1…' })).toHaveAttribute(
+  expect(screen.getByRole('link', { name: 'Roll back to 1…' })).toHaveAttribute(
     'href',
     expect.stringContaining('/stacks/shop/history/r1'),
   )
 })
 
-it('two of them are compared by what they ask for, by their files, and by what each did', async () => {
+it('compares two revisions by configuration, files and changes made', async () => {
   draw()
   await userEvent.click(await screen.findByRole('button', { name: 'Compare revision 2' }))
   const comparison = within(await screen.findByRole('region', { name: 'Comparison' }))
   expect(await comparison.findByRole('region', { name: 'shop_web' })).toHaveTextContent(
     'FieldRevision 1Revision 2~imagenginx:1.26nginx:1.27',
   )
-  expect(comparison.getByText('The same in both: service db.')).toBeVisible()
+  expect(comparison.getByText('Unchanged: service db.')).toBeVisible()
   await userEvent.click(comparison.getByRole('radio', { name: 'Files' }))
   expect(
     await comparison.findByRole('textbox', { name: 'docker-compose.yml of revision 1' }),
@@ -60,15 +60,15 @@ it('two of them are compared by what they ask for, by their files, and by what e
   expect(comparison.getByRole('textbox', { name: 'docker-compose.yml of revision 2' })).toHaveTextContent(
     'nginx:r2',
   )
-  await userEvent.click(comparison.getByRole('radio', { name: 'What they did' }))
-  const did = within(await comparison.findByRole('table', { name: 'What they did' }))
-  expect(did.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not in it Updateimage')
+  await userEvent.click(comparison.getByRole('radio', { name: 'Changes made' }))
+  const did = within(await comparison.findByRole('table', { name: 'Changes made' }))
+  expect(did.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not included Updateimage')
   expect(did.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
 })
 
-it('a stack that was made elsewhere has none, and says what to do', async () => {
+it('shows an empty state for a stack that was deployed outside Swarmdeck', async () => {
   draw([])
-  expect(await screen.findByRole('heading', { name: 'Not deployed from here yet' })).toBeVisible()
+  expect(await screen.findByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
   expect(screen.getByRole('link', { name: 'Edit shop' })).toBeVisible()
 })
 

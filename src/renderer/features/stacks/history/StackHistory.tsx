@@ -1,4 +1,4 @@
-// What was deployed of a stack from here, newest first: its outcome, its files, and the way back to it.
+// Lists a stack's revisions, newest first, with buttons to compare them and roll back.
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { Button } from '@mantine/core'
@@ -29,7 +29,7 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   const client = useClient()
   const answer = useQuery(revisionsQuery(client, connectionId, stack))
   const refetch = answer.refetch
-  // Each deploy that begins or ends here is a revision that came or changed; so may be the update of a service.
+  // Refetch when a deploy or service update starts or finishes, because either can add or change a revision.
   const deploys = useOperations()
     .filter((each) => each.connectionId === connectionId && `${each.target.name}_`.startsWith(`${stack}_`))
     .map((each) => `${each.id} ${each.state}`)
@@ -50,15 +50,15 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   if (answer.data.length === 0) {
     return (
       <EmptyState
-        title="Not deployed from here yet"
+        title="Not deployed with Swarmdeck yet"
         action={
           <Button component={Link} to={address.editStack(connectionId, stack)}>
             Edit {stack}
           </Button>
         }
       >
-        Each deploy from here keeps its files, its plan and its outcome. This stack was made elsewhere; its
-        files can be made from what is live.
+        Swarmdeck saves the files, plan and outcome of each deploy. This stack was created elsewhere. Edit it
+        to generate files from its running services.
       </EmptyState>
     )
   }
@@ -90,7 +90,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               },
             },
             {
-              label: 'What it did',
+              label: 'Changes',
               render: (revision) => (
                 <>
                   {revisionCounts(revision)}
@@ -151,21 +151,21 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
 interface GoBackProps {
   readonly to: string
   readonly number: number
-  /** Even then somebody may have changed it by hand, and the plan of its files tells. */
+  /** True for the current revision, even if the stack has been changed manually since. */
   readonly isLive: boolean
 }
 
-/** Leads to the plan, which says what going back does. */
+/** Opens the rollback plan. Nothing changes until the user confirms it. */
 function GoBack({ to, number, isLive }: GoBackProps) {
   return isLive ? (
-    <DisabledReason reason="This is what was deployed last; Redeploy puts back what was changed by hand">
+    <DisabledReason reason="This is the current revision. Use Redeploy to revert manual changes">
       <Button variant="default" size="xs">
-        Go back to {number}…
+        Roll back to {number}…
       </Button>
     </DisabledReason>
   ) : (
     <Button variant="default" size="xs" component={Link} to={to}>
-      Go back to {number}…
+      Roll back to {number}…
     </Button>
   )
 }

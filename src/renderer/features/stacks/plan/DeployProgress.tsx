@@ -1,4 +1,4 @@
-// A deploy under way or ended: each step with its outcome, the services as they run, and how to go on.
+// Shows a running or finished deploy: its steps, the current state of the services, and next actions.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -34,7 +34,7 @@ import classes from './Plan.module.css'
 export interface DeployProgressProps {
   readonly connectionId: string
   readonly stack: string
-  /** Null where the program no longer knows it. */
+  /** Null if the operation was cleared or lost in a restart. */
   readonly operation: Operation | null
   readonly files: FilesAtHand
   readonly onEdit: () => void
@@ -46,14 +46,14 @@ export function DeployProgress(props: DeployProgressProps) {
   if (operation === null) {
     return (
       <EmptyState
-        title="This deploy is no longer known here"
+        title="This deploy’s progress is no longer available"
         action={
           <Button component={Link} to={address.stack(connectionId, stack)}>
             Open {stack}
           </Button>
         }
       >
-        Swarmdeck was started again since, or it was cleared from the list. The stack’s history has its
+        Swarmdeck has restarted, or the deploy was cleared from the list. See the stack’s history for the
         outcome.
       </EmptyState>
     )
@@ -81,7 +81,7 @@ export function DeployProgress(props: DeployProgressProps) {
         >
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
-          {operation.steps.length === 0 && <span className={typography.faint}>Begins now.</span>}
+          {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
           {operation.state === 'converged' && last?.startsWith('Open http') === true && (
             <p className={classes.open}>
               <LinkedText text={last} />
@@ -119,7 +119,7 @@ interface FailureProps {
   readonly files: FilesAtHand
 }
 
-/** A secret that turned out to have another value is settled here; nobody could know before. */
+/** Offers to rename a secret whose value changed. Docker hides secret values, so the plan could not detect it. */
 function Failure({ error, files }: FailureProps) {
   const refused = refusedObject.safeParse(error.details)
   return (
@@ -133,12 +133,12 @@ function Failure({ error, files }: FailureProps) {
 const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> = {
   running: (stack) => `${stack} is being deployed.`,
   converged: (stack) => `${stack} is deployed.`,
-  rolledBack: (stack) => `${stack} was deployed in part: an update was rolled back.`,
-  paused: (stack) => `${stack} was deployed in part: an update paused and waits for a decision.`,
-  failed: (stack) => `${stack} is not deployed as planned.`,
-  superseded: (stack) => `Another change of ${stack} took this one’s place.`,
-  detached: (stack) => `${stack} is no longer followed; the cluster goes on by itself.`,
-  stopped: (stack) => `The deploy of ${stack} was stopped; what had not begun is left out.`,
+  rolledBack: (stack) => `${stack} was partially deployed: an update was rolled back.`,
+  paused: (stack) => `${stack} was partially deployed: an update is paused and needs your decision.`,
+  failed: (stack) => `${stack} was not deployed as planned.`,
+  superseded: (stack) => `A newer change to ${stack} superseded this deploy.`,
+  detached: (stack) => `Swarmdeck stopped following the deploy of ${stack}. It continues in the cluster.`,
+  stopped: (stack) => `The deploy of ${stack} was stopped. The remaining steps were skipped.`,
 }
 const outcomeSentence = (stack: string, { state }: Operation): string => outcomes[state](stack)
 

@@ -1,4 +1,4 @@
-// The fields of one item: Field, Now, After; only the changed part of a value is marked.
+// A before-and-after table of a plan item's fields. Only the changed part of each value is highlighted.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
@@ -11,7 +11,7 @@ import classes from './Plan.module.css'
 
 export interface FieldDiffProps {
   readonly item: PlanItem
-  /** What the two sides are called, as in `Revision 1`. */
+  /** Column headings for the two sides, such as `Revision 1`. */
   readonly heads?: readonly [string, string]
 }
 
@@ -44,7 +44,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
                       {signs[kind]}
                     </span>
                     {field.name}
-                    {field.drift && <span className={classes.drift}>changed by hand</span>}
+                    {field.drift && <span className={classes.drift}>changed manually</span>}
                   </>
                 ),
               },
@@ -75,7 +75,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
       {same.length > 0 && (
         <div className={classes.more}>
           <Button variant="subtle" size="xs" onClick={() => setWithUnchanged(!withUnchanged)}>
-            {withUnchanged ? 'Hide what stays' : `Show ${formatPlural(same.length, 'field')} that stay`}
+            {withUnchanged ? 'Hide unchanged fields' : `Show ${formatPlural(same.length, 'unchanged field')}`}
           </Button>
         </div>
       )}
@@ -106,7 +106,7 @@ function piecesOf({ now, after }: PlanField): Sides {
   return changedParts(shortDigest(now), shortDigest(after))
 }
 
-/** Seven characters of a digest tell one from another. */
+/** Seven characters are enough to distinguish digests. */
 const shortDigest = (text: string): string => text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]{5,57}…?/g, '@$1')
 
 function Value({ pieces, side }: { readonly pieces: readonly Piece[]; readonly side: 'now' | 'after' }) {

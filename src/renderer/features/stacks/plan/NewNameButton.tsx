@@ -1,10 +1,10 @@
-// Settles a changed secret or config: its new name goes into the files, and the next plan makes it anew.
+// Secrets and configs are immutable. This button renames a changed one in the files, so that the next deploy
+// creates it under the new name.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { withNewName } from '../../../../shared/compose/newNameInFile.ts'
 import type { NewObjectName, StackSource } from '../../../../shared/model/stack.ts'
 
-/** The files of a plan or deploy, where they can be edited from there. */
 export interface FilesAtHand {
   readonly source: StackSource
   readonly onChange: (source: StackSource) => void
@@ -15,7 +15,7 @@ export interface NewNameButtonProps {
   readonly newName: NewObjectName
 }
 
-/** Nothing where the name cannot be written there safely; the words beside it say what to do. */
+/** Renders nothing if the file cannot be edited safely. The accompanying hint explains the manual fix. */
 export function NewNameButton({ files: { source, onChange }, newName }: NewNameButtonProps) {
   const renamed = useMemo(() => withNewName(source, newName), [source, newName])
   if (renamed === null) return null
@@ -23,10 +23,10 @@ export function NewNameButton({ files: { source, onChange }, newName }: NewNameB
     <Button
       variant="default"
       size="xs"
-      aria-label={`Give it a new name in the file: ${newName.name}`}
+      aria-label={`Rename in file: ${newName.name}`}
       onClick={() => onChange(renamed)}
     >
-      Give it a new name in the file
+      Rename in file
     </Button>
   )
 }

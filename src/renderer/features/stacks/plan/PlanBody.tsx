@@ -1,4 +1,4 @@
-// A plan on the screen: its items at the left, the chosen one's fields and what to know before at the right.
+// Shows a plan's items on the left, and the selected item's fields and the findings on the right.
 import { useState } from 'react'
 import type { PlanVolume, ComposePlace, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
@@ -42,7 +42,7 @@ export function PlanBody({ plan, onShow, files }: PlanBodyProps) {
   )
 }
 
-/** The first thing that changes; what stays only where nothing does. */
+/** Prefers changed items over unchanged ones, and services over other resources. */
 function firstToShow(plan: StackPlan): PlanItem | null {
   const { items } = plan
   const services = items.filter((item) => item.kind === 'service')
@@ -78,15 +78,15 @@ function ItemPanel({ item }: { readonly item: PlanItem }) {
   )
 }
 
-// A volume as the files ask for it, and under it as each node has it: nodes that have the same stand in one row.
+// Compares a volume's definition in the files with the volume on each node. Identical nodes share a row.
 
 type Place = PlanVolume['nodes'][number]
 
 const words: Readonly<Record<Place['state'], StatusAndWord>> = {
-  there: { status: 'ok', word: 'There' },
+  there: { status: 'ok', word: 'Exists' },
   differs: { status: 'warn', word: 'Differs' },
-  absent: { status: 'idle', word: 'Not there' },
-  unread: { status: 'idle', word: 'Not asked' },
+  absent: { status: 'idle', word: 'Not created' },
+  unread: { status: 'idle', word: 'Not checked' },
 }
 
 function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
@@ -94,7 +94,7 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
   const wanted = asked === null ? null : inWords(asked)
   const groups = Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${inWords(node.options)}`)
   const rows = [
-    { where: 'The files', node: undefined },
+    { where: 'Stack files', node: undefined },
     ...[...groups.values()].map((group) => ({
       where: group.map((node) => node.hostname).join(', '),
       node: group[0],
@@ -103,13 +103,13 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
   return (
     <div className={classes.fieldsScroll}>
       <SimpleTable
-        label="The volume on the nodes"
+        label="Volume status by node"
         rows={rows}
         rowId={({ where }) => where}
         alignTop
         className={classes.places}
         columns={[
-          { label: 'Where', isRowHeader: true, render: ({ where }) => where },
+          { label: 'Location', isRowHeader: true, render: ({ where }) => where },
           {
             label: 'State',
             render: ({ node }) =>
@@ -121,7 +121,7 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
             width: '100%',
             render: ({ node }) =>
               node === undefined ? (
-                (wanted ?? <span className={typography.faint}>made elsewhere</span>)
+                (wanted ?? <span className={typography.faint}>external</span>)
               ) : (
                 <NodeOptions node={node} wanted={wanted} />
               ),
@@ -147,12 +147,12 @@ function NodeOptions({ node, wanted }: { readonly node: Place; readonly wanted: 
       ) : (
         has
       )}
-      {node.differs.includes('password') && <span className={classes.drift}>its password differs</span>}
+      {node.differs.includes('password') && <span className={classes.drift}>password differs</span>}
     </>
   )
 }
 
-/** As in `local, type=nfs, device=:/export`. */
+/** Example: `local, device=:/export, type=nfs`. */
 const inWords = ({ driver, ...options }: Readonly<Record<string, string>>): string =>
   [
     ...(driver === undefined ? [] : [driver]),

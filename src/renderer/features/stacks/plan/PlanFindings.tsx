@@ -1,4 +1,4 @@
-// What stands in the way of a plan, or should be known before: each with what to do and its place in the files.
+// Lists a plan's errors, warnings and notes, each with a suggested fix and its location in the files.
 import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { ComposePlace, PlanFinding } from '../../../../shared/model/stack.ts'
@@ -14,7 +14,7 @@ import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
   readonly findings: readonly PlanFinding[]
-  /** Opens the editor there; left out where the files cannot be edited. */
+  /** Opens the editor at the location. Omit it if the files cannot be edited. */
   readonly onShow?: (place: ComposePlace) => void
   readonly files?: FilesAtHand | undefined
 }
@@ -69,7 +69,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
   )
 }
 
-/** An external secret or config that is not there: created here, the plan is made again. */
+/** Creates a missing external secret or config, then refreshes the plan. */
 function CreateMissing({ finding: { code, item } }: { readonly finding: PlanFinding }) {
   const connectionId = useClusterSelect(({ connection }) => connection.id)
   const queryClient = useQueryClient()

@@ -1,4 +1,4 @@
-// The items of a plan by kind, with the sign of what is done to each; one is chosen, and its fields are shown beside.
+// A selectable list of a plan's items, grouped by kind, with an icon for each planned change.
 import { byName } from '../../../../shared/text/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
@@ -17,7 +17,7 @@ export const itemKey = (item: Pick<PlanItem, 'kind' | 'name'>): string => `${ite
 export function PlanItems({ plan, chosen, onChoose }: PlanItemsProps) {
   const stays = planStays(plan)
   return (
-    <nav className={classes.items} aria-label="Items of the plan">
+    <nav className={classes.items} aria-label="Plan items">
       <p className={classes.counts}>{planCounts(plan)}</p>
       {stays !== '' && <p className={classes.stays}>{stays}</p>}
       {kindHeads.map(([kind, head]) => {
@@ -60,14 +60,14 @@ function Remark({ item, findings }: { readonly item: PlanItem; readonly findings
         <StatusGlyph
           status={worst === 'error' ? 'bad' : 'warn'}
           size={13}
-          label={worst === null ? 'Changed by hand' : worst === 'error' ? 'Has an error' : 'Has a warning'}
+          label={worst === null ? 'Changed manually' : worst === 'error' ? 'Has an error' : 'Has a warning'}
         />
       )}
     </span>
   )
 }
 
-/** A volume, secret or config may have the name of the service that uses it. */
+/** Also compares the kind, because a volume, secret or config can have the same name as a service. */
 export const isAbout = (finding: PlanFinding, item: PlanItem): boolean =>
   finding.item === item.name &&
   (finding.kind === undefined ? item.kind !== 'volume' : finding.kind === item.kind)

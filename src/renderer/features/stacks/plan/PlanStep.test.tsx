@@ -1,4 +1,4 @@
-// The plan page: sentence first, only what changes marked, choices that plan again, and a button that says why it waits.
+// Tests the plan step: its summary, field diff, options and Deploy button.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useMemo, useState } from 'react'
@@ -34,7 +34,7 @@ function draw(answers: Answers, picture = {}) {
 const planned = (part: Partial<StackPlan>): Answers => ({ 'stacks.plan': () => plan(part) })
 
 describe('a plan', () => {
-  it('says first what deploying does, then shows only what changes of each field', async () => {
+  it('shows a summary and highlights only the changed part of each field', async () => {
     draw(
       planned({
         items: [
@@ -50,7 +50,7 @@ describe('a plan', () => {
         ],
       }),
     )
-    expect(await screen.findByRole('status', { name: 'What deploying does' })).toHaveTextContent(
+    expect(await screen.findByRole('status', { name: 'Plan summary' })).toHaveTextContent(
       '1 service changes, 6 tasks restart; nothing is removed.',
     )
     const rows = within(screen.getByRole('region', { name: 'shop_web' }))
@@ -60,7 +60,7 @@ describe('a plan', () => {
       '~imageshop/web:5.8.2shop/web:5.9.0',
       '+env.FEATUREnot set1',
       '−labels.old10removed',
-      '~replicaschanged by hand53',
+      '~replicaschanged manually53',
     ])
     const marks = [...document.querySelectorAll('mark')].map((mark) => mark.textContent)
     expect(marks.slice(0, 2)).toEqual(['5.8.2', '5.9.0'])
@@ -70,7 +70,7 @@ describe('a plan', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('is made again with another choice, and deployed as it was shown', async () => {
+  it('is recomputed when an option changes, and deployed as shown', async () => {
     const drawn = draw({
       'stacks.plan': ({ prune }: { readonly prune: boolean }) =>
         plan({ id: prune ? 'pruned' : 'plain', commands: [prune ? 'docker --prune' : 'docker'] }),
@@ -90,7 +90,7 @@ describe('a plan', () => {
     ])
   })
 
-  it('of a revision says by itself whether services go, which can be chosen otherwise', async () => {
+  it('for a revision sets a default for pruning, which the user can override', async () => {
     const drawn = drawCluster(
       <PlanStep
         connectionId="c1"
@@ -117,13 +117,13 @@ describe('a plan', () => {
     ])
   })
 
-  it('keeps the files out of what the page remembers', async () => {
+  it('keeps file contents out of the query cache', async () => {
     const drawn = draw(planned({}))
     await screen.findByRole('region', { name: 'shop_web' })
     expect(drawn.kept()).not.toContain('services:')
   })
 
-  it('cannot be deployed where it is blocked, and leads to the place of what blocks it', async () => {
+  it('cannot be deployed if it has an error, and links to the error in the file', async () => {
     const place = { file: 'docker-compose.yml', line: 7, column: 3, endLine: 7, endColumn: 9 }
     const drawn = draw(
       planned({
@@ -142,7 +142,7 @@ describe('a plan', () => {
     )
     expect(await screen.findByText('There is no network edge.')).toBeVisible()
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(
-      /forbids deploying/,
+      /Fix the errors in the plan/,
     )
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(drawn.inputsOf('actions.run')).toEqual([])
@@ -150,7 +150,7 @@ describe('a plan', () => {
     expect(drawn.onShow).toHaveBeenCalledWith(place)
   })
 
-  it('gives a changed config or secret a new name in the files, and is made again with them', async () => {
+  it('renames a changed config or secret in the files and is then recomputed', async () => {
     const text = 'configs:\n  motd:\n    file: ./motd.txt\n'
     const newName = { kind: 'config', key: 'motd', name: 'shop_motd_v2' } as const
     const finding = {
@@ -184,12 +184,12 @@ describe('a plan', () => {
           isNamed(asked.source) ? plan() : plan({ blocked: true, findings: [finding] }),
       },
     })
-    await userEvent.click(await screen.findByRole('button', { name: /^Give it a new name in the file/ }))
+    await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
     expect(screen.queryByText(finding.message)).toBeNull()
   })
 
-  it('of files that are not right shows each problem with its place', async () => {
+  it('for invalid files shows each problem with its location', async () => {
     draw({
       'stacks.plan': () =>
         Promise.reject(
@@ -201,7 +201,7 @@ describe('a plan', () => {
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeDisabled()
   })
 
-  it('that is too old is said so where it is deployed, and can be made again', async () => {
+  it('shows an error on deploy if it has expired, and can be recomputed', async () => {
     let refusals = 1
     const drawn = draw({
       'stacks.plan': () => plan(),
@@ -218,7 +218,7 @@ describe('a plan', () => {
     expect(screen.queryByText('shop was not deployed.')).toBeNull()
   })
 
-  it('can be looked at but not deployed on a read-only connection', async () => {
+  it('can be viewed but not deployed on a read-only connection', async () => {
     draw(planned({}), { connection: connection({ readOnly: true }) })
     await screen.findByRole('region', { name: 'shop_web' })
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(

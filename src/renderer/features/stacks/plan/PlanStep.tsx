@@ -1,4 +1,4 @@
-// The plan before a deploy: what changes, what to know, the choices, the command, and the button.
+// The plan step: previews a deploy's changes and findings, and lets the user set options and deploy.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
@@ -36,24 +36,24 @@ export interface PlanStepProps {
   readonly connectionId: string
   readonly stack: string
   readonly planned: Planned
-  /** As they are at first; nothing is removed and every image resolved where left out. */
+  /** Initial options. By default, no services are pruned and all images are resolved. */
   readonly choices?: PlanChoices
-  /** The title row, told when the plan was made. */
+  /** Renders the page header. `note` shows when the plan was computed. */
   readonly renderHead: (note: ReactNode) => ReactNode
-  /** Back to the files; with a place, there. Left out where they cannot be edited. */
+  /** Opens the editor at the location. Omit it if the files cannot be edited. */
   readonly onShow?: (place: ComposePlace) => void
-  /** Takes files that something was settled in from here, and gives them back as `planned`. */
+  /** Called when a quick fix changes the files. The parent must pass them back as `planned`. */
   readonly onSource?: (source: StackSource) => void
   readonly onCancel: () => void
   readonly onAccepted: (operation: Operation) => void
-  /** The button, as in `Deploy shop`. */
+  /** Defaults to `Deploy <stack>`. */
   readonly confirm?: string
 }
 
 const resolveChoices = [
   { value: 'always', label: 'Resolve every image' },
   { value: 'changed', label: 'Resolve changed images' },
-  { value: 'never', label: 'Resolve no image' },
+  { value: 'never', label: 'Do not resolve images' },
 ]
 
 export function PlanStep(props: PlanStepProps) {
@@ -82,14 +82,14 @@ export function PlanStep(props: PlanStepProps) {
   }
   const reason =
     blocked ??
-    (plan?.blocked === true ? 'An error among the findings forbids deploying; settle it first' : null) ??
+    (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
     (consent.isMissing ? 'Confirm that the services continue without their current data' : null)
   return (
     <Page>
       {renderHead(
         plan === null ? undefined : (
           <>
-            compared with live, read <RelativeTime at={plan.asOf} suffix="ago" />
+            compared with the cluster <RelativeTime at={plan.asOf} suffix="ago" />
             {plan.revision !== null && <> · revision {plan.revision} is live</>}
           </>
         ),
@@ -97,7 +97,7 @@ export function PlanStep(props: PlanStepProps) {
       {error !== null ? (
         <Refusal error={error} onRetry={planAgain} {...(onShow === undefined ? {} : { onShow })} />
       ) : plan === null ? (
-        <LoadingRows label={`Comparing ${stack} with what is live`} rows={8} />
+        <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
       ) : (
         <PlanBody plan={plan} files={files} {...(onShow === undefined ? {} : { onShow })} />
       )}
@@ -115,7 +115,7 @@ export function PlanStep(props: PlanStepProps) {
           />
         )}
         {plan !== null && error === null && (
-          <p className={classes.sentence} role="status" aria-label="What deploying does">
+          <p className={classes.sentence} role="status" aria-label="Plan summary">
             {planSentence(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
           </p>
         )}
@@ -173,7 +173,7 @@ interface RefusalProps {
   readonly onShow?: (place: ComposePlace) => void
 }
 
-/** No plan could be made: files that are not right are shown as what to settle, anything else as the error it is. */
+/** Shown if planning fails. Problems in the files are listed as findings. */
 function Refusal({ error, onRetry, onShow }: RefusalProps) {
   const problems = problemsOf(error)
   return (
@@ -185,7 +185,7 @@ function Refusal({ error, onRetry, onShow }: RefusalProps) {
             : {
                 ...error,
                 message: filesNotRight(problems),
-                hint: 'Correct the marked places, then plan again.',
+                hint: 'Fix the problems below, then plan again.',
               }
         }
         onRetry={onRetry}
@@ -198,10 +198,9 @@ function Refusal({ error, onRetry, onShow }: RefusalProps) {
   )
 }
 
-/** The problems themselves stand beneath. */
 function filesNotRight(problems: readonly PlanFinding[]): string {
   const errors = problems.filter((each) => each.severity === 'error').length
-  return `${formatPlural(errors, 'error')} in the files ${errors === 1 ? 'keeps' : 'keep'} them from being planned.`
+  return `Cannot create a plan: the files have ${formatPlural(errors, 'error')}.`
 }
 
 const problemList = z.object({ problems: z.array(composeProblem) })
@@ -219,23 +218,21 @@ function problemsOf(error: AppErrorData): readonly PlanFinding[] {
   }))
 }
 
-// The plan of a stack's files against what is live, made again when a choice changes.
-
 interface PlanChoices {
-  /** Undefined: as the plan finds right, which is told in it. */
+  /** If undefined, the planner decides and reports its choice in `plan.prune`. */
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
 }
 
 interface UsePlan {
-  /** The last one that is known; `isCurrent` tells whether it is that of the present choices. */
+  /** The most recent plan. `isCurrent` indicates whether it matches the current options. */
   readonly plan: StackPlan | null
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
   readonly again: () => void
 }
 
-/** What is planned: files, held still by the caller (another object is another plan), or an earlier revision by its id. */
+/** Files or a revision ID. Keep `source` referentially stable, because a new object triggers a new plan. */
 type Planned = { readonly source: StackSource } | { readonly revision: string }
 
 function usePlan(connectionId: string, stack: string, planned: Planned, choices: PlanChoices): UsePlan {

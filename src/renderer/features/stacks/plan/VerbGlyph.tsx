@@ -1,4 +1,4 @@
-// What a plan does with an item, as a sign on its soft ground: pencil, plus, minus, equals.
+// The icon for a plan item's change: create, update, replace, remove or leave unchanged.
 import { IconArrowsExchange, IconEqual, IconMinus, IconPencil, IconPlus } from '@tabler/icons-react'
 import type { PlanItem } from '../../../../shared/model/stack.ts'
 import { verbWord } from './planWords.ts'

@@ -1,4 +1,4 @@
-// Catalogues of templates: those that were added, what of them cannot be used and why, and one more by its Git address.
+// Lists template catalogs and their unusable entries, and adds new catalogs by Git URL.
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconRefresh, IconTrash } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
@@ -18,7 +18,7 @@ import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
 import { tellFailure } from '../../connections/tellFailure.ts'
 import classes from './Templates.module.css'
 
-/** The last parts of its address, as in `Dokploy/templates`. */
+/** Returns the last two segments of the URL, such as `Dokploy/templates`. */
 export const catalogueName = (url: string): string =>
   url
     .replace(/\/+$|\.git$/g, '')
@@ -26,8 +26,7 @@ export const catalogueName = (url: string): string =>
     .slice(-2)
     .join('/')
 
-export const openCatalogues = (): void =>
-  openDialog('Catalogues of templates', () => <CataloguesDialog />, 560)
+export const openCatalogues = (): void => openDialog('Template catalogs', () => <CataloguesDialog />, 560)
 
 const nothing = { url: '', ref: '', path: '' }
 
@@ -50,16 +49,17 @@ function CataloguesDialog() {
   return (
     <div className={classes.catalogues}>
       {catalogues.length > 0 && (
-        <ul aria-label="Catalogues">
+        <ul aria-label="Catalogs">
           {catalogues.map((each) => (
             <CatalogueLine key={each.url} catalogue={each} blocked={blocked} />
           ))}
         </ul>
       )}
-      <form noValidate aria-label="Add a catalogue" onSubmit={form.onSubmit(add)}>
+      <form noValidate aria-label="Add a catalog" onSubmit={form.onSubmit(add)}>
         <p>
-          A Git repository with templates in the form of Dokploy (a folder for each program) or Portainer
-          (templates.json). Its authors decide what their templates run: read the plan before you deploy one.
+          A catalog is a Git repository of templates in Dokploy format (one folder per app) or Portainer
+          format (templates.json). Its authors control what the templates run, so review the plan before you
+          deploy.
         </p>
         <GitFields value={form.values} onChange={form.set} />
         {error !== null && <ErrorNotice error={error} />}
@@ -68,10 +68,10 @@ function CataloguesDialog() {
         )}
         <div className={classes.end}>
           <DisabledReason
-            reason={blocked ?? (form.values.url.trim() === '' ? 'Enter the repository’s address' : null)}
+            reason={blocked ?? (form.values.url.trim() === '' ? 'Enter the repository URL' : null)}
           >
             <Button type="submit" loading={form.isPending}>
-              Add catalogue
+              Add catalog
             </Button>
           </DisabledReason>
         </div>
@@ -101,12 +101,12 @@ function CatalogueLine({ catalogue, blocked }: CatalogueLineProps) {
         <div>
           <b title={url}>{catalogueName(url)}</b>
           <span>
-            {formatPlural(templates, 'template')}, read <RelativeTime at={readAt} suffix="ago" />
+            {formatPlural(templates, 'template')}, fetched <RelativeTime at={readAt} suffix="ago" />
           </span>
         </div>
-        <Tooltip label={blocked ?? 'Look for changes'}>
+        <Tooltip label={blocked ?? 'Check for updates'}>
           <ActionIcon
-            aria-label={`Look for changes of ${catalogueName(url)}`}
+            aria-label={`Check ${catalogueName(url)} for updates`}
             loading={refresh.isPending}
             disabled={blocked !== null}
             onClick={() => refresh.mutate()}
@@ -114,7 +114,7 @@ function CatalogueLine({ catalogue, blocked }: CatalogueLineProps) {
             <IconRefresh size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
         </Tooltip>
-        <Tooltip label={blocked ?? 'Remove. Stacks that were made from it stay.'}>
+        <Tooltip label={blocked ?? 'Remove the catalog. Stacks created from it are not affected.'}>
           <ActionIcon
             aria-label={`Remove ${catalogueName(url)}`}
             loading={remove.isPending}
@@ -125,7 +125,7 @@ function CatalogueLine({ catalogue, blocked }: CatalogueLineProps) {
           </ActionIcon>
         </Tooltip>
       </div>
-      {error !== null && <p data-bad>It could not be read again: {error}</p>}
+      {error !== null && <p data-bad>The catalog could not be refreshed: {error}</p>}
       {leftOut.length > 0 && (
         <details>
           <summary>{formatPlural(leftOut.length, 'entry', 'entries')} cannot be used</summary>

@@ -1,4 +1,4 @@
-// Chooses the node that keeps the volumes of a stack, by its free disk.
+// Selects the node that stores a stack's volumes, and shows each node's free disk space.
 import { Select } from '@mantine/core'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { useCluster } from '../../../api/cluster.ts'
@@ -8,11 +8,11 @@ import { useFreeDisk } from './useFreeDisk.ts'
 
 export interface NodeChoice {
   readonly hostname: string
-  /** Bytes; null where it was not measured. */
+  /** Free disk space in bytes; null if it was not measured. */
   readonly free: number | null
 }
 
-/** The one with the most free disk first. */
+/** Sorted by free disk space, largest first. */
 export function useNodeChoices(place: TemplateEntry['place']): readonly NodeChoice[] {
   const { nodes } = useCluster()
   const freeDisk = useFreeDisk()
@@ -25,7 +25,7 @@ export function useNodeChoices(place: TemplateEntry['place']): readonly NodeChoi
 interface DataNodeFieldProps {
   readonly label: string
   readonly choices: readonly NodeChoice[]
-  /** What the program needs, as in `5 GiB or more`. */
+  /** The app's storage requirement, such as `5 GiB or more`. */
   readonly storage?: string
   readonly value: string
   readonly onChange: (hostname: string) => void
@@ -36,7 +36,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
   const isRoomiest = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
   const needed = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
   const isFull = ({ free }: NodeChoice): boolean => free !== null && free < needed
-  // Where no node has room, the user decides.
+  // If no node has enough space, all nodes stay selectable.
   const hasRoom = !choices.every(isFull)
   return (
     <Select
@@ -45,9 +45,9 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       description={
         !hasRoom && choices.length > 0
-          ? `No node has ${formatBytes(needed)} free: it may run out of space.`
+          ? `No node has ${formatBytes(needed)} free. The app may run out of space.`
           : isRoomiest
-            ? `The most free disk of ${choices.length} nodes.`
+            ? `Has the most free disk space of the ${choices.length} nodes.`
             : 'The data stays on this node.'
       }
       data={choices.map((each) => ({
@@ -55,7 +55,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
         label:
           each.free === null
             ? each.hostname
-            : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ': too little' : ''}`,
+            : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ' (not enough)' : ''}`,
         disabled: hasRoom && isFull(each),
       }))}
       value={value}

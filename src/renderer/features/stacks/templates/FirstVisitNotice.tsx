@@ -1,4 +1,5 @@
-// Who can get into a template's program and what to do first: in the form, after the deploy and on the stack's page.
+// Explains who can access a template's app and what to do first. Shown in the template form, after the deploy
+// and on the stack page.
 import { Button } from '@mantine/core'
 import { useLocalStorage } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -40,7 +41,7 @@ export function FirstVisitNote({ firstVisit: { access, note }, children }: First
 export interface FirstVisitNoticeProps {
   readonly connectionId: string
   readonly stack: string
-  /** Lets the user hide the note once the program is set up. The address stays. */
+  /** Lets the user hide the note once the app is set up. The URL stays visible. */
   readonly collapsible?: boolean
 }
 
@@ -50,7 +51,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
   const finishedDeploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
-  // Addresses change with the services.
+  // Refetch when the services change, because the URLs depend on them.
   const services = useClusterSelect((cluster) => cluster.services).filter((each) => each.stack === stack)
   const serviceStates = services.map(({ updatedAt, running }) => `${updatedAt} ${running}`).join()
   const { data } = useQuery({
@@ -60,7 +61,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
       query?.queryKey[1] === connectionId && query.queryKey[3] === stack ? previous : undefined,
     retry: false,
   })
-  // A service's id, so that a new stack with the same name shows its note again.
+  // Stores a service ID, so that a new stack with the same name shows the note again.
   const [hiddenFor, setHiddenFor] = useLocalStorage({
     key: `swarmdeck.firstVisitHidden.${connectionId}.${stack}`,
     defaultValue: '',
@@ -90,7 +91,7 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
 }
 
 function Addresses({ urls }: Pick<StackFirstVisit, 'urls'>) {
-  // The demo's addresses are made up.
+  // The demo's URLs are not real, so they are not rendered as links.
   const isDemo = useClusterSelect((cluster) => cluster.connection.demo)
   return urls.map((url) =>
     isDemo ? (

@@ -1,4 +1,4 @@
-// What a template asks, filled in already, and what it will create.
+// A template's prefilled form, with a summary of the resources it will create.
 import { ActionIcon, Button, NumberInput, Select, Switch, TextInput, Tooltip } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { IconRefresh, IconX } from '@tabler/icons-react'
@@ -36,7 +36,7 @@ import classes from './Templates.module.css'
 
 export interface TemplatePaneProps {
   readonly template: TemplateEntry
-  /** What was typed before; undefined: nothing. */
+  /** Undefined until the user edits a field. */
   readonly form: TemplateForm | undefined
   readonly onForm: (form: TemplateForm) => void
   readonly onClose: () => void
@@ -52,11 +52,11 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
   const ground = { nodes, services, freeDisk }
   const [proposed] = useState(() => proposedForm(template, ground))
   const [wasAsked, setAsked] = useState(false)
-  // Figures may arrive after the pane opens: until something is typed, the node follows them.
+  // Disk metrics may arrive after the pane opens, so keep updating the suggested node until the user edits a field.
   const form = typed ?? { ...proposed, node: nodeChoices[0]?.hostname ?? '' }
   const set = (part: Partial<TemplateForm>) => onForm({ ...form, ...part })
   const errors = formErrors(template, form, ground)
-  // An empty field is an error only once somebody wants to go on.
+  // Empty fields show errors only after the user tries to submit.
   const errorAt = (name: string, value: unknown): string | undefined =>
     wasAsked || value !== '' ? errors[name] : undefined
   const { draft, setDraft, discard } = useDraft(draftKey(connection.id, null))
@@ -121,10 +121,12 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
               <TextInput
                 {...plainText}
                 label="Domain"
-                placeholder={template.site.domain === 'needed' ? 'cloud.example.com' : 'none: a port only'}
+                placeholder={
+                  template.site.domain === 'needed' ? 'cloud.example.com' : 'Leave empty to use only a port'
+                }
                 description={
                   template.site.domain === 'needed' && form.domain === ''
-                    ? `Browsers and apps open ${template.name} fully over https only.`
+                    ? `${template.name} needs HTTPS to work fully in browsers and apps.`
                     : undefined
                 }
                 value={form.domain}
@@ -139,7 +141,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
                   />
                   {traefik === undefined && (
                     <div className={classes.missing}>
-                      <StatusWord status="warn">No Traefik routes domains here yet</StatusWord>
+                      <StatusWord status="warn">Requires Traefik, a reverse proxy</StatusWord>
                       <Button
                         size="xs"
                         variant="default"
@@ -182,7 +184,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
             <Switch
               labelPosition="left"
               classNames={{ body: classes.switch ?? '' }}
-              label="Also open on a port"
+              label="Also publish on a port"
               checked={form.isPublished}
               onChange={(event) => set({ isPublished: event.currentTarget.checked })}
             />
@@ -190,7 +192,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
           {isByPort && (
             <NumberInput
               label="Port"
-              description="Every node answers there."
+              description="The port is published on every node."
               value={form.port}
               onChange={(port) => set({ port })}
               error={errorAt('port', form.port)}
@@ -283,7 +285,7 @@ function GetsCreated({
   const { services, volumes, secrets } = creates
   return (
     <section className={classes.creates}>
-      <h3>Gets created</h3>
+      <h3>Will be created</h3>
       <ul>
         <li>
           {counted(services.length, 'service')}: {formatList(services)}

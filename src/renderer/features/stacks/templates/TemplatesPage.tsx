@@ -1,4 +1,4 @@
-// The shelf: programs that a stack can begin with, and beside them the few questions of the chosen one.
+// Lists app templates, with the selected template's form in a side pane.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -16,20 +16,20 @@ import { TemplatePane } from './TemplatePane.tsx'
 import classes from './Templates.module.css'
 
 interface Row extends TemplateEntry {
-  /** Among all: the most used first. */
+  /** Popularity rank; 0 is the most popular. */
   readonly rank: number
 }
 
 const nameOf = (row: Row): string => row.name
 const byUse = { column: 'use', descending: false } as const
-/** So many categories fit into the toolbar. */
+/** More categories than this do not fit in the toolbar and are shown as a menu. */
 const mostJoined = 8
 
 export function TemplatesPage() {
   const connectionId = useConnectionId()
   const { data, error, refetch } = useQuery(templatesQuery(useClient()))
   const [search, setSearch] = useSearchParams()
-  // What was typed stays while another program is looked at.
+  // Stored per template, so that input survives switching between templates.
   const [forms, setForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const rows = useMemo(() => (data?.templates ?? []).map((each, rank): Row => ({ ...each, rank })), [data])
   const chosenKey = search.get('template')
@@ -72,7 +72,7 @@ export function TemplatesPage() {
         empty={null}
         create={
           <Button variant="default" onClick={() => openCatalogues()}>
-            Catalogues…
+            Catalogs…
           </Button>
         }
       />
@@ -89,7 +89,7 @@ export function TemplatesPage() {
   )
 }
 
-/** @param isNarrow the form is open, which leaves no room for a button per category */
+/** @param isNarrow true if the form is open, which leaves no space for one button per category */
 const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[] => {
   const categories = [...new Set(rows.map(({ category }) => category))]
   return [
@@ -105,7 +105,7 @@ const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[
       ? [
           {
             id: 'catalogue',
-            label: 'Catalogue',
+            label: 'Catalog',
             kind: 'menu' as const,
             of: ({ catalogue }: Row) => (catalogue === '' ? 'Swarmdeck' : catalogueName(catalogue)),
           },
@@ -117,7 +117,7 @@ const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[
 const columns: readonly Column<Row>[] = [
   {
     id: 'program',
-    label: 'Program',
+    label: 'App',
     width: 220,
     grow: true,
     hideable: false,
@@ -143,7 +143,7 @@ const columns: readonly Column<Row>[] = [
     label: 'Version',
     width: 90,
     priority: 4,
-    cell: ({ version }) => version || <Dash label="not told" />,
+    cell: ({ version }) => version || <Dash label="not specified" />,
   },
   {
     id: 'memory',
@@ -151,7 +151,7 @@ const columns: readonly Column<Row>[] = [
     width: 84,
     align: 'right',
     priority: 3,
-    cell: ({ memory }) => memory || <Dash label="not told" />,
+    cell: ({ memory }) => memory || <Dash label="not specified" />,
   },
   {
     id: 'storage',
@@ -159,7 +159,7 @@ const columns: readonly Column<Row>[] = [
     width: 124,
     align: 'right',
     priority: 2,
-    cell: ({ storage }) => storage || <Dash label="not told" />,
+    cell: ({ storage }) => storage || <Dash label="not specified" />,
   },
   {
     id: 'domain',
@@ -170,7 +170,7 @@ const columns: readonly Column<Row>[] = [
   },
   {
     id: 'use',
-    label: 'Use',
+    label: 'Popularity',
     width: 0,
     hidden: true,
     hideable: false,
