@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { keyAt, keysUnder, namesUnder } from './composeKeys.ts'
 
 describe('the key table', () => {
-  it('knows a key by its path, through names and lists', () => {
+  it('finds a key by a path that includes names and lists', () => {
     expect(keyAt(['services', 'web', 'ports', '[]', 'mode'])?.values).toEqual(['ingress', 'host'])
     expect(keyAt(['services', 'web', 'deploy', 'update_config', 'order'])).toMatchObject({
       values: ['start-first', 'stop-first'],
@@ -17,7 +17,7 @@ describe('the key table', () => {
     expect(keyAt([])).toBeNull()
   })
 
-  it('tells what may stand at a place', () => {
+  it('lists the keys allowed under a path', () => {
     expect(keysUnder([]).map((each) => each.name)).toEqual([
       'version',
       'services',
@@ -29,10 +29,10 @@ describe('the key table', () => {
     expect(keysUnder(['services', 'web', 'networks', 'front']).map((each) => each.name)).toContain('aliases')
     expect(keysUnder(['services', 'web', 'image'])).toEqual([])
     expect(keysUnder(['services'])).toEqual([])
-    expect(namesUnder(['services'])).toBe('A service: tasks of one image.')
+    expect(namesUnder(['services'])).toBe('A service, which runs one or more tasks from the same image.')
   })
 
-  it('has a sentence for each key, and a reason for each that Swarm ignores', () => {
+  it('documents every key and gives a reason for each ignored key', () => {
     const walk = (path: readonly string[], depth: number): void => {
       for (const key of keysUnder(path)) {
         expect(key.doc, key.name).toMatch(/^[A-Z].*\.$/)

@@ -1,11 +1,11 @@
-// Every key of a stack file, versions 3.0 to 3.13: what checks, completion and hover all read.
+// The stack file schema for versions 3.0 to 3.13, used for validation, completion and hover help.
 import { configKeys, networkKeys, secretKeys, volumeKeys } from './objectKeys.ts'
 import { serviceKeys } from './serviceKeys.ts'
 import { type ComposeKey, type EitherShape, key, map, type MapShape, type Shape, text } from './shape.ts'
 
 export type { ComposeKey } from './shape.ts'
 
-/** The newest minor version of 3.x, which a file without a version has. */
+/** A file without a version uses this 3.x version. */
 export const newestMinor = 13
 
 const name = /^[a-zA-Z0-9._-]+$/
@@ -18,10 +18,10 @@ const section = (shape: Shape, doc: string, strict = true): MapShape =>
 const extensions = 7
 
 export const topKeys: readonly ComposeKey[] = [
-  key('version', text, 'The version of the file’s format, in quotes; 3.8 suits nearly every swarm.'),
+  key('version', text, 'The file format version, in quotes. Version 3.8 works with nearly every swarm.'),
   key(
     'services',
-    section(map(serviceKeys, { extensions }), 'A service: tasks of one image.'),
+    section(map(serviceKeys, { extensions }), 'A service, which runs one or more tasks from the same image.'),
     'The services of the stack.',
   ),
   key(
@@ -34,20 +34,29 @@ export const topKeys: readonly ComposeKey[] = [
     section(orNothing(map(volumeKeys, { extensions })), 'A named volume.'),
     'The volumes that services mount.',
   ),
-  key('secrets', section(map(secretKeys, { extensions }), 'A secret.'), 'The secrets that services get.', {
-    since: 1,
-  }),
-  key('configs', section(map(configKeys, { extensions }), 'A config.'), 'The configs that services get.', {
-    since: 3,
-  }),
+  key(
+    'secrets',
+    section(map(secretKeys, { extensions }), 'A secret.'),
+    'The secrets that services can use.',
+    {
+      since: 1,
+    },
+  ),
+  key(
+    'configs',
+    section(map(configKeys, { extensions }), 'A config.'),
+    'The configs that services can use.',
+    {
+      since: 3,
+    },
+  ),
 ]
 
-/** The whole file. */
 export const composeShape: MapShape = map(topKeys, { extensions: 4 })
 
 /**
- * @param path keys from the top, `[]` for a place in a list: `['services', 'web', 'ports', '[]', 'target']`
- * @returns the key at its end; null where there is none, or it is a name of the writer's own choosing
+ * @param path keys from the root, with `[]` for a list item: `['services', 'web', 'ports', '[]', 'target']`
+ * @returns null if the last segment is unknown or a user-defined name
  */
 export function keyAt(path: readonly string[]): ComposeKey | null {
   const last = path.at(-1)
@@ -56,18 +65,18 @@ export function keyAt(path: readonly string[]): ComposeKey | null {
   return keysUnder(path.slice(0, -1)).find((each) => each.name === last) ?? null
 }
 
-/** The keys that may stand under a path, best known first; empty where it holds no mapping or names of one's own. */
+/** The keys allowed under a path, most common first. Empty for non-mappings and user-defined names. */
 export const keysUnder = (path: readonly string[]): readonly ComposeKey[] =>
   mapsAt(path).flatMap((each) => each.keys)
 
-/** What names of the writer's own choosing under a path are; null where there are none. */
+/** Describes the user-defined names under a path. Returns null if the path has none. */
 export const namesUnder = (path: readonly string[]): string | null =>
   mapsAt(path).find((each) => each.names !== undefined)?.names?.doc ?? null
 
 const mapsAt = (path: readonly string[]): readonly MapShape[] =>
   shapesAt(path).filter((shape) => shape.kind === 'map')
 
-/** All that may stand at a path; empty where nothing may. */
+/** All shapes allowed at a path. Empty if the path is invalid. */
 export function shapesAt(path: readonly string[]): readonly PlainShape[] {
   let shapes: readonly Shape[] = [composeShape]
   for (const part of path) shapes = shapes.flatMap((shape) => into(shape, part))

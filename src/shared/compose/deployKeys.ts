@@ -1,4 +1,4 @@
-// The keys under a service's `deploy`: what Swarm is told beyond the container.
+// The schema for a service's `deploy` section.
 import {
   type ComposeKey,
   duration,
@@ -19,16 +19,16 @@ const updateKeys = (what: string, pause: string): readonly ComposeKey[] => [
   key(
     'failure_action',
     usually('pause', 'continue', ...(pause === '' ? [] : [pause])),
-    'What happens when a task fails meanwhile.',
+    'The action to take if a task fails during the rollout.',
   ),
   key('monitor', duration, 'How long each task is watched for failure after it has started.'),
-  key('max_failure_ratio', number, 'The share of tasks that may fail, from 0 to 1.'),
+  key('max_failure_ratio', number, 'The fraction of tasks that may fail, from 0 to 1.'),
   key('order', oneOf('start-first', 'stop-first'), 'Whether the new task starts before the old one stops.', {
     since: 4,
   }),
 ]
 
-const cpus = key('cpus', text, 'Cores as text in quotes, such as "0.5".')
+const cpus = key('cpus', text, 'The number of CPU cores, in quotes, such as "0.5".')
 const memory = key('memory', text, 'Memory, such as 512M or 2G.')
 
 const genericResources = list(
@@ -36,10 +36,10 @@ const genericResources = list(
     key(
       'discrete_resource_spec',
       map([
-        key('kind', text, 'What the node’s engine calls the resource, such as gpu.'),
-        key('value', number, 'How many of it a task needs.'),
+        key('kind', text, 'The resource name that the node advertises, such as gpu.'),
+        key('value', number, 'The number of units that each task needs.'),
       ]),
-      'A resource that is counted in whole pieces.',
+      'A resource that is counted in whole units.',
     ),
   ]),
 )
@@ -47,19 +47,23 @@ const genericResources = list(
 const resources = map([
   key(
     'limits',
-    map([cpus, memory, key('pids', whole, 'How many processes a task may have; 0 means any.', { since: 9 })]),
-    'What a task may use at most.',
+    map([
+      cpus,
+      memory,
+      key('pids', whole, 'The maximum number of processes per task, or 0 for no limit.', { since: 9 }),
+    ]),
+    'The maximum resources that a task can use.',
   ),
   key(
     'reservations',
     map([
       cpus,
       memory,
-      key('generic_resources', genericResources, 'Resources of the nodes’ own kinds, such as GPUs.', {
+      key('generic_resources', genericResources, 'Custom resources that nodes advertise, such as GPUs.', {
         since: 5,
       }),
     ]),
-    'What a node must have free for a task to be placed there.',
+    'The resources that a node must have available to run a task.',
   ),
 ])
 
@@ -67,39 +71,45 @@ const placement = map([
   key('constraints', list(text), 'Conditions that a node must meet, such as node.role == manager.'),
   key(
     'preferences',
-    list(map([key('spread', text, 'A label over whose values tasks are spread, such as node.labels.zone.')])),
+    list(
+      map([
+        key('spread', text, 'Spreads tasks evenly across the values of a label, such as node.labels.zone.'),
+      ]),
+    ),
     'How tasks are spread over the nodes.',
     { since: 3 },
   ),
-  key('max_replicas_per_node', whole, 'How many tasks one node may have; 0 means any.', { since: 8 }),
+  key('max_replicas_per_node', whole, 'The maximum number of tasks per node, or 0 for no limit.', {
+    since: 8,
+  }),
 ])
 
 const restartPolicy = map([
-  key('condition', usually('none', 'on-failure', 'any'), 'When a task that has ended is started again.'),
-  key('delay', duration, 'How long to wait before it is started again.'),
-  key('max_attempts', whole, 'How often it is tried before giving up.'),
-  key('window', duration, 'How long a task must run for its start to count as good.'),
+  key('condition', usually('none', 'on-failure', 'any'), 'When to restart a task that has exited.'),
+  key('delay', duration, 'How long to wait before restarting a task.'),
+  key('max_attempts', whole, 'The maximum number of restart attempts.'),
+  key('window', duration, 'How long a task must run for a restart to count as successful.'),
 ])
 
 export const deployKeys: readonly ComposeKey[] = [
   key(
     'mode',
     usually('replicated', 'global', 'replicated-job', 'global-job'),
-    'Whether there are so many tasks, one a node, or tasks that end.',
+    'Whether the service runs a set number of tasks, one task per node, or a job that runs to completion.',
   ),
   key(
     'endpoint_mode',
     usually('vip', 'dnsrr'),
-    'Whether the service has one virtual address, or DNS names each task.',
+    'Whether the service name resolves to one virtual IP or to the IP of each task.',
     { since: 2 },
   ),
-  key('replicas', whole, 'How many tasks run.'),
+  key('replicas', whole, 'The number of tasks to run.'),
   key('labels', listOrMap, 'Labels of the service itself, not of its containers.'),
-  key('update_config', map(updateKeys('updated', 'rollback')), 'How an update goes through the tasks.'),
-  key('rollback_config', map(updateKeys('rolled back', '')), 'How a rollback goes through the tasks.', {
+  key('update_config', map(updateKeys('updated', 'rollback')), 'How updates are rolled out to the tasks.'),
+  key('rollback_config', map(updateKeys('rolled back', '')), 'How rollbacks are applied to the tasks.', {
     since: 7,
   }),
-  key('resources', resources, 'What tasks may use and what they need.'),
-  key('restart_policy', restartPolicy, 'What happens when a task ends.'),
+  key('resources', resources, 'Resource limits and reservations for each task.'),
+  key('restart_policy', restartPolicy, 'Whether and how tasks are restarted when they exit.'),
   key('placement', placement, 'Which nodes tasks may run on, and how they are spread.'),
 ]

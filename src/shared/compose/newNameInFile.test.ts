@@ -1,4 +1,3 @@
-// A changed secret or config gets a new name in the file, and nothing else there changes.
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../model/stack.ts'
 import { withNewName } from './newNameInFile.ts'
@@ -15,22 +14,22 @@ const renamed = (text: string): string | undefined => withNewName(sourceOf(text)
 describe('a new name in the file', () => {
   it.each([
     [
-      'before what the entry holds, with its indentation',
+      'before the other keys, with the same indentation',
       'configs:\n    # greets\n    motd:\n        file: ./motd.txt # short\nsecrets: {}\n',
       'configs:\n    # greets\n    motd:\n        name: shop_motd_v2\n        file: ./motd.txt # short\nsecrets: {}\n',
     ],
     [
-      'on the entry’s one line',
+      'inline in a flow mapping',
       'configs: { motd: { file: ./motd.txt }, other: { file: x } }\n',
       'configs: { motd: { name: shop_motd_v2, file: ./motd.txt }, other: { file: x } }\n',
     ],
     [
-      'in the place of the one it had',
+      'in place of the existing name',
       'configs:\n  motd:\n    file: ./motd.txt\n    name: "shop_motd" # ours\n',
       'configs:\n  motd:\n    file: ./motd.txt\n    name: shop_motd_v2 # ours\n',
     ],
     [
-      'with the line ends of Windows',
+      'with Windows line endings',
       'configs:\r\n  motd:\r\n    file: x\r\n',
       'configs:\r\n  motd:\r\n    name: shop_motd_v2\r\n    file: x\r\n',
     ],
@@ -38,7 +37,7 @@ describe('a new name in the file', () => {
     expect(renamed(text)).toBe(after)
   })
 
-  it('goes into the last of the merged files that declares it', () => {
+  it('is written to the last merged file that declares the object', () => {
     const text = 'configs:\n  motd: { file: x }\n'
     const files = ['a.yml', 'b.yml', 'c.yml'].map((path) => ({ path, text, encoding: 'utf8' as const }))
     const source: StackSource = { files, compose: ['a.yml', 'b.yml'], env: {}, profiles: [] }
@@ -46,7 +45,7 @@ describe('a new name in the file', () => {
     expect(texts).toEqual([false, true, false])
   })
 
-  it('is left to the user where a variable makes it, or the version has no such names', () => {
+  it('is not written if the name uses a variable or the version does not support name', () => {
     expect(renamed('configs:\n  motd:\n    name: motd-${VERSION}\n    file: x\n')).toBeUndefined()
     expect(renamed('version: "3.3"\nconfigs:\n  motd:\n    file: x\n')).toBeUndefined()
     expect(renamed('services: {}\n')).toBeUndefined()

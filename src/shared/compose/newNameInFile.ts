@@ -1,10 +1,10 @@
-// Gives a secret or config a new name of its own in a stack's files, so that it is made anew with its changed content. Pure.
+// Sets a new `name` for a secret or config in a stack's files, so that it is recreated with its new content.
 import { isMap, isScalar, parseDocument, type YAMLMap } from 'yaml'
 import type { NewObjectName, StackSource } from '../model/stack.ts'
 
 /**
- * In the last of the merged files that declares it, which has the last word; all else in it stays as it was written. Null where
- * that is left to the user: the name is made of a variable, or the file is of a version without such names.
+ * Edits the last merged file that declares the object and leaves all other text unchanged. Returns null if the
+ * user has to rename it manually, because the name contains a variable or the version does not support `name`.
  */
 export function withNewName(source: StackSource, { kind, key, name }: NewObjectName): StackSource | null {
   for (const path of source.compose.toReversed()) {

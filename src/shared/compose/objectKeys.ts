@@ -1,4 +1,4 @@
-// The keys of networks, volumes, secrets and configs at the top of a file.
+// The schema for top-level networks, volumes, secrets and configs.
 import {
   type ComposeKey,
   either,
@@ -13,79 +13,83 @@ import {
   usually,
 } from './shape.ts'
 
-const externalDoc = 'Whether it is made elsewhere and only used here.'
+const externalDoc = 'Whether it already exists and is managed outside this stack.'
 const external = (open: boolean) =>
   either(
     flag,
     map(
-      [key('name', text, 'Its name in the swarm; write name beside external: true instead.')],
+      [key('name', text, 'The name in the swarm. Deprecated: use name with external: true instead.')],
       open ? { open: 0 } : {},
     ),
   )
 const driverOpts = free(textOrNumber)
 const named = (what: string, since: number) =>
-  key('name', text, `The ${what}’s own name in the swarm, without the stack’s before it.`, { since })
+  key('name', text, `The ${what}’s exact name in the swarm, without the stack prefix.`, { since })
 
 export const networkKeys: readonly ComposeKey[] = [
   named('network', 5),
   key(
     'driver',
     usually('overlay', 'bridge', 'macvlan', 'ipvlan', 'host', 'none'),
-    'The network’s driver; overlay spans all nodes.',
+    'The network driver. An overlay network connects containers across all nodes.',
   ),
-  key('driver_opts', driverOpts, 'Options of the driver, such as encrypted.'),
-  key('attachable', flag, 'Whether containers outside of services may join.', { since: 2 }),
-  key('internal', flag, 'Whether it has no way to the outside.'),
+  key('driver_opts', driverOpts, 'Driver options, such as encrypted.'),
+  key('attachable', flag, 'Whether standalone containers can join the network.', { since: 2 }),
+  key('internal', flag, 'Whether the network is isolated from external networks.'),
   key('external', external(false), externalDoc),
   key(
     'ipam',
     map([
-      key('driver', text, 'What hands out addresses.'),
+      key('driver', text, 'The IP address management driver.'),
       key(
         'config',
         list(map([key('subnet', text, 'A range of addresses, such as 10.20.0.0/16.')])),
-        'Ranges of addresses.',
+        'The network’s address ranges.',
       ),
     ]),
-    'How addresses are handed out.',
+    'How IP addresses are assigned.',
   ),
   key('labels', listOrMap, 'Labels of the network.'),
 ]
 
-const segments = list(map([key('segments', listOrMap, 'Parts of a topology, such as zone.')], { open: 0 }))
+const segments = list(map([key('segments', listOrMap, 'Topology segments, such as zone.')], { open: 0 }))
 
 const clusterSpec = map(
   [
-    key('group', text, 'Volumes of one group stand in for each other.'),
+    key('group', text, 'A group of interchangeable volumes.'),
     key(
       'access_mode',
       map(
         [
-          key('scope', usually('single', 'multi'), 'Whether one node or several use it at once.'),
-          key('sharing', usually('none', 'readonly', 'onewriter', 'all'), 'Who may use it at once.'),
-          key('block_volume', map([], { open: 0 }), 'It is used as a block device.'),
+          key(
+            'scope',
+            usually('single', 'multi'),
+            'Whether one node or several nodes can use the volume at a time.',
+          ),
+          key('sharing', usually('none', 'readonly', 'onewriter', 'all'), 'How tasks can share the volume.'),
+          key('block_volume', map([], { open: 0 }), 'Uses the volume as a block device.'),
           key(
             'mount_volume',
             map(
               [
-                key('fs_type', text, 'Its file system.'),
-                key('mount_flags', list(text), 'Options of mounting.'),
+                key('fs_type', text, 'The file system type.'),
+                key('mount_flags', list(text), 'Additional mount options.'),
               ],
               { open: 0 },
             ),
-            'It is used as a file system.',
+            'Mounts the volume as a file system.',
           ),
         ],
         { open: 0 },
       ),
-      'Who may use the volume, and as what.',
+      'How nodes and tasks can access the volume.',
     ),
     key(
       'accessibility_requirements',
       map(
         [
-          key('requisite', segments, 'Where it must be reachable.'),
-          key('preferred', segments, 'Where it had better be.'),
+          key('requisite', segments, 'Topologies that the volume must be accessible from.'),
+          key('preferred', segments, 'Topologies to prefer for the volume.'),
         ],
         { open: 0 },
       ),
@@ -93,38 +97,38 @@ const clusterSpec = map(
     ),
     key(
       'capacity_range',
-      map([key('required_bytes', text, 'At least so much.'), key('limit_bytes', text, 'At most so much.')], {
+      map([key('required_bytes', text, 'The minimum size.'), key('limit_bytes', text, 'The maximum size.')], {
         open: 0,
       }),
-      'How large it is.',
+      'The size of the volume.',
     ),
-    key('availability', usually('active', 'pause', 'drain'), 'Whether tasks may use it.'),
+    key('availability', usually('active', 'pause', 'drain'), 'Whether tasks can use the volume.'),
   ],
   { open: 0 },
 )
 
 export const volumeKeys: readonly ComposeKey[] = [
   named('volume', 4),
-  key('driver', usually('local'), 'The volume’s driver; local where it is left out.'),
-  key('driver_opts', driverOpts, 'Options of the driver, such as type, o and device for NFS.'),
+  key('driver', usually('local'), 'The volume driver. Defaults to local.'),
+  key('driver_opts', driverOpts, 'Driver options, such as type, o and device for NFS.'),
   key('external', external(false), externalDoc),
   key('labels', listOrMap, 'Labels of the volume.'),
-  key('x-cluster-spec', clusterSpec, 'How a cluster volume (CSI) is made.', { since: 10 }),
+  key('x-cluster-spec', clusterSpec, 'Settings for a cluster volume (CSI).', { since: 10 }),
 ]
 
 export const secretKeys: readonly ComposeKey[] = [
   named('secret', 5),
-  key('file', text, 'The file that holds the secret, read where the stack is deployed from.'),
+  key('file', text, 'The file that contains the secret, on the computer that deploys the stack.'),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the secret.'),
-  key('driver', text, 'A plugin that gives the secret.', { since: 8 }),
-  key('driver_opts', driverOpts, 'Options of that plugin.', { since: 8 }),
+  key('driver', text, 'The plugin that provides the secret.', { since: 8 }),
+  key('driver_opts', driverOpts, 'Options for the secret plugin.', { since: 8 }),
   key('template_driver', usually('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
 ]
 
 export const configKeys: readonly ComposeKey[] = [
   named('config', 5),
-  key('file', text, 'The file that holds the config, read where the stack is deployed from.'),
+  key('file', text, 'The file that contains the config, on the computer that deploys the stack.'),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the config.'),
   key('template_driver', usually('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),

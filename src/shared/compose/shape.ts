@@ -1,20 +1,20 @@
-// What a place in a compose file may hold. The key table is made of these; checks, completion and hover read them.
+// Building blocks for the stack file schema. A shape describes the values allowed at one position.
 
 import { assertNever } from '../errors.ts'
 
 export type ScalarType = 'text' | 'number' | 'whole' | 'flag' | 'nothing'
 
 interface Aged {
-  /** The minor version of 3.x from which on it may be so. */
+  /** The first 3.x minor version that allows this shape. */
   readonly since?: number
 }
 
 export interface ScalarShape extends Aged {
   readonly kind: 'scalar'
   readonly types: readonly ScalarType[]
-  /** Nothing else is allowed. */
+  /** If set, only these values are allowed. */
   readonly values?: readonly string[]
-  /** Offered, and what Swarm understands; the file's format takes others too. */
+  /** Values that Swarm understands, offered as completions. The file format also accepts others. */
   readonly usual?: readonly string[]
   readonly format?: 'duration'
   readonly min?: number
@@ -29,17 +29,17 @@ export interface ListShape extends Aged {
 export interface MapShape extends Aged {
   readonly kind: 'map'
   readonly keys: readonly ComposeKey[]
-  /** Keys of the writer's own choosing, such as the names of services. */
+  /** User-defined keys, such as service names. */
   readonly names?: {
     readonly pattern: RegExp
     readonly shape: Shape
     readonly doc: string
-    /** Whether a key that does not match is refused; else it is left alone. */
+    /** Whether a key that does not match is rejected instead of ignored. */
     readonly strict: boolean
   }
-  /** The minor version from which on unknown keys are taken and left alone. */
+  /** The first minor version that accepts and ignores unknown keys. */
   readonly open?: number
-  /** The minor version from which on `x-` keys are taken. */
+  /** The first minor version that accepts `x-` keys. */
   readonly extensions?: number
   readonly required?: readonly string[]
 }
@@ -51,24 +51,23 @@ export interface EitherShape extends Aged {
 
 export type Shape = ScalarShape | ListShape | MapShape | EitherShape
 
-/** One key, with what there is to say about it. */
 export interface ComposeKey {
   readonly name: string
-  /** One plain sentence. */
+  /** Short help text for the editor. */
   readonly doc: string
-  /** In words, as in `text or list of texts`. */
+  /** A readable description, such as `a string or a list`. */
   readonly type: string
-  /** What it may be or usually is; empty where anything goes. */
+  /** Allowed or suggested values. Empty if any value is allowed. */
   readonly values: readonly string[]
-  /** As in `3.7`; empty where every version 3 has it. */
+  /** For example `3.7`. Empty if all 3.x versions support the key. */
   readonly since: string
-  /** Why Swarm does nothing with it; empty where it does. */
+  /** Why Swarm ignores the key. Empty if Swarm supports it. */
   readonly ignored: string
   readonly shape: Shape
 }
 
 interface KeyExtras {
-  /** The minor version of 3.x from which on there is such a key. */
+  /** The first 3.x minor version that supports the key. */
   readonly since?: number
   readonly ignored?: string
 }
@@ -115,8 +114,8 @@ export const map = (keys: readonly ComposeKey[], more: Partial<MapShape> = {}): 
   keys,
 })
 
-/** Names to values of the writer's own choosing. */
-export const free = (shape: Shape, doc = 'A name of your own choosing.'): MapShape =>
+/** A mapping with user-defined keys. */
+export const free = (shape: Shape, doc = 'A name of your choice.'): MapShape =>
   map([], { names: { pattern: /^.+$/s, shape, doc, strict: false } })
 
 /** `KEY=value` in a list, or `KEY: value` in a mapping. */
@@ -125,7 +124,7 @@ export const listOrMap = either(
     names: {
       pattern: /^.+$/s,
       shape: textNumberOrNothing,
-      doc: 'A name of your own choosing.',
+      doc: 'A name of your choice.',
       strict: true,
     },
   }),
@@ -133,14 +132,14 @@ export const listOrMap = either(
 )
 
 export const typeWords: Readonly<Record<ScalarType, string>> = {
-  text: 'text',
+  text: 'a string',
   number: 'a number',
   whole: 'a whole number',
   flag: 'true or false',
-  nothing: 'nothing',
+  nothing: 'null',
 }
 
-/** `text or a list` */
+/** For example `a string or a list`. */
 export function shapeInWords(shape: Shape): string {
   switch (shape.kind) {
     case 'scalar':

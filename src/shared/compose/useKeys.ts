@@ -1,4 +1,4 @@
-// The keys of what a service uses: ports, mounts, secrets, configs, networks, and how it is watched and logged.
+// The schema for nested service settings: ports, mounts, secrets, configs, networks, health checks and logging.
 import {
   duration,
   either,
@@ -24,12 +24,12 @@ export const ports: ListShape = list(
   either(number, text, {
     ...map([
       key('target', whole, 'The port inside the container.'),
-      key('published', whole, 'The port on the nodes; left out, Swarm chooses one.'),
-      key('protocol', usually('tcp', 'udp', 'sctp'), 'The protocol; tcp where it is left out.'),
+      key('published', whole, 'The port on the nodes. If omitted, Swarm chooses one.'),
+      key('protocol', usually('tcp', 'udp', 'sctp'), 'The protocol. Defaults to tcp.'),
       key(
         'mode',
         usually('ingress', 'host'),
-        'Whether every node answers on the port, or only those that run a task.',
+        'Whether the port is open on every node (ingress) or only on nodes that run a task (host).',
       ),
     ]),
     since: 2,
@@ -39,14 +39,14 @@ export const ports: ListShape = list(
 
 const mountKeys = map(
   [
-    key('type', usually('volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image'), 'What is mounted.'),
-    key('source', text, 'A volume’s name, or a path on the node for a bind.'),
-    key('target', text, 'Where it is in the container.'),
-    key('read_only', flag, 'Whether the container may only read it.'),
+    key('type', usually('volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image'), 'The mount type.'),
+    key('source', text, 'A volume name, or a path on the node for a bind mount.'),
+    key('target', text, 'The path in the container.'),
+    key('read_only', flag, 'Whether the mount is read-only.'),
     key(
       'consistency',
       usually('consistent', 'cached', 'delegated'),
-      'How closely host and container agree; for Docker Desktop on a Mac.',
+      'How strictly the host and container are kept in sync. Applies to Docker Desktop on macOS.',
     ),
     key(
       'bind',
@@ -55,28 +55,28 @@ const mountKeys = map(
           key(
             'propagation',
             usually('rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave'),
-            'How mounts inside it spread.',
+            'How nested mounts propagate between the host and the container.',
           ),
         ],
         { open: 0 },
       ),
-      'Options of a bind.',
+      'Bind mount options.',
     ),
     key(
       'volume',
       map(
         [
-          key('nocopy', flag, 'Whether what the image has there is not copied into a new volume.'),
-          key('subpath', text, 'The folder of the volume that is mounted, instead of all of it.'),
+          key('nocopy', flag, 'Prevents copying the image’s files at this path into a new volume.'),
+          key('subpath', text, 'A subfolder to mount instead of the whole volume.'),
         ],
         { open: 0 },
       ),
-      'Options of a volume.',
+      'Volume options.',
     ),
     key(
       'tmpfs',
-      map([key('size', { ...whole, min: 0 }, 'Its size in bytes.')], { open: 0 }),
-      'Options of a tmpfs.',
+      map([key('size', { ...whole, min: 0 }, 'The size in bytes.')], { open: 0 }),
+      'Options for a tmpfs mount.',
       { since: 6 },
     ),
   ],
@@ -92,9 +92,13 @@ export const objectUses = (what: string, folder: string): ListShape =>
       map(
         [
           key('source', text, `The name of the ${what} in this file.`),
-          key('target', text, `Its file in the container; a plain name lies in ${folder}.`),
-          key('uid', text, 'The number of the user that owns the file, in quotes.'),
-          key('gid', text, 'The number of the group that owns the file, in quotes.'),
+          key(
+            'target',
+            text,
+            `The file path in the container. A name without a path is placed in ${folder}.`,
+          ),
+          key('uid', text, 'The numeric ID of the user that owns the file, in quotes.'),
+          key('gid', text, 'The numeric ID of the group that owns the file, in quotes.'),
           key('mode', number, 'The file’s permissions in octal, such as 0440.'),
         ],
         { open: 0 },
@@ -109,19 +113,19 @@ export const networkUses: Shape = either(
   map([], {
     names: {
       pattern: name,
-      doc: 'A network of this file that the service joins.',
+      doc: 'A network declared in this file that the service joins.',
       strict: true,
       shape: either(
         map([
-          key('aliases', texts, 'Further names of the service on this network.'),
-          key('driver_opts', free(textOrNumber), 'Options for the network’s driver at this service.', {
+          key('aliases', texts, 'Additional hostnames for the service on this network.'),
+          key('driver_opts', free(textOrNumber), 'Network driver options for this service.', {
             since: 13,
           }),
           key('ipv4_address', text, 'A fixed address; Swarm ignores it.', {
-            ignored: 'Swarm gives tasks their addresses itself.',
+            ignored: 'Swarm assigns task addresses automatically.',
           }),
           key('ipv6_address', text, 'A fixed address; Swarm ignores it.', {
-            ignored: 'Swarm gives tasks their addresses itself.',
+            ignored: 'Swarm assigns task addresses automatically.',
           }),
         ]),
         { kind: 'scalar', types: ['nothing'] },
@@ -131,15 +135,15 @@ export const networkUses: Shape = either(
 )
 
 export const healthcheck = map([
-  key('test', command, 'The command that tells whether the container is well; exit 0 is well.'),
-  key('interval', duration, 'How long to wait between two looks.'),
-  key('timeout', duration, 'How long one look may take.'),
-  key('retries', number, 'How many looks must fail in a row.'),
-  key('start_period', duration, 'How long failed looks do not count after the start.', { since: 4 }),
-  key('start_interval', duration, 'How long to wait between two looks during the start period.', {
+  key('test', command, 'The health check command. Exit code 0 means that the container is healthy.'),
+  key('interval', duration, 'Time between health checks.'),
+  key('timeout', duration, 'Timeout for each health check.'),
+  key('retries', number, 'The number of consecutive failures before the container is unhealthy.'),
+  key('start_period', duration, 'Startup time during which failed checks do not count.', { since: 4 }),
+  key('start_interval', duration, 'Time between health checks during the start period.', {
     since: 12,
   }),
-  key('disable', flag, 'Turns off the healthcheck that the image brings.'),
+  key('disable', flag, 'Disables the image’s health check.'),
 ])
 
 export const logging = map([
@@ -152,8 +156,8 @@ export const logging = map([
 ])
 
 export const credentialSpec = map([
-  key('config', text, 'A config of this file that holds the credential spec.', { since: 8 }),
-  key('file', text, 'A file in the engine’s CredentialSpecs folder.'),
+  key('config', text, 'A config declared in this file that contains the credential spec.', { since: 8 }),
+  key('file', text, 'A file in Docker’s CredentialSpecs folder.'),
   key('registry', text, 'A value in the Windows registry of the node.'),
 ])
 
@@ -166,8 +170,8 @@ export const ulimits = map([], {
       whole,
       map(
         [
-          key('soft', whole, 'The limit as it starts.'),
-          key('hard', whole, 'The limit that it may be raised to.'),
+          key('soft', whole, 'The initial limit.'),
+          key('hard', whole, 'The maximum that the process can raise the limit to.'),
         ],
         {
           required: ['soft', 'hard'],

@@ -1,4 +1,4 @@
-// For tests: files for one machine, and what becomes of them.
+// Test helpers for adapting single-host Compose files.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
@@ -13,7 +13,7 @@ const folder = join(import.meta.dirname, 'adaptCorpus')
 export const corpusNames = readdirSync(folder).map((file) => file.replace(/\.yml$/, ''))
 export const corpus = (name: string): string => readFileSync(join(folder, `${name}.yml`), 'utf8')
 
-/** What lies beside every file of the corpus. */
+/** Files that the corpus files refer to. */
 const beside: Texts = {
   '.env': 'TOKEN=s3cret\n',
   'base.env': 'A=1\n',
@@ -38,7 +38,7 @@ export const sourceOf = (texts: Texts, compose = ['compose.yml'], env: Texts = {
 })
 export const besideCorpus = (text: string): StackSource => sourceOf({ 'compose.yml': text, ...beside })
 
-/** @param given a text lies where the corpus does */
+/** @param source a string is used as compose.yml, together with the support files */
 export const adapt = (given: string | StackSource, choices: AdaptChoices = {}): Adapted =>
   adaptStack(typeof given === 'string' ? besideCorpus(given) : given, 'shop', choices)
 
@@ -47,10 +47,10 @@ export const textOf = (adapted: Adapted, path = 'compose.yml'): string =>
 export const titles = ({ adaptations }: Adapted): string[] =>
   adaptations.map(({ service, title }) => (service === null ? title : `${service}: ${title}`))
 export const idsOf = ({ adaptations }: Adapted): string[] => adaptations.map(({ id }) => id)
-// oxlint-disable-next-line typescript/no-unsafe-return -- whatever the file holds
+// oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
 export const dataOf = (adapted: Adapted) => parse(textOf(adapted))
 
-/** The stack as it would be deployed; fails where an error forbids it, or where adapting again changes something. */
+/** Loads the adapted stack. Fails the test if it has errors or if adapting it again changes anything. */
 export function stackOf(adapted: Adapted) {
   const { file, problems } = loadStack(adapted.source)
   expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])

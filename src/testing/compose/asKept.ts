@@ -1,5 +1,4 @@
-// For tests: a spec as a swarm keeps it once it took it, which is with every default filled in. Two files that come to the
-// same here are the same stack.
+// Fills in a service spec's defaults as Swarm does, so that tests can compare equivalent specs.
 
 type Tree = Record<string, unknown>
 const isTree = (value: unknown): value is Tree =>
@@ -18,7 +17,6 @@ const updateDefaults = {
   Order: 'stop-first',
 }
 
-/** @param spec of a service, sent or live */
 export function asKept(spec: unknown): unknown {
   if (!isTree(spec)) return spec
   const template = part(spec, 'TaskTemplate')
@@ -35,7 +33,7 @@ export function asKept(spec: unknown): unknown {
         Isolation: container['Isolation'] ?? 'default',
         StopGracePeriod: container['StopGracePeriod'] ?? 10 * second,
         Image: String(container['Image']).split('@')[0],
-        // No swarm keeps how closely host and container agree.
+        // Swarm does not store mount consistency.
         Mounts: mounts.map((mount: unknown) => (isTree(mount) ? { ...mount, Consistency: null } : mount)),
       },
       RestartPolicy: {
@@ -66,11 +64,11 @@ export function asKept(spec: unknown): unknown {
   })
 }
 
-/** Text that is empty counts as not given, where the engine has a default for it. */
+/** Docker treats an empty string as unset and applies its default. */
 const present = (tree: Tree): Tree =>
   Object.fromEntries(Object.entries(tree).filter(([, value]) => value !== ''))
 
-/** Without what is empty, false or null: the engine keeps neither. Zero stays, since it may be meant. */
+/** Removes empty, false and null values, which Docker does not store. Keeps zero, which may be intentional. */
 export function meaningful(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(meaningful)
   if (!isTree(value)) return value

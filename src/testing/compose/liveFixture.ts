@@ -1,4 +1,4 @@
-// For tests: recorded requests as if an engine had kept them and were asked for them.
+// Converts recorded create requests to the objects that Docker would return for them.
 import { corpusExisting } from './corpus/recording.ts'
 import type { Recorded } from './corpus/recordingEngine.ts'
 import {
@@ -8,7 +8,6 @@ import {
   type LiveStack,
 } from '../../main/core/compose/export/liveRecords.ts'
 
-/** @param stack whose they are */
 export function liveFromRequests(requests: readonly Recorded[], stack: string | null): LiveStack {
   const bodies = (kind: string): { Name: string }[] =>
     requests.flatMap(({ path, body }) =>
@@ -27,7 +26,7 @@ export function liveFromRequests(requests: readonly Recorded[], stack: string | 
     ],
     secrets: bodies('secrets').map((Spec) => liveFileObject.parse({ ID: `secret-id-of-${Spec.Name}`, Spec })),
     configs: bodies('configs').map((Spec) => liveFileObject.parse({ ID: `config-id-of-${Spec.Name}`, Spec })),
-    // None, so that every subnet counts as asked for
+    // With no pools, every subnet counts as explicitly set.
     pools: { ranges: [], size: 24 },
   }
 }

@@ -1,4 +1,4 @@
-// Every file of the corpus, loaded and converted here, comes to the requests that the docker CLI of each release sent.
+// Checks that every corpus file converts to the requests recorded from each Docker CLI release.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
 import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'
@@ -7,7 +7,7 @@ import { asSentBy, cliOfRelease } from '../../../testing/compose/corpus/wireForm
 describe.each(folders)('the corpus %s', (folder) => {
   describe.each(corpusFiles(folder))('%s', (name) => {
     it.each(releases)(
-      'is sent as the docker CLI sends it to an engine of API $apiVersion',
+      'produces the same requests as the Docker CLI for API $apiVersion',
       ({ apiVersion }) => {
         const recorded = golden(folder, name)[apiVersion]
         expect(recorded?.refused).toBeNull()

@@ -1,4 +1,4 @@
-// The docker CLI of this machine, asked again: that the recordings are true, and that what it refuses is refused here.
+// Runs the installed Docker CLIs to verify the recordings and the list of rejected files.
 import { describe, expect, it } from 'vitest'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -22,7 +22,7 @@ const clis = await Promise.all(
 
 describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
   describe.skipIf(cli === null)(
-    cli === null ? `is not there: ${path} is missing` : `version ${cli.version}`,
+    cli === null ? `is not installed: ${path} is missing` : `version ${cli.version}`,
     () => {
       it.each(folders)('still sends what was recorded for every file of the corpus %s', async (folder) => {
         for (const name of corpusFiles(folder)) {
@@ -36,7 +36,7 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
         }
       })
 
-      it('refuses every file that is held for refused', async () => {
+      it('rejects every file in the list of rejected files', async () => {
         const folder = mkdtempSync(join(tmpdir(), 'refused-'))
         try {
           const accepted: string[] = []
@@ -45,7 +45,7 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
             const answer = cli === null ? null : await record(cli, { folder, file: 'stack.yml', apiVersion })
             if (answer?.refused === null) accepted.push(name)
           }
-          // Before 28 an image was left to the engine, which refuses it
+          // Before version 28, the CLI left image validation to the daemon.
           expect(accepted).toEqual(apiVersion === '1.51' ? [] : ['badImage', 'noImage'])
         } finally {
           rmSync(folder, { recursive: true })
@@ -55,8 +55,8 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
   )
 })
 
-describe('what the docker CLI refuses', () => {
-  it.each(Object.keys(refusedFiles))('is refused here too, in a sentence: %s', (name) => {
+describe('a file that the Docker CLI rejects', () => {
+  it.each(Object.keys(refusedFiles))('is rejected with a complete sentence: %s', (name) => {
     const { refused } = outcomeOf(textSource({ 'stack.yml': refusedFiles[name] ?? '' }, 'stack.yml'), '1.51')
     expect(refused).toMatch(/^[A-Z].*[.!]$/s)
   })

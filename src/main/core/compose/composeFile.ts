@@ -1,14 +1,14 @@
-// A stack file after loading: merged, interpolated, checked, and brought into its long form, in the file's own words (keys as
-// the file spells them, as `docker stack config` prints them). What loading answers, what converting and planning start from.
-// Durations are nanoseconds, sizes bytes; a key that the file does not have is absent. One that is there and empty (`dns: []`,
-// `logging: {}`, `limits: {}`, `update_config: {}`, `driver_opts: {}`) is there and empty, since the CLI sends it so.
+// A stack file after merging, interpolation, validation and conversion to the long syntax. Keys are spelled as
+// `docker stack config` prints them. This is the output of loading and the input to converting and planning.
+// Durations are in nanoseconds and sizes in bytes. Missing keys stay absent, and empty values (`dns: []`,
+// `logging: {}`, `limits: {}`, `update_config: {}`, `driver_opts: {}`) stay empty, because the CLI sends them.
 
 export type Mapping = Readonly<Record<string, string>>
-/** `KEY` without a value and not in the environment is null: it is taken over as unset. */
+/** A `KEY` that has no value and is not in the environment is null and is passed on as unset. */
 export type OpenMapping = Readonly<Record<string, string | null>>
 
 export interface ComposeFile {
-  /** As written, `3.8`; of several files the first one's. Empty where none is given. */
+  /** The first file's version as written, such as `3.8`. Empty if not set. */
   readonly version: string
   readonly services: readonly ComposeService[]
   readonly networks: Readonly<Record<string, ComposeNetwork>>
@@ -18,16 +18,16 @@ export interface ComposeFile {
   readonly read: ReadForIt
 }
 
-/** What a file was made of besides the compose files themselves. Paths are clean, as from the folder that all lie in. */
+/** Inputs other than the Compose files. Paths are normalized and relative to the project root. */
 export interface ReadForIt {
   /**
-   * Files that a secret names, in whichever of the merged files, also where another one's takes its place; and `.env` where a
-   * value stands on several of its lines.
+   * Files that a secret refers to in any merged file, even if a later file overrides the secret. Includes `.env`
+   * if it has a multiline value.
    */
   readonly bySecrets: ReadonlySet<string>
-  /** Files of env_file and configs. */
+  /** Files used by env_file and configs. */
   readonly byOthers: ReadonlySet<string>
-  /** Names of variables that something was to be filled in from. */
+  /** Variables that the files refer to. */
   readonly variables: ReadonlySet<string>
 }
 
@@ -53,7 +53,7 @@ export interface ComposeVolume {
   readonly labels?: Mapping
 }
 
-/** A secret or config. `data` is what its file holds; a secret with a file and without `data` stays as it is live. */
+/** A secret or config. `data` is the file content. A secret with `file` but no `data` keeps its deployed value. */
 export interface ComposeFileObject {
   readonly name?: string
   readonly file?: string
@@ -68,7 +68,7 @@ export interface ComposeFileObject {
 export interface ComposeService {
   readonly name: string
   readonly image: string
-  /** Always as a list: text is split as a shell would, as the CLI does. */
+  /** A string command is split with shell rules, as in the CLI. */
   readonly command?: readonly string[]
   readonly entrypoint?: readonly string[]
   readonly cap_add?: readonly string[]
@@ -84,9 +84,9 @@ export interface ComposeService {
   readonly dns?: readonly string[]
   readonly dns_search?: readonly string[]
   readonly domainname?: string
-  /** Of env_file and environment together, the latter first. */
+  /** Merged from env_file and environment. The latter takes precedence. */
   readonly environment?: OpenMapping
-  /** `host:ip`; a list in its order, a mapping sorted by host. */
+  /** `host:ip` entries. A list keeps its order, and a mapping is sorted by host. */
   readonly extra_hosts?: readonly string[]
   readonly healthcheck?: ComposeHealthcheck
   readonly hostname?: string
@@ -95,11 +95,11 @@ export interface ComposeService {
   readonly labels?: Mapping
   readonly logging?: { readonly driver?: string; readonly options?: Mapping }
   readonly network_mode?: string
-  /** null where the service is on a network without saying more about it. */
+  /** A value is null if the service joins the network without options. */
   readonly networks?: Readonly<Record<string, ComposeNetworkUse | null>>
   readonly ports?: readonly ComposePort[]
   readonly read_only?: boolean
-  /** Of a file for one machine; the CLI makes a restart policy of it where `deploy` has none. */
+  /** A Compose key. The CLI converts it to a restart policy if `deploy` has none. */
   readonly restart?: string
   readonly stdin_open?: boolean
   readonly stop_grace_period?: number
@@ -111,7 +111,7 @@ export interface ComposeService {
   readonly user?: string
   readonly volumes?: readonly ComposeMount[]
   readonly working_dir?: string
-  /** Keys that the file has and the CLI ignores or warns of: `build`, `depends_on`, `tmpfs`, `oom_score_adj`, … as written. */
+  /** Keys in the file that the CLI ignores or warns about, such as `build`, `depends_on` and `tmpfs`. */
   readonly ignored: readonly string[]
 }
 
@@ -191,7 +191,7 @@ export interface ComposeUpdateConfig {
 }
 
 export interface ComposeResources {
-  /** As written, `0.5`. */
+  /** As written, such as `0.5`. */
   readonly cpus?: string
   readonly memory?: number
   readonly pids?: number

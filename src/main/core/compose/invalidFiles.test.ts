@@ -1,4 +1,4 @@
-// Malformed files: each gets the place and a plain sentence, quickly, and never a crash.
+// Malformed files must fail quickly with a position and a clear message, and never crash the loader.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
@@ -27,12 +27,12 @@ const names = readdirSync(corpusPath('bad'))
   .map((name) => name.slice(0, -'.yml'.length))
 
 describe('a malformed stack file', () => {
-  it('is one of at least sixty, each with what is to be said of it', () => {
+  it('has at least 60 examples, each with expected errors', () => {
     expect(names.length).toBeGreaterThanOrEqual(60)
     expect(Object.keys(expectedOfBad).toSorted()).toEqual(names.toSorted())
   })
 
-  it.each(names)('%s is told what is wrong, and where', (name) => {
+  it.each(names)('%s reports the expected errors and positions', (name) => {
     const expected = expectedOfBad[name]
     expect(expected?.length).toBeGreaterThan(0)
     const loaded = loadStack(sourceOf(readFileSync(corpusPath('bad', `${name}.yml`), 'utf8')))
@@ -40,7 +40,7 @@ describe('a malformed stack file', () => {
     expect(loaded.check.problems).toEqual(loaded.problems)
   })
 
-  it('has a hint nearly always', () => {
+  it('gets a hint, with two known exceptions', () => {
     const without = names.filter((name) =>
       loadStack(sourceOf(readFileSync(corpusPath('bad', `${name}.yml`), 'utf8'))).problems.some(
         (each) => each.severity === 'error' && each.hint === '',
@@ -55,42 +55,46 @@ const good = 'version: "3.8"\nservices:\n  web:\n    image: app:1\n'
 it.each([
   ['low', Buffer.from(`\uFEFF${good}`, 'utf16le')],
   ['high', Buffer.from(`\uFEFF${good}`, 'utf16le').swap16()],
-])('a file in UTF-16 with the %s byte first is read, as PowerShell saves it', (_, content) => {
+])('reads UTF-16 with the %s byte first, as saved by PowerShell', (_, content) => {
   const { file, problems } = loadStack(bytes(content))
   expect(problems).toEqual([])
   expect(file?.services[0]?.image).toBe('app:1')
 })
 
-describe('a file that is no text', () => {
+describe('file encoding', () => {
   it.each([
     ['Latin-1', Buffer.from(`${good}    user: "caf\u00E9"\n`, 'latin1'), 'stack.yml is not UTF-8 text.'],
     [
-      'a picture',
+      'an image',
       Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a, 0, 0]),
       'stack.yml is not UTF-8 text.',
     ],
-    ['text with a NUL byte', Buffer.from(`${good}\0`), 'There is a NUL byte here, which no text has.'],
-  ])('is refused where it is %s', (_, content, sentence) => {
+    [
+      'text with a NUL byte',
+      Buffer.from(`${good}\0`),
+      'The file contains a NUL byte, which is not valid in text.',
+    ],
+  ])('rejects %s', (_, content, sentence) => {
     const { file, problems } = loadStack(bytes(content))
     expect(file).toBeNull()
     expect(problems.map((each) => each.message)).toEqual([sentence])
     expect(problems[0]?.place?.file).toBe('stack.yml')
   })
 
-  it('is refused where its reader has lost a character of it', () => {
+  it('rejects text with a Unicode replacement character', () => {
     const files = [{ path: 'stack.yml', text: `${good}    user: "caf\uFFFD"\n`, encoding: 'utf8' } as const]
     const { file, problems } = loadStack(sourceOf('', { files }))
     expect(file).toBeNull()
     expect(problems).toMatchObject([{ code: 'compose.notText', place: { line: 5, column: 15 } }])
   })
 
-  it('is read where it is UTF-8 in base64, with a byte order mark and CRLF', () => {
+  it('reads base64-encoded UTF-8 with a byte order mark and CRLF', () => {
     const { file } = loadStack(bytes(Buffer.from(`\uFEFF${good.replaceAll('\n', '\r\n')}`)))
     expect(file?.services.map((service) => service.image)).toEqual(['app:1'])
   })
 })
 
-describe('a file that is meant to hurt', () => {
+describe('a malicious file', () => {
   const laughs = Array.from(
     { length: 12 },
     (_, level) =>
@@ -109,17 +113,17 @@ describe('a file that is meant to hurt', () => {
       `x-a: &a [${Array(3000).fill('1').join(', ')}]\nx-b: [${Array(3000).fill('*a').join(', ')}]\n${good}`,
       'compose.tooManyAliases',
     ],
-    ['brackets without end', `x-a: ${'['.repeat(900_000)}`, 'compose.yaml'],
-    ['braces without end', `x-a: ${'{a: '.repeat(200_000)}`, 'compose.yaml'],
-    ['dashes without end', `x-a:\n  ${'- '.repeat(400_000)}a`, 'compose.yaml'],
-    ['a chain of anchors that leads back', 'x-a: &a\n  b: &b\n    c: *a\nservices: *b\n', 'compose.cycle'],
+    ['deeply nested brackets', `x-a: ${'['.repeat(900_000)}`, 'compose.yaml'],
+    ['deeply nested braces', `x-a: ${'{a: '.repeat(200_000)}`, 'compose.yaml'],
+    ['deeply nested dashes', `x-a:\n  ${'- '.repeat(400_000)}a`, 'compose.yaml'],
+    ['circular anchors', 'x-a: &a\n  b: &b\n    c: *a\nservices: *b\n', 'compose.cycle'],
     [
       'five megabytes of services',
       `services:\n${'  web:\n    image: app:1\n'.repeat(220_000)}`,
       'compose.tooLarge',
     ],
     ['five megabytes of one word', 'a'.repeat(5_000_000), 'compose.tooLarge'],
-  ])('is refused: %s', (_, text, code) => {
+  ])('is rejected: %s', (_, text, code) => {
     const { file, problems } = loadStack(sourceOf(text))
     expect(file).toBeNull()
     expect(problems[0]?.code).toBe(code)
@@ -127,7 +131,7 @@ describe('a file that is meant to hurt', () => {
     expect(problems.length).toBeLessThan(20)
   })
 
-  it('may have names that mean something elsewhere', () => {
+  it('cannot pollute prototypes with __proto__ or constructor keys', () => {
     const { file } = loadStack(
       sourceOf(
         `${good}    environment:\n      __proto__: a\n      constructor: b\n  __proto__:\n    image: app:2\n`,
@@ -141,9 +145,9 @@ describe('a file that is meant to hurt', () => {
   })
 })
 
-describe('a file that is cut off', () => {
+describe('a corrupted file', () => {
   const whole = readFileSync(corpusPath('good', 'deploy.yml'), 'utf8')
-  it('never crashes, wherever it is cut', () => {
+  it('does not crash the loader when truncated', () => {
     for (let end = 0; end < whole.length; end += 13) {
       const { problems } = loadStack(sourceOf(whole.slice(0, end)))
       for (const { place, message } of problems) {
@@ -153,7 +157,7 @@ describe('a file that is cut off', () => {
     }
   })
 
-  it('never crashes, whatever letter is another one', () => {
+  it('does not crash the loader when a character is replaced', () => {
     for (const [index, sign] of '{}[]:,-#&*!|>\'"%@`$\t\n\u0000 '.split('').entries()) {
       for (let at = index; at < whole.length; at += 397) {
         const { problems } = loadStack(sourceOf(whole.slice(0, at) + sign + whole.slice(at + 1)))

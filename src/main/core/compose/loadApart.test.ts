@@ -1,4 +1,3 @@
-// Large files are loaded in a thread: the answer is the same, and a broken signal is heard.
 import { expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { checkApart, loadApart } from './loadApart.ts'
@@ -20,7 +19,7 @@ const source: StackSource = {
   profiles: [],
 }
 
-it('a large file is loaded apart as it is here, also twice at once', async () => {
+it('gives the same result as loading directly, including for concurrent requests', async () => {
   const { signal } = new AbortController()
   const [loaded, check] = await Promise.all([loadApart(source, signal), checkApart(source, signal)])
   const here = loadStack(source)
@@ -29,7 +28,7 @@ it('a large file is loaded apart as it is here, also twice at once', async () =>
   expect(check).toEqual(here.check)
 })
 
-it('what nobody waits for any more is not loaded', async () => {
+it('skips a request that is aborted while queued', async () => {
   const stop = new AbortController()
   const first = checkApart(source, stop.signal)
   const second = checkApart(source, stop.signal)

@@ -1,4 +1,4 @@
-// Loads large stack files in a thread of its own: a megabyte takes two seconds, in which the program would answer nobody.
+// Loads large stack files in a worker thread. One megabyte takes two seconds and would block the main thread.
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -7,9 +7,8 @@ import { Slots } from '../jobs/slots.ts'
 import { threadFile } from '../platform/threadFile.ts'
 import { loadStack, type Loaded } from './loadStack.ts'
 
-/** Characters that are loaded sooner than a thread is told of them. */
+/** Up to this size, loading directly is faster than sending the files to the worker. */
 const smallUpTo = 20_000
-/** The thread ends after so long without work; milliseconds. */
 const idleMs = 60_000
 
 const turns = new Slots(1)
@@ -18,15 +17,14 @@ let idle: NodeJS.Timeout | undefined
 
 export interface ToLoad {
   readonly source: StackSource
-  /** Of a large file, the rest takes long to hand over. */
+  /** Returns only the check, because transferring a large parsed file is slow. */
   readonly onlyCheck: boolean
 }
 
-/** As `loadStack`. What nobody waits for any more is not begun. */
+/** Like `loadStack`. A request that is aborted while it is queued never starts. */
 export const loadApart = (source: StackSource, signal: AbortSignal): Promise<Loaded> =>
   load({ source, onlyCheck: false }, signal)
 
-/** What there is to say about the files. */
 export const checkApart = async (source: StackSource, signal: AbortSignal): Promise<StackCheck> =>
   (await load({ source, onlyCheck: true }, signal)).check
 
@@ -46,7 +44,7 @@ async function load(what: ToLoad, signal: AbortSignal): Promise<Loaded> {
 
 function start(): Worker {
   const worker = new Worker(threadFile('loadWorker', join(import.meta.dirname, 'loadWorker.ts')))
-  // Whoever waits hears of it
+  // A pending request gets the error through its own listener.
   worker.on('error', () => {})
   worker.on('exit', () => {
     if (thread === worker) thread = null
@@ -54,18 +52,18 @@ function start(): Worker {
   return worker
 }
 
-/** The program does not end before the answer, nor wait for the thread afterwards. */
+/** The worker keeps the process alive only while a request is pending. */
 async function answerOf(worker: Worker, what: ToLoad): Promise<Loaded> {
   const settled = new AbortController()
   const { signal } = settled
   const ended = once(worker, 'exit', { signal }).then(() => {
-    throw new Error('The thread that loads stack files has ended.')
+    throw new Error('The worker that loads stack files exited unexpectedly.')
   })
   worker.ref()
   try {
     const answer = new Promise<Loaded>((resolve) => worker.once('message', resolve))
     worker.postMessage(what, [])
-    // Rejects where the thread fails
+    // Rejects if the worker fails.
     return await Promise.race([answer, ended])
   } finally {
     settled.abort()

@@ -26,7 +26,7 @@ describe('variables', () => {
     source({ 'stack.yml': file, '.env': 'WHO=file\nDB_PASSWORD="hush hush"\n' }, { env: { WHO: 'given' } }),
   )
 
-  it('are taken from what is given, then from .env, then from their default', () => {
+  it('come from explicit values, then .env, then their default', () => {
     expect(loaded?.services[0]).toMatchObject({
       user: 'given',
       hostname: 'box',
@@ -34,7 +34,7 @@ describe('variables', () => {
     })
   })
 
-  it('are listed with where they come from, and what looks secret is hidden', () => {
+  it('are listed with their source, and likely secrets are hidden', () => {
     expect(check.variables.map(({ name, value, from }) => [name, value, from])).toEqual([
       ['WHO', 'given', 'given'],
       ['HOST', 'box', 'default'],
@@ -46,14 +46,14 @@ describe('variables', () => {
     ])
   })
 
-  it('without a value are warned of, and no warning holds a value', () => {
+  it('cause a warning if unset, and warnings never contain values', () => {
     expect(problems.map((each) => [each.code, each.path])).toEqual([
       ['compose.variableUnset', 'services.web.labels.b'],
     ])
     expect(JSON.stringify(check)).not.toContain('hush')
   })
 
-  it('are not filled in from .env where that is a file like others, as for docker stack deploy', () => {
+  it('are not read from .env if readsDotEnv is false, as in docker stack deploy', () => {
     const given = source(
       {
         'stack.yml': web('    env_file: .env\n    user: "${WHO:-me}"\n'),
@@ -67,11 +67,11 @@ describe('variables', () => {
       ['warning', 'compose.dotEnvUnread', 'stack.yml', 6],
       ['warning', 'compose.quotedValue', '.env', 3],
     ])
-    // An env_file may have the second line, a file of variables not.
+    // The second line is valid in an env_file, but not in a .env used for interpolation.
     expect(codes({ ...given, readsDotEnv: true })).toContain('error compose.envLine')
   })
 
-  it('that are empty in a service take what was given, and nothing of .env, as the CLI has none', () => {
+  it('that are empty in a service use explicit values but ignore .env, as in the CLI', () => {
     const { file: loaded } = loadStack(
       source(
         {
@@ -95,7 +95,7 @@ describe('variables', () => {
     })
   })
 
-  it('that stand on several lines of .env are filled in, and a key among them is not told', () => {
+  it('can span several lines in .env, and private keys are hidden', () => {
     const read = (value: string) =>
       loadStack(source({ 's.yml': web('    user: "$LOGIN"\n'), '.env': `LOGIN=${value}\n` }))
     expect(read('"a\nb"').file?.services[0]?.user).toBe('a\nb')
@@ -103,7 +103,7 @@ describe('variables', () => {
     expect(variables).toMatchObject([{ name: 'LOGIN', from: 'envFile', value: null }])
   })
 
-  it('that are wrong are only warned of where a good one follows, as the CLI takes them', () => {
+  it('that are invalid cause only a warning if a valid one follows, as the CLI accepts this', () => {
     const given = (test: string) =>
       loadStack(source({ 's.yml': web(`    healthcheck: {test: "${test}"}\n`) }, { env: { A: 'x' } }))
     const { file, problems } = given('[ $? = 2 ] && echo ${U:?need}$A')
@@ -115,17 +115,17 @@ describe('variables', () => {
     expect(given('echo $A $?').problems.map((each) => each.severity)).toEqual(['error'])
   })
 
-  it('are not filled into the version', () => {
+  it('are not substituted in the version', () => {
     const text = 'version: "${V:-3.8}"\nservices: {web: {image: a}}\n'
     expect(codes(source({ 's.yml': text }))).toEqual(['error compose.version'])
   })
 
-  it('are not filled into keys', () => {
+  it('are not substituted in keys', () => {
     const { file } = loadStack(source({ 'stack.yml': web('    labels: {$A: b}\n') }, { env: { A: 'x' } }))
     expect(file?.services[0]?.labels).toEqual({ $A: 'b' })
   })
 
-  it('become numbers and flags where the key wants them', () => {
+  it('are converted to numbers and booleans if the key requires it', () => {
     const { file } = loadStack(
       source(
         { 'stack.yml': web('    tty: "${T}"\n    deploy: {replicas: "${N:-3}"}\n') },
@@ -136,8 +136,8 @@ describe('variables', () => {
   })
 })
 
-describe('files beside the stack', () => {
-  it('are found from the folder of the first compose file', () => {
+describe('referenced files', () => {
+  it('resolves paths from the first Compose file’s folder', () => {
     const given = source({
       'deploy/stack.yml': web('    env_file: ../web.env\nconfigs:\n  site: {file: ./site.conf}\n'),
       'web.env': '# note\nA=own one\nB\nEMPTY=\n',
@@ -149,7 +149,7 @@ describe('files beside the stack', () => {
     expect(Buffer.from(file?.configs['site']?.data ?? []).toString()).toBe('listen 80')
   })
 
-  it('are found by their path on the machine, too', () => {
+  it('resolves absolute paths inside the project', () => {
     const { file, problems } = loadStack(
       source(
         {
@@ -165,7 +165,7 @@ describe('files beside the stack', () => {
     expect(Buffer.from(file?.secrets['x']?.data ?? []).toString()).toBe('hush')
   })
 
-  it('name variables whose values come from outside, with their places', () => {
+  it('lists pass-through variables with their positions', () => {
     const { check } = loadStack(
       source(
         { 'stack.yml': web('    env_file: a.env\n    environment: [TOKEN, A=1]\n'), 'a.env': 'MODE\nB=2\n' },
@@ -180,7 +180,7 @@ describe('files beside the stack', () => {
     ])
   })
 
-  it('are named where they are missing', () => {
+  it('lists missing files', () => {
     const { check } = loadStack(
       source({ 'stack.yml': web('    env_file: [a.env]\nsecrets:\n  key: {file: key.txt}\n') }),
     )
@@ -191,16 +191,16 @@ describe('files beside the stack', () => {
     expect(codes(source({ 'b.yml': web('') }, { compose: ['a.yml'] }))).toEqual(['error compose.fileMissing'])
   })
 
-  it('of variables are refused at the line that is none', () => {
+  it('reports the invalid line in an env file', () => {
     const { problems } = loadStack(
       source({ 'stack.yml': web('    env_file: a.env\n'), 'a.env': 'A=1\nB C=2\n' }),
     )
     expect(problems.map((each) => [each.place?.file, each.place?.line, each.message])).toEqual([
-      ['a.env', 2, 'The name B C has blanks in it or after it.'],
+      ['a.env', 2, 'The name B C contains or ends with whitespace.'],
     ])
   })
 
-  it('of variables keep quotes around and a comment after a value, and are warned of it there, as lists are', () => {
+  it('keeps quotes and trailing comments in env values and warns about them', () => {
     const { file, problems } = loadStack(
       source({
         'stack.yml': web(`    env_file: a.env\n    environment:\n      - TZ="UTC"\n      - "B=it's"\n`),
@@ -221,7 +221,7 @@ describe('files beside the stack', () => {
     ])
   })
 
-  it('hold a relative bind, which is made absolute where the folder is known, and warned of', () => {
+  it('warns about a relative bind mount and makes it absolute if the folder is known', () => {
     const given = source(
       { 'stack.yml': web('    volumes: ["./a:/a", "~/b:/b"]\n') },
       { env: { PWD: '/srv/shop', HOME: '/home/reader' } },
@@ -234,41 +234,38 @@ describe('files beside the stack', () => {
     const { env: _, ...rest } = given
     const imported = { ...rest, env: {}, origin: { folder: '/srv/shop', home: '/home/reader' } }
     expect(loadStack(imported)).toEqual(loadStack(given))
-    // All variables of a shell that stood elsewhere were given with them.
+    // The caller passed the whole environment of a shell that was in another folder.
     const elsewhere = loadStack({ ...imported, env: { PWD: '/builds/ci' } })
     expect(elsewhere.file?.services[0]?.volumes?.[0]?.source).toBe('/srv/shop/a')
   })
 
-  it('may stay away where a secret that reads one stays as it is live, and win over that where they are given', () => {
+  it('allows a kept secret’s file to be missing, but uses the file if it is provided', () => {
     const files = { 'stack.yml': `${web('    secrets: [key]\n')}secrets:\n  key: {file: ./key.txt}\n` }
     const kept = loadStack(source(files, { kept: ['key.txt'] }))
     expect([kept.problems, kept.check.missingFiles]).toEqual([[], []])
     expect(kept.file?.secrets['key']).toEqual({ file: './key.txt' })
     const again = loadStack(source({ ...files, 'key.txt': 'hush' }, { kept: ['key.txt'] }))
     expect(Buffer.from(again.file?.secrets['key']?.data ?? []).toString()).toBe('hush')
-    // Nothing else can be made of a file that is not here.
+    // Only secrets can be kept without their file.
     const config = { 'stack.yml': `${web('')}configs:\n  key: {file: ./key.txt}\n` }
     expect(codes(source(config, { kept: ['key.txt'] }))).toEqual(['error compose.fileMissing'])
   })
 })
 
-describe('a file for one machine', () => {
+describe('a single-host Compose file', () => {
   it.each([
-    ['of version 2', 'version: "2.4"\nservices:\n  web:\n    image: app:1\n    mem_limit: 5m\n'],
-    [
-      'with keys that only Compose knows',
-      'services:\n  web:\n    image: app:1\n    profiles: [debug, more]\n',
-    ],
-    ['that only builds', 'services:\n  web:\n    build: .\n'],
-    ['whose services wait for each other', web('    depends_on: {db: {condition: service_started}}\n')],
-  ])('does not fit a swarm, and its services are listed all the same: %s', (_, text) => {
+    ['version 2', 'version: "2.4"\nservices:\n  web:\n    image: app:1\n    mem_limit: 5m\n'],
+    ['Compose-only keys', 'services:\n  web:\n    image: app:1\n    profiles: [debug, more]\n'],
+    ['build without image', 'services:\n  web:\n    build: .\n'],
+    ['depends_on with conditions', web('    depends_on: {db: {condition: service_started}}\n')],
+  ])('is not Swarm-compatible, but its services are still listed: %s', (_, text) => {
     const { check } = loadStack(source({ 'stack.yml': text }))
     expect(check.fitsSwarm).toBe(false)
     expect(check.services.map((each) => each.name)).toEqual(['web'])
     expect(check.problems.some((each) => each.severity === 'error')).toBe(true)
   })
 
-  it('is one that Swarm takes where nothing in it is for one machine', () => {
+  it('is Swarm-compatible if it has no Compose-only settings', () => {
     const { check } = loadStack(
       source({ 'stack.yml': 'services:\n  web:\n    image: app:1\n    restart: always\n' }),
     )
@@ -286,7 +283,7 @@ describe('several files', () => {
   const two = (first: string, second: string) =>
     loadStack(source({ 'a.yml': first, 'b.yml': second }, { compose: ['a.yml', 'b.yml'] }))
 
-  it('must be of one version', () => {
+  it('must have the same version', () => {
     const { file, problems } = two(web(''), web('').replace('3.8', '3.7'))
     expect(file).toBeNull()
     expect(problems.map((each) => [each.code, each.place?.file])).toEqual([
@@ -295,20 +292,20 @@ describe('several files', () => {
     expect(two('version: "3"\nservices: {}\n', 'services: {}\n').problems).toEqual([])
   })
 
-  it('keep the last port of each published number, and those that are lost are named', () => {
+  it('keep the last entry for each published port and warn about the others', () => {
     const merged = (first: string, second: string) => {
       const { file, problems } = two(web(`    ${first}\n`), web(`    ${second}\n`))
       return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
     }
     const lost = (port: string): string =>
-      `The port ${port} of web is left out: of ports with one published number, or with none, merging keeps the last.`
+      `The port ${port} of web is dropped. Merging keeps only the last entry for each published port, and the last entry without one.`
     expect(merged('ports: ["53:53", "53:53/udp"]', 'hostname: h')).toEqual([[53], [lost('53:53/tcp')]])
     expect(merged('ports: ["80:80"]', 'ports: ["80:81"]')).toEqual([[81], [lost('80:80/tcp')]])
     expect(merged('ports: ["80", "81"]', 'hostname: h')).toEqual([[81], [lost('80/tcp')]])
     expect(merged('ports: ["80:80"]', 'ports: ["80:80", "81:81"]')).toEqual([[80, 81], []])
   })
 
-  it('lose options of logging where the first has none, and an empty list adds nothing', () => {
+  it('drop logging options if the first file has none, and ignore empty lists', () => {
     const { file } = two(
       web('    logging: {driver: syslog}\n'),
       web('    logging: {driver: syslog, options: {b: 2}}\n    dns: []\n'),
@@ -317,7 +314,7 @@ describe('several files', () => {
     expect(file?.services[0]).not.toHaveProperty('dns')
   })
 
-  it('are told apart in what is said of them', () => {
+  it('report each problem in its own file', () => {
     const { problems } = two(web('    a: 1\n'), web('    b: 1\n'))
     expect(problems.map((each) => [each.place?.file, each.path])).toEqual([
       ['a.yml', 'services.web.a'],
@@ -327,7 +324,7 @@ describe('several files', () => {
 })
 
 describe('YAML', () => {
-  it('is read with anchors and merge keys, own keys winning', () => {
+  it('resolves anchors and merge keys, and explicit keys take precedence', () => {
     const { file } = loadStack(
       source({
         'stack.yml': `x-a: &a {image: app:1, tty: true}\nx-b: &b {user: b, tty: false}\nservices:\n  web:\n    <<: [*a, *b]\n    image: app:2\n`,
@@ -336,13 +333,13 @@ describe('YAML', () => {
     expect(file?.services[0]).toMatchObject({ image: 'app:2', tty: true, user: 'b' })
   })
 
-  it('of several documents is read to the end of the first, with a warning', () => {
+  it('reads only the first document and warns about the rest', () => {
     const given = source({ 'stack.yml': `${web('')}---\nservices: 5\n` })
     expect(codes(given)).toEqual(['warning compose.severalDocuments'])
     expect(loadStack(given).file?.services.length).toBe(1)
   })
 
-  it('keys that are ignored are each named with the reason', () => {
+  it('reports each ignored key with a reason', () => {
     const { problems, file } = loadStack(
       source({ 'stack.yml': web('    container_name: a\n    privileged: true\n') }),
     )
@@ -354,14 +351,14 @@ describe('YAML', () => {
     expect(file?.services[0]?.ignored).toEqual(['container_name', 'privileged'])
   })
 
-  it('ports that two services publish are warned of', () => {
+  it('warns if two services publish the same port', () => {
     expect(
       codes(source({ 's.yml': `${web('    ports: ["80:80"]\n')}  b: {image: x, ports: ["80:81"]}\n` })),
     ).toEqual(['warning compose.duplicatePort'])
   })
 })
 
-it('a date in no quotes gets a time, as by docker command lines from 28 on, and is warned of at its place', () => {
+it('expands an unquoted date to a timestamp, as Docker CLI 28+ does, and warns about it', () => {
   const { file, problems } = loadStack(
     source({ 's.yml': web('    environment:\n      RELEASED: 2020-01-01\n      QUOTED: "2020-01-01"\n') }),
   )
@@ -374,13 +371,13 @@ it('a date in no quotes gets a time, as by docker command lines from 28 on, and 
       severity: 'warning',
       code: 'compose.date',
       place: { line: 6, column: 17 },
-      hint: 'Put it into quotes.',
+      hint: 'Put it in quotes.',
     },
   ])
 })
 
-describe('what only docker command lines before 28 take', () => {
-  it('is taken as they take it, with a warning', () => {
+describe('syntax that only Docker CLIs before 28 accept', () => {
+  it('is accepted with a warning', () => {
     const { file, problems } = loadStack(
       source({
         'stack.yml': web(
@@ -400,7 +397,7 @@ describe('what only docker command lines before 28 take', () => {
   })
 })
 
-it('a no-break space in a command is told, in a label it may be meant', () => {
+it('warns about a no-break space in a command but not in a label', () => {
   const text =
     'services:\n  web:\n    image: web\n    command: serve\u00A0--all\n    labels: {title: "Qui\u00A0?"}\n'
   const source = {
@@ -410,6 +407,6 @@ it('a no-break space in a command is told, in a label it may be meant', () => {
     profiles: [],
   }
   expect(loadStack(source).problems.map(({ message }) => message)).toEqual([
-    'There is a no-break space in the command of web: it looks like a space, and separates no words.',
+    'There is a no-break space in the command of web. It looks like a space but does not separate arguments.',
   ])
 })

@@ -1,4 +1,4 @@
-// The seam of loading: files in, one stack file in its long form and everything there is to say about it out. Pure.
+// The entry point for loading: turns source files into one normalized stack file and a list of problems.
 import type { ComposePlace, ComposeProblem, StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { checkOf } from './load/checkOf.ts'
@@ -18,21 +18,20 @@ import { validateTree } from './validate/validateTree.ts'
 import { warnOfIgnored, warnOfNoBreakSpaces } from './validate/warnings.ts'
 
 export interface Loaded {
-  /** Null where an error keeps it from being read to its end. */
+  /** Null if an error prevented loading. */
   readonly file: ComposeFile | null
   readonly problems: readonly ComposeProblem[]
   readonly check: StackCheck
 }
 
 /**
- * Reads, merges and interpolates the files of `source`, checks them, and brings them into the long form, as
- * `docker stack deploy` loads them. Never throws for what the files hold. The variable PWD, where it is given, is the folder
- * that the files lie in: relative binds start there, as ~ starts at HOME.
+ * Parses, interpolates, validates and merges the files as `docker stack deploy` does. Invalid content is reported
+ * as problems and never throws. If PWD is set, it is the base for relative bind mounts, as HOME is for ~.
  */
 export function loadStack(source: StackSource): Loaded {
   const loaded = loadFiles(source)
   const { rawTrees, trees, problems } = loaded
-  // As written: the CLI fills no variable into it
+  // Use the raw trees, because the CLI does not interpolate the version.
   const versions = rawTrees.map((tree) => versionOf(tree, problems))
   let fits = true
   for (const [index, tree] of trees.entries()) {
@@ -52,7 +51,7 @@ export function loadStack(source: StackSource): Loaded {
   )
   const whole = problems.errors === 0 && trees.length === source.compose.length
   const file = whole ? fileOf(loaded, versions[0]?.written ?? '') : null
-  // A file for one machine is adapted first, and then looked at again
+  // Single-host files get these checks after they have been adapted.
   if (file !== null && fits && problems.errors === 0) {
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
     tellConversion(file, nearestTo, problems)
@@ -92,13 +91,12 @@ function fileOf(loaded: LoadedFiles, version: string): ComposeFile | null {
   return file
 }
 
-/** What only converting finds out, at its place as everything else. */
 function tellConversion(file: ComposeFile, nearestTo: (path: Path) => Span | null, problems: Problems): void {
   for (const { at: path, message, hint } of convertProblems(file))
     problems.error('convert', path, nearestTo(path), message, hint)
 }
 
-/** Whether a service has no image before it is built: the file was written for one machine. */
+/** A service with `build` but no `image` indicates a single-host Compose file. */
 const buildsOnly = (tree: MapTree): boolean =>
   entriesOf(at(tree, 'services')).some(
     ({ value }) => at(value, 'build') !== undefined && at(value, 'image') === undefined,
@@ -113,19 +111,19 @@ function checkSameVersion(versions: readonly string[], { trees, problems }: Load
       'versionMismatch',
       ['version'],
       at(tree, 'version')?.span ?? tree?.span ?? null,
-      `This file is of version ${version}, and the first one of ${first}.`,
-      'Files that are merged must be of one version.',
+      `This file uses version ${version}, but the first file uses ${first}.`,
+      'Use the same version in all merged files.',
     )
   }
 }
 
-/** Of `path`, or of the nearest above it that is written. */
+/** Falls back to the closest ancestor of `path` that exists in the files. */
 function nearestSpanTo(trees: readonly MapTree[], path: Path): Span | null {
   const known = path.findLastIndex((_, index) => spanAt(trees, path.slice(0, index + 1)) !== null)
   return spanAt(trees, path.slice(0, known + 1))
 }
 
-/** Of the last file that has it. */
+/** Uses the last file that contains `path`. */
 function spanAt(trees: readonly MapTree[], path: Path): Span | null {
   for (const tree of trees.toReversed()) {
     let here: Tree | undefined = tree

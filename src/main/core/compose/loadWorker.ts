@@ -1,10 +1,10 @@
-// Loads one source after the other for loadApart.ts.
+// The worker thread for loadInWorker.ts.
 import { parentPort } from 'node:worker_threads'
 import { loadStack } from './loadStack.ts'
 import type { ToLoad } from './loadApart.ts'
 
 const port = parentPort
-if (port === null) throw new Error('Large stack files are loaded in a worker.')
+if (port === null) throw new Error('This module must run in a worker thread.')
 port.on('message', ({ source, onlyCheck }: ToLoad) => {
   const loaded = loadStack(source)
   port.postMessage(onlyCheck ? { file: null, problems: [], check: loaded.check } : loaded)

@@ -1,4 +1,4 @@
-// Two files, merged here and by `docker stack config -c first.yml -c second.yml` (28.2; golden.yaml is what it printed).
+// Compares merging with golden.yaml, the output of `docker stack config -c first.yml -c second.yml` in 28.2.
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
@@ -23,7 +23,7 @@ const golden = z
 const section = (name: 'services' | 'networks' | 'volumes') =>
   z.record(z.string(), record).parse(golden[name])
 
-/** As the CLI prints it: zeros of short ports left out, sizes as text, durations in words, no env_file. */
+/** Matches the CLI's output: no zero port fields, sizes and durations as strings, and no env_file. */
 function asPrinted(service: ComposeService): Record<string, unknown> {
   const { name: _name, ignored: _ignored, ...rest } = service
   const ports = service.ports?.map((port) =>
@@ -56,14 +56,11 @@ it.each(Object.keys(section('services')))('the service %s is merged as the CLI m
   expect(service && asPrinted(service)).toEqual(section('services')[name])
 })
 
-it.each(['networks', 'volumes'] as const)(
-  'of %s the later file’s takes the place of the earlier one’s',
-  (name) => {
-    expect(loaded.file?.[name]).toEqual(section(name))
-  },
-)
+it.each(['networks', 'volumes'] as const)('%s in a later file replace earlier definitions', (name) => {
+  expect(loaded.file?.[name]).toEqual(section(name))
+})
 
-it('secrets of the later file take the place of the earlier ones', () => {
+it('secrets in a later file replace earlier definitions', () => {
   const { s, t } = loaded.file?.secrets ?? {}
   expect(s).toEqual({ file: '/y', labels: { c: 'd' } })
   expect(t).toEqual({ external: true, name: 't' })
@@ -78,7 +75,7 @@ const merged = (...texts: readonly string[]) =>
     profiles: [],
   })
 
-it('a secret that a later file gives anew needs no file that is there', () => {
+it('does not require the file of a secret that a later file redefines', () => {
   const { file, problems } = merged(
     textOf('secrets: {s: {file: ./gone}}\nconfigs: {c: {}}\n'),
     textOf('secrets: {s: {external: true}}\nconfigs: {c: {external: true}}\n'),
@@ -90,7 +87,7 @@ it('a secret that a later file gives anew needs no file that is there', () => {
   ])
 })
 
-it('an empty variable gives way to one without a value, and one with a value does not', () => {
+it('a bare variable name overrides an empty value but not a non-empty one', () => {
   const { file } = merged(
     textOf('    environment: {EMPTY: "", FULL: x}\n'),
     textOf('    environment: [EMPTY, FULL]\n'),

@@ -1,5 +1,4 @@
-// Converting: the bodies that `docker stack deploy` would send for a stack file, before anything is compared with what is
-// live. Pure.
+// Builds the request bodies that `docker stack deploy` would send, without reading the cluster's state.
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProblem } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
@@ -12,28 +11,28 @@ import { serviceSpec } from './convert/service.ts'
 export type { ConvertProblem, Json } from './convert/converting.ts'
 
 export interface StackRequests {
-  /** Those that the stack owns and a service is on; POST /networks/create. `name` is the engine's name. */
+  /** Bodies for POST /networks/create, for the stack's networks that are in use. `name` is the Docker name. */
   readonly networks: readonly { readonly name: string; readonly body: Json }[]
-  /** Names that must be there already, and be of scope swarm. */
+  /** These networks must already exist and have swarm scope. */
   readonly externalNetworks: readonly string[]
-  /** POST /secrets/create, /configs/create; `Data` in base64. */
+  /** Bodies for POST /secrets/create and /configs/create. `Data` is base64. */
   readonly secrets: readonly { readonly name: string; readonly body: Json }[]
   readonly externalSecrets: readonly string[]
   readonly configs: readonly { readonly name: string; readonly body: Json }[]
   readonly externalConfigs: readonly string[]
-  /** In the order in which they are sent: the file's (the CLI's own is a different one each time). */
+  /** Sent in file order. The CLI's order is random. */
   readonly services: readonly {
-    /** As the file calls it, and as the engine does. */
+    /** `key` is the name in the file, and `name` is the name in Docker. */
     readonly key: string
     readonly name: string
-    /** POST /services/create; its secrets and configs are by name: `withObjectIds` fills in their ids. */
+    /** The body for POST /services/create. Call `withObjectIds` to add the secret and config IDs. */
     readonly spec: Json
   }[]
 }
 
 /**
- * @param apiVersion of the engine, as `1.41`: fields that it does not know are left out as the CLI leaves them out
- * Errors: `compose.invalid` for what only converting finds out, as a mount of an unknown volume; `details.problems`.
+ * Throws `compose.invalid` with `details.problems` for conversion errors, such as an undeclared volume.
+ * @param apiVersion for example `1.41`. Fields that this version does not support are omitted, as in the CLI.
  */
 export function stackRequests(file: ComposeFile, stack: string, apiVersion: string): StackRequests {
   const { requests, problems } = convert(file, stack, apiVersion)
@@ -45,7 +44,7 @@ export function stackRequests(file: ComposeFile, stack: string, apiVersion: stri
   })
 }
 
-/** Without a place: who loaded the file knows it, by the path. */
+/** The position is unknown here. The caller can find it from the path. */
 const asComposeProblem = ({ path, message, hint }: ConvertProblem): ComposeProblem => ({
   path,
   message,
@@ -55,7 +54,6 @@ const asComposeProblem = ({ path, message, hint }: ConvertProblem): ComposeProbl
   place: null,
 })
 
-/** All that keeps `file` from being converted, each with its path. */
 export const convertProblems = (file: ComposeFile): readonly ConvertProblem[] =>
   convert(file, 'stack', '1.41').problems
 
@@ -71,7 +69,7 @@ function convert(
     apiVersion,
     complain: (at, message, hint) => {
       const path = pathInWords(at)
-      // The config of a credential spec is looked at twice
+      // A credential spec's config is resolved twice, so skip duplicates.
       if (!problems.some((each) => each.path === path)) problems.push({ path, at, message, hint })
     },
   }

@@ -1,5 +1,4 @@
-// For tests: a file of the corpus with all that lies beside it, as the screen or a script would hand it in; and what
-// Swarmdeck makes of it, in the shape of a recording.
+// Loads a corpus file with its support files and converts it to requests in the format of a CLI recording.
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/fileObjects.ts'
@@ -22,7 +21,6 @@ export function corpusSource(folder: string, name: string): StackSource {
   )
 }
 
-/** A stack of these files, by path. */
 export const textSource = (files: Readonly<Record<string, string>>, compose: string): StackSource => ({
   files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
   compose: [compose],
@@ -31,12 +29,12 @@ export const textSource = (files: Readonly<Record<string, string>>, compose: str
 })
 
 export interface Outcome {
-  /** What is wrong, a sentence; null where it can be deployed. */
+  /** The first error message, or null if the stack can be deployed. */
   readonly refused: string | null
   readonly requests: readonly Recorded[]
 }
 
-/** Loads and converts, as a deploy does before it asks the engine anything. */
+/** Loads and converts the source, as a deploy does before it contacts Docker. */
 export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   const { file, problems } = loadStack(source)
   const error = problems.find(({ severity }) => severity === 'error')
@@ -50,7 +48,7 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
   }
 }
 
-/** As the recording engine would have written them down: with its ids. */
+/** Uses the same format and IDs as the recording engine. */
 function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded[] {
   const post = (kind: string, body: Json): Recorded => ({
     method: 'POST',

@@ -1,11 +1,11 @@
-// For tests: the docker CLIs of this machine, and what they send when they deploy a stack file.
+// Finds and runs the locally installed Docker CLIs.
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 
 export interface DockerCli {
   readonly path: string
-  /** As in `20.10.24`. */
+  /** For example `20.10.24`. */
   readonly version: string
 }
 
@@ -15,7 +15,7 @@ export interface CliAnswer {
   readonly stderr: string
 }
 
-/** Runs a CLI with an environment of its own, so that no context, login or variable of the machine gets in. */
+/** Uses a clean environment, so that local contexts, credentials and variables have no effect. */
 export function runCli(
   path: string,
   args: readonly string[],
@@ -42,7 +42,6 @@ export function runCli(
   })
 }
 
-/** Null where there is no CLI at `path`. */
 export async function cliAt(path: string): Promise<DockerCli | null> {
   if (!existsSync(path)) return null
   try {

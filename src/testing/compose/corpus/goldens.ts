@@ -1,4 +1,4 @@
-// For tests: the recordings that are kept beside the corpus, and how they are made anew:
+// Reads the golden CLI recordings for the corpus. To regenerate them, run:
 //   node_modules/.bin/node src/testing/compose/corpus/goldens.ts [part of a file's name]
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ const here = fileURLToPath(new URL('.', import.meta.url))
 export const folders = ['good', 'stacks'] as const
 export const corpusPath = (folder: string, file = ''): string => join(here, folder, file)
 
-/** Names of the corpus's files without `.yml`, by folder. */
+/** File names without `.yml`. */
 export const corpusFiles = (folder: (typeof folders)[number]): readonly string[] =>
   readdirSync(corpusPath(folder))
     .filter((name) => name.endsWith('.yml'))
@@ -24,14 +24,14 @@ export function golden(folder: string, name: string): Recordings {
 
 const goldenPath = (folder: string, name: string): string => join(here, 'goldens', folder, `${name}.json`)
 
-/** The three engines that Swarmdeck is tried on, each with the CLI of its release, where this machine has them. */
+/** The three Docker releases that Swarmdeck is tested with, and the path of each CLI if it is installed. */
 export const releases = [
   { apiVersion: '1.41', path: '/usr/bin/docker' },
   { apiVersion: '1.45', path: '/var/tmp/lab-base-trixie/usr/bin/docker' },
   { apiVersion: '1.51', path: '/var/tmp/lab-base-sid/usr/bin/docker' },
 ] as const
 
-/** Compact, one request a line, so that a change is seen as one. */
+/** Writes one request per line to keep diffs readable. */
 function written(recordings: Recordings): string {
   const parts = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
     const lines = requests.map((request) => JSON.stringify(request)).join(',\n')
@@ -44,8 +44,7 @@ async function recordAll(only: string): Promise<void> {
   const clis: DockerCli[] = []
   for (const { path } of releases) {
     const cli = await cliAt(path)
-    if (cli === null)
-      throw new Error(`There is no docker CLI at ${path}: see e2e/lab/lab.sh, which makes it.`)
+    if (cli === null) throw new Error(`No Docker CLI found at ${path}. Install it with e2e/lab/lab.sh.`)
     clis.push(cli)
   }
   for (const folder of folders) {
@@ -54,7 +53,7 @@ async function recordAll(only: string): Promise<void> {
       if (!name.includes(only)) continue
       const recordings: Record<string, Recording> = {}
       for (const [index, { apiVersion }] of releases.entries()) {
-        // Versions of the file format that the CLI of then does not know are recorded with a later one
+        // If this release's CLI does not support the file's version, record with a later CLI.
         for (const cli of clis.slice(index)) {
           const one = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
           recordings[apiVersion] = one

@@ -1,14 +1,14 @@
-// For tests: what a docker CLI sends when it deploys a stack file, in an order of its own making: the CLI's own differs
-// from run to run, since it walks over maps.
+// Records the requests that a Docker CLI sends for a deploy. They are sorted, because the CLI iterates over Go
+// maps and its order changes between runs.
 import { resolve } from 'node:path'
 import { z } from 'zod'
 import { type DockerCli, runCli } from './dockerCli.ts'
 import { type Recorded, recordingEngine, type RecordingOptions } from './recordingEngine.ts'
 
 export interface Recording {
-  /** Of the CLI, as `20.10.24`. */
+  /** The CLI version, such as `20.10.24`. */
   readonly cli: string
-  /** What it says where it refuses; null where it deployed. */
+  /** The CLI's error output, or null if the deploy succeeded. */
   readonly refused: string | null
   readonly requests: readonly Recorded[]
 }
@@ -18,13 +18,13 @@ export type Recordings = Readonly<Record<string, Recording>>
 
 /** The variables that the corpus is deployed with. */
 export const corpusEnv = { GIVEN: 'given value', EMPTY: '', HOME: '/home/reader' }
-/** What the corpus names as made by others. */
+/** External objects that the corpus refers to. */
 export const corpusExisting = {
   networks: ['outside', 'host', 'none', 'proxy'],
   secrets: ['outside', 'outside2'],
   configs: ['outside'],
 } satisfies RecordingOptions['existing']
-/** Stands for the folder of the file, which is another one on every machine. */
+/** Replaces the file's real folder, which differs between computers. */
 export const corpusFolder = '/stack'
 
 export interface DeployOptions {
@@ -32,11 +32,11 @@ export interface DeployOptions {
   readonly file: string
   readonly apiVersion: string
   readonly args?: readonly string[]
-  /** Secrets that are there besides those of the corpus. */
+  /** Existing secrets in addition to `corpusExisting`. */
   readonly secrets?: readonly string[]
 }
 
-/** Deploys one file once, to an engine that has nothing of it. */
+/** Deploys one file to a new recording engine. */
 export async function record(cli: DockerCli, options: DeployOptions): Promise<Recording> {
   const engine = await recordingEngine({
     apiVersion: options.apiVersion,
@@ -53,7 +53,7 @@ export async function record(cli: DockerCli, options: DeployOptions): Promise<Re
     return {
       cli: cli.version,
       refused,
-      // What is sent before it refuses is of no use: nothing is sent here then
+      // Discard the requests of a failed deploy, because Swarmdeck sends nothing in that case.
       requests: refused === null ? inOrder(movedTo(engine.requests, options.folder)) : [],
     }
   } finally {
@@ -67,7 +67,6 @@ const refusalOf = (stderr: string): string =>
     .filter((line) => line.trim() !== '' && !/detach=false|level=warning|^Ignoring /.test(line))
     .join(' ')
 
-/** Paths of this machine taken out. */
 function movedTo(requests: readonly Recorded[], folder: string): readonly Recorded[] {
   const text = JSON.stringify(requests).replaceAll(resolve(folder), corpusFolder)
   return z.custom<Recorded[]>().parse(JSON.parse(text))
@@ -76,8 +75,8 @@ function movedTo(requests: readonly Recorded[], folder: string): readonly Record
 const kindOrder = ['networks', 'secrets', 'configs', 'services']
 
 /**
- * By kind and name. What the CLI itself sorts unstably is in one order: ports published under the same number, and uses of
- * the same secret or config.
+ * Sorts by kind and name. Also sorts the entries that the CLI orders unpredictably: ports with the same
+ * published number, and references to the same secret or config.
  */
 export const inOrder = (requests: readonly Recorded[]): Recorded[] =>
   requests
@@ -94,7 +93,6 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 
 const unstable = ['Ports', 'Secrets', 'Configs']
 
-/** A body with the lists that the CLI leaves in no certain order in one that is. */
 export function settled(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(settled)
   if (!isObject(value)) return value

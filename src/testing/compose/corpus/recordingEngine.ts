@@ -1,28 +1,26 @@
-// For tests: an engine that a docker CLI can deploy a stack to. It keeps what is created, answers with it, and writes
-// down every request that changes something.
+// A fake Docker daemon that accepts stack deploys. It stores created objects and records every write request.
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 
-/** One changing request as it came, without the API version in its path. */
+/** `path` does not include the API version prefix. */
 export interface Recorded {
   readonly method: string
   readonly path: string
   readonly query: Readonly<Record<string, string>>
   readonly body: unknown
-  /** X-Registry-Auth as sent; absent where there is none. */
+  /** The X-Registry-Auth header, if sent. */
   readonly auth?: string
 }
 
 export interface RecordingEngine {
-  /** What `docker -H` takes. */
+  /** The value for `docker -H`. */
   readonly host: string
   readonly requests: readonly Recorded[]
   /** Every image that was looked up in its registry. */
   readonly lookups: readonly string[]
-  /** What it would list. */
   list(kind: Kind): readonly unknown[]
-  /** Counts ForceUpdate of a service up, as a restart by hand does. */
+  /** Changes the service's ForceUpdate, as a manual restart does. */
   restart(service: string): void
-  /** Forgets the requests, not what they made. */
+  /** Clears the recorded requests and lookups but keeps the objects. */
   forget(): void
   close(): Promise<void>
 }
@@ -39,11 +37,11 @@ type Kind = 'networks' | 'secrets' | 'configs' | 'services'
 const kinds: readonly Kind[] = ['networks', 'secrets', 'configs', 'services']
 
 export interface RecordingOptions {
-  /** The newest API it speaks, as `1.41`. */
+  /** The highest supported API version, such as `1.41`. */
   readonly apiVersion: string
-  /** Names that are there before, as if somebody else had made them. */
+  /** Names of objects that exist before the deploy. */
   readonly existing?: Readonly<Partial<Record<Kind, readonly string[]>>>
-  /** Digest by image as the CLI asks for it; others are not in any registry. */
+  /** Digests by image reference, as the CLI requests it. Other images are not found. */
   readonly digests?: Readonly<Record<string, string>>
 }
 
@@ -53,7 +51,7 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
   let requests: Recorded[] = []
   let lookups: string[] = []
   const keep = (kind: Kind, spec: Json): Kept => {
-    // Ids tell what they are of, so that recordings do not depend on the order of creation
+    // IDs are derived from names, so that recordings do not depend on creation order.
     const one: Kept = { ID: `${kind.slice(0, -1)}-id-of-${nameOf(spec)}`, kind, version: 10, spec }
     kept.push(one)
     return one
@@ -211,7 +209,7 @@ const asAnswer = (one: Kept): Json =>
         ...(one.previous === undefined ? {} : { PreviousSpec: one.previous }),
       }
 
-/** The engine's filters `name` (exact enough here) and `label`. */
+/** Implements Docker's `name` (as a prefix match) and `label` filters. */
 function matching(url: URL): (one: Kept) => boolean {
   const filters: unknown = JSON.parse(url.searchParams.get('filters') ?? '{}')
   const wanted = (key: string): string[] => {

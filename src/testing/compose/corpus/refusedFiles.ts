@@ -1,4 +1,4 @@
-// Stack files that `docker stack deploy` refuses, by what is wrong with them. Most are only found when converting.
+// Stack files that `docker stack deploy` rejects, keyed by error. Most errors are found only during conversion.
 
 export const refusedFiles: Readonly<Record<string, string>> = {
   badImage: `version: "3.8"

@@ -1,4 +1,4 @@
-// For tests: second deploys. What is live after the first, and what the CLI sends for the second, by scenario:
+// Records the state after a first deploy and the CLI's requests for a second. To regenerate the recordings, run:
 //   node_modules/.bin/node src/testing/compose/corpus/updates.ts
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -20,9 +20,9 @@ export interface Scenario {
   readonly name: string
   readonly resolveImage: ResolveImage
   readonly prune?: boolean
-  /** Images that are in no registry any more when the second deploy comes. */
+  /** Images that are removed from the registry before the second deploy. */
   readonly gone?: readonly string[]
-  /** As if somebody had restarted this service by hand between the two. */
+  /** A service that is restarted manually between the deploys. */
   readonly restarted?: string
 }
 
@@ -37,9 +37,9 @@ export const scenarios: readonly Scenario[] = [
 
 export interface SecondDeploy {
   readonly live: Readonly<Record<'services' | 'secrets' | 'configs', readonly LiveObject[]>>
-  /** In the order of `inOrder`. */
+  /** Sorted by `sortRequests`. */
   readonly requests: readonly Recorded[]
-  /** Kinds of what was sent, in the order of sending, as `DELETE services`. */
+  /** The request types in the order they were sent, such as `DELETE services`. */
   readonly order: readonly string[]
   readonly lookups: readonly string[]
 }
@@ -51,7 +51,7 @@ const goldenPath = corpusPath('goldens', 'updates.json')
 export const secondDeploys = (): SecondDeploys =>
   z.custom<SecondDeploys>().parse(JSON.parse(readFileSync(goldenPath, 'utf8')))
 
-/** Deploys first.yml, then second.yml, both of corpus/updates. */
+/** Deploys first.yml and then second.yml from corpus/updates. */
 export async function recordSecond(
   cliPath: string,
   apiVersion: string,

@@ -1,10 +1,10 @@
-// For tests: what differs between releases of the CLI on the wire without saying anything. Each API version is converted as
-// the CLI of its release writes it; where a later CLI had to be recorded instead, these are left out on both sides.
+// CLI releases differ in a few request fields that have no effect. Conversion matches the CLI for each API
+// version. If a later CLI had to be recorded instead, these fields are removed before comparing.
 import type { Recorded } from './recordingEngine.ts'
 
 export const cliOfRelease = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const
 
-/** @param native whether the CLI is that of the engine's release: then every field counts */
+/** @param native whether the CLI matches the daemon's release, in which case all fields are compared */
 export const asSentBy = (native: boolean, requests: readonly Recorded[]): unknown =>
   native ? requests : requests.map((each) => ({ ...each, body: withoutNoise(each.body) }))
 

@@ -1,4 +1,3 @@
-// Files for one machine, made fit for a swarm: what is told, what stays, and what the user chooses.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import {
@@ -10,7 +9,7 @@ import {
   titles,
 } from '../../../../testing/compose/adaptedFixture.ts'
 
-it('a change stands where its key is written', () => {
+it('reports each change at the position of its key', () => {
   const text = 'name: shop\nservices:\n  web:\n    image: web:1\n    container_name: web\n'
   const { adaptations } = adapt(text)
   expect(adaptations.map(({ key, place }) => [key, place?.line, place?.column])).toEqual(
@@ -21,8 +20,8 @@ it('a change stands where its key is written', () => {
   )
 })
 
-describe('a file that only the CLI reads so', () => {
-  it('is adapted all the same: a dash in brackets, a comment at a quote, a second document', () => {
+describe('a file that relies on the Docker CLI’s lenient YAML parser', () => {
+  it('is adapted despite a dash in a flow list, a comment directly after a quote and a second document', () => {
     const rest = '---\n# not read\nservices: {}\n'
     const adapted = adapt(
       `services:\n  web:\n    image: "app:1"#old\n    command: [tar, -]\n    restart: always\n${rest}`,
@@ -37,14 +36,14 @@ describe('a file that only the CLI reads so', () => {
     })
   })
 
-  it('is left to the check where it is nested too deeply', () => {
+  it('is left unchanged if it is nested too deeply', () => {
     const text = `services: ${'['.repeat(100_000)}`
     expect(textOf(adapt(text))).toBe(text)
   })
 })
 
-describe('what stays', () => {
-  it('a file that fits a swarm is the same text, whatever its form', () => {
+describe('preserving the original text', () => {
+  it('leaves a Swarm-compatible file unchanged, whatever its formatting', () => {
     const text =
       'version: "3.7" # old\nx-a: &a {k: v}\nservices:\n  web:   {image: nginx, labels: *a}\n  api:\n    image: "api"\n    deploy: {replicas: 2}\n'
     const { adaptations, source } = adapt(text)
@@ -52,7 +51,7 @@ describe('what stays', () => {
     expect(source).toEqual(besideCorpus(text))
   })
 
-  it('comments, order, quotes, numbers with zeros and services that nothing concerns', () => {
+  it('keeps comments, order, quotes, leading zeros and unaffected services', () => {
     const adapted = textOf(adapt(corpus('anchors')))
     expect(adapted).toContain('x-base: &base\n  restart: unless-stopped')
     expect(adapted).toContain("command: ['a'] # the first")
@@ -66,19 +65,19 @@ describe('what stays', () => {
     expect(odd).toContain('mode: 0440')
   })
 
-  it('what is nothing in brackets, in a form that the CLI takes', () => {
+  it('writes empty values in flow mappings as null so that the CLI accepts them', () => {
     const text = 'services:\n  a: { image: x, restart: always, networks: { front: , back: } }\n'
     expect(textOf(adapt(text))).toContain('networks: {front: null, back: null}')
   })
 
-  it('a question mark that comes into brackets, in quotes', () => {
+  it('quotes a value with a question mark when it moves into a flow mapping', () => {
     const base = 'services:\n  base:\n    image: x\n    command: curl http://x/?a\n'
     const text = textOf(adapt(`${base}  web: {extends: {service: base}, restart: always}\n`))
     expect(text).toContain('  web: {image: x, command: "curl http://x/?a",')
     expect(text).toContain('    command: curl http://x/?a\n')
   })
 
-  it('CRLF, a byte order mark and lists that are not indented', () => {
+  it('keeps CRLF, a byte order mark and unindented lists', () => {
     const adapted = textOf(
       adapt(
         '\uFEFFservices:\r\n  a:\r\n    image: x\r\n    restart: always\r\n    dns:\r\n    - 1.1.1.1\r\n',
@@ -91,7 +90,7 @@ describe('what stays', () => {
     ).not.toEqual([])
   })
 
-  it('what is no YAML, or hurts, is left alone', () => {
+  it('leaves invalid YAML and alias bombs unchanged', () => {
     for (const text of ['a: [', '\t', '- a', '']) expect(textOf(adapt(text))).toBe(text)
     const bomb = `a: &a [x,x,x,x,x,x,x,x,x,x]\n${'bcdefgh'
       .split('')
@@ -106,8 +105,8 @@ describe('what stays', () => {
   })
 })
 
-describe('a switch that is off', () => {
-  it('leaves the key as it is, and the change in the list', () => {
+describe('disabling an adaptation', () => {
+  it('leaves the key unchanged but still lists the adaptation', () => {
     const adapted = adapt(corpus('namedVolumes'), { 'services.db.restart': { on: false } })
     expect(dataOf(adapted).services.db.restart).toBe('always')
     expect(adapted.adaptations.find(({ id }) => id === 'services.db.restart')).toMatchObject({
@@ -116,14 +115,14 @@ describe('a switch that is off', () => {
     })
   })
 
-  it('is not taken where docker would refuse the file', () => {
+  it('has no effect if Docker would reject the file', () => {
     const adapted = adapt(corpus('limits'), { 'services.solver.mem_limit': { on: false } })
     expect(dataOf(adapted).services.solver).not.toHaveProperty('mem_limit')
   })
 })
 
-describe('profiles, order and once', () => {
-  it('leaves out the services of profiles that are off', () => {
+describe('profiles and depends_on', () => {
+  it('removes the services of disabled profiles', () => {
     expect(Object.keys(dataOf(adapt(corpus('profiles'))).services)).toEqual(['web', 'db', 'one-shot', 'late'])
     const source = { ...besideCorpus(corpus('profiles')), profiles: ['tools'] }
     expect(Object.keys(dataOf(adapt(source)).services)).toEqual(['web', 'db', 'tools', 'one-shot', 'late'])
@@ -131,19 +130,19 @@ describe('profiles, order and once', () => {
     expect(Object.keys(dataOf(chosen).services)).toEqual(['web', 'db', 'debug', 'tools', 'one-shot', 'late'])
   })
 
-  it('lets run once what others waited for, and says what is lost with depends_on', () => {
+  it('runs one-off dependencies only once and explains the effect of removing depends_on', () => {
     const adapted = adapt(corpus('profiles'))
     expect(dataOf(adapted).services['one-shot'].deploy).toEqual({
       restart_policy: { condition: 'on-failure' },
     })
     expect(dataOf(adapted).services.late).not.toHaveProperty('depends_on')
     expect(adapted.adaptations.find(({ id }) => id === 'services.late.depends_on')?.hint).toMatch(
-      /db is not healthy.*one-shot has done/,
+      /db while unhealthy.*one-shot to finish/,
     )
   })
 })
 
-it('the first version’s services go under services', () => {
+it('moves the services of a version 1 file under the services key', () => {
   const { version, services } = dataOf(adapt(corpus('first')))
   expect(version).toBe('3.8')
   expect(services.web).toMatchObject({

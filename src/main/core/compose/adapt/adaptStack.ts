@@ -1,4 +1,4 @@
-// Makes files that were written for one machine fit a swarm, as a list of named changes. Pure.
+// Converts single-host Compose files to stack files and lists each change. Has no side effects.
 import { isAlias, isMap, isNode, isScalar, visit, YAMLMap, type Pair } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type { AdaptChoices, Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
@@ -29,16 +29,20 @@ import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from './yamlNodes.ts'
 
 export interface Adapted {
   readonly adaptations: Adaptation[]
-  /** The files with all that is on done; those that nothing concerns are the same text. */
+  /** The files with all enabled adaptations applied. Unaffected files keep their exact text. */
   readonly source: StackSource
   readonly problems: ComposeProblem[]
 }
 
 /**
- * @param stack its name, for images and paths @param choices what the user decided, by the ids of the adaptations
- * @param env what is filled into the names and arguments of builds, where that is more than the source has
- * @param shares those that were saved, for volumes @param nodes where a service may be placed, the best first @param managers those of them that are
- * What is no YAML stays as it is: checking the files says why. Adapting what was adapted changes nothing.
+ * Idempotent. Invalid YAML is left unchanged for validation to report.
+ *
+ * @param stack the stack name, used in image names and paths
+ * @param choices the user's choices by adaptation ID
+ * @param env variables for image names and build arguments, if the source does not have them all
+ * @param shares saved shares to offer for volumes
+ * @param nodes candidate nodes for placement, best first
+ * @param managers the subset of `nodes` that are managers
  */
 export function adaptStack(
   source: StackSource,
@@ -87,8 +91,8 @@ export function adaptStack(
     problems.push({
       severity: 'error',
       code: 'adapt.tooMuch',
-      message: `This cannot be adapted: ${error.message}`,
-      hint: 'Write out what the aliases stand for.',
+      message: `The files cannot be adapted: ${error.message}`,
+      hint: 'Replace the YAML aliases with their values.',
       path: '',
       place: null,
     })
@@ -115,7 +119,7 @@ function adaptFiles(stack: StackScene): void {
   for (const rule of [adaptVolumesFrom, dropCovered, adaptService]) for (const part of staying) rule(part)
   for (const file of files) adaptTop(file)
   adaptVersions(files, staying, stack.isChanged)
-  // Files that fit are left in peace: whoever wrote them for a swarm, or adapted them, knows what it does without a policy.
+  // Skip the optional suggestions if the files are already Swarm-compatible: their author knows the defaults.
   if (!stack.isChanged) return
   pinToData(staying)
   for (const part of staying) askForRestart(part)
@@ -160,9 +164,9 @@ function adaptTop(top: Scene): void {
   }
 }
 
-// Profiles: which services go in. A stack has none, so the others are left out of the files.
+// Stacks do not support profiles, so services with no enabled profile are removed from the files.
 
-/** @param parts of all files, since they add to each other's profiles @returns names of the services that are left out */
+/** Returns the names of the removed services. Takes all files at once, because profiles add up across files. */
 function adaptProfiles(parts: readonly Scene[]): ReadonlySet<string> {
   const byService = new Map<string, Set<string>>()
   for (const part of parts) {
@@ -185,7 +189,7 @@ function adaptProfiles(parts: readonly Scene[]): ReadonlySet<string> {
   for (const { service, node, touch } of parts) {
     if (left.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
-    // What became of its profiles may have been told with another service.
+    // The profile may have been reported for another service, so this one may not be marked as changed yet.
     touch()
   }
   return left
@@ -201,25 +205,25 @@ function goesIn(scene: Scene, profile: string, services: string): boolean {
     effect: 'asked',
     title: (choice) =>
       choice.way === 'in'
-        ? `The profile ${profile} goes in: ${services}`
-        : `The profile ${profile} is left out: ${services}`,
-    reason: 'A stack has no profiles: what is in its file runs.',
+        ? `The profile ${profile} is included: ${services}`
+        : `The profile ${profile} is excluded: ${services}`,
+    reason: 'Stacks do not support profiles. Every service in the file is deployed.',
     switchable: false,
     ways: [
-      { id: 'out', label: 'Leave its services out' },
-      { id: 'in', label: 'Take its services in' },
+      { id: 'out', label: 'Exclude its services' },
+      { id: 'in', label: 'Include its services' },
     ],
     way: profiles.includes(profile) || profiles.includes('*') ? 'in' : 'out',
   })
   return way === 'in'
 }
 
-// The files that are merged, and what each says of a service: taken out to be adapted, and put back where that changed it.
+// Service definitions are copied out of each file, adapted, and written back only if they changed.
 
-/** Each as a whole and with its head adapted, in the order in which they are merged. */
+/** Applies the file-level rules and returns one context per file, in merge order. */
 function mergedFiles(stack: StackScene): readonly Scene[] {
   const tops = new Map<string, Scene>()
-  // What a file includes comes after it, and has its turn next.
+  // Included files are inserted after the current file, so the loop visits them next.
   for (const path of stack.compose) {
     const file = stack.yaml(path)
     if (file === null || file.root === null || tops.has(path)) continue
@@ -235,12 +239,12 @@ function mergedFiles(stack: StackScene): readonly Scene[] {
 
 interface ServicePart extends Scene {
   readonly service: string
-  /** Where it stands in its file. */
+  /** The `services` mapping that contains this definition. */
   readonly services: YAMLMap
   readonly pair: Pair
 }
 
-/** What a file says of each service. The rules know it from then on. */
+/** Also registers each definition in `stack.services`, so that rules can find it. */
 function servicePartsOf({ stack, file, node: root }: Scene): readonly ServicePart[] {
   const services = mapIn(root, 'services')
   if (services === null) return []
@@ -248,7 +252,7 @@ function servicePartsOf({ stack, file, node: root }: Scene): readonly ServicePar
     const service = keyOf(pair.key)
     if (!isNode(pair.value) || service.startsWith('x-')) return []
     const said = file.spelledOut(pair.value)
-    // `web: !reset null` is a part, too: it takes away what the others say.
+    // `web: !reset null` counts as a definition, because it removes the service from earlier files.
     const node = !isMap(said) && placeTag(said) === '!reset' ? emptied() : said
     if (!isMap(node)) return []
     const at = { path: `services.${service}`, service, node, key: pair.key }
@@ -264,7 +268,7 @@ function emptied(): YAMLMap {
   return node
 }
 
-/** What was not changed stays as it was written, with its aliases. @param left names of the services that go */
+/** Unchanged services keep their original text, including aliases. */
 function putBack(parts: readonly ServicePart[], left: ReadonlySet<string>): void {
   touchOrphans(parts, left)
   for (const { service, services, pair, node, isChanged } of parts) {
@@ -276,7 +280,7 @@ function putBack(parts: readonly ServicePart[], left: ReadonlySet<string>): void
   }
 }
 
-/** A service that is not changed may stand for what one says that is: without that anchor it is written out, too. */
+/** Changing or removing a service drops its anchors, so services that refer to them must be expanded too. */
 function touchOrphans(parts: readonly ServicePart[], left: ReadonlySet<string>): void {
   const lost = new Set<string>()
   for (const { file, service, pair, touch, isChanged } of parts) {

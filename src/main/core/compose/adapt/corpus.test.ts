@@ -1,4 +1,4 @@
-// Every file of the corpus, once it is adapted: it fits a swarm, and docker takes it.
+// Checks that every corpus file is Swarm-compatible after adapting and that Docker accepts it.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -10,7 +10,7 @@ import { adapt, corpus, corpusNames, idsOf, titles } from '../../../../testing/c
 import { adaptStack } from './adaptStack.ts'
 
 describe.each(corpusNames)('%s', (name) => {
-  it('is adapted once: what was adapted needs nothing more and stays the same text', () => {
+  it('does not change when adapted a second time', () => {
     const once = adapt(corpus(name))
     expect(once.adaptations.length).toBeGreaterThan(0)
     expect(new Set(idsOf(once)).size).toBe(once.adaptations.length)
@@ -19,13 +19,13 @@ describe.each(corpusNames)('%s', (name) => {
     expect(again.source.files).toEqual(once.source.files)
   })
 
-  it('is loaded without an error when it is adapted, and fits', () => {
+  it('loads without errors and is Swarm-compatible after adapting', () => {
     const { check, problems } = loadStack(adapt(corpus(name)).source)
     expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
     expect(check.fitsSwarm).toBe(true)
   })
 
-  it('gives every change its place, its reason and a sentence', () => {
+  it('gives every change a position, a reason and a title', () => {
     for (const each of adapt(corpus(name)).adaptations) {
       expect(each, each.id).toMatchObject({
         place: { file: expect.any(String) },
@@ -39,9 +39,9 @@ describe.each(corpusNames)('%s', (name) => {
 const clis = await Promise.all(releases.map(async ({ path }) => ({ path, cli: await cliAt(path) })))
 
 describe.each(clis)('the docker CLI at $path', ({ path, cli }) => {
-  // `docker stack config` came with 23.
+  // `docker stack config` was added in Docker 23.
   it.skipIf(cli === null || Number.parseInt(cli.version, 10) < 23).each(corpusNames)(
-    'takes %s when it is adapted',
+    'accepts %s after adapting',
     async (name) => {
       const { source } = adapt(corpus(name))
       const place = mkdtempSync(join(tmpdir(), 'adapted-'))

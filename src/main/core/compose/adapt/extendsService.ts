@@ -1,4 +1,4 @@
-// `extends`: what a service takes over from another one, of its own or of another file, written out.
+// Replaces `extends` with the settings inherited from a service in the same or another file.
 import { isMap, isNode, isSeq, Pair, Scalar, type YAMLMap } from 'yaml'
 import { folderOf, foldersOf, joined, rebase } from './relativePaths.ts'
 import { placeTag, settleTags } from './resetTags.ts'
@@ -20,7 +20,7 @@ import {
   within,
 } from './yamlNodes.ts'
 
-/** Lists that grow; every other list is replaced. */
+/** These lists are concatenated. All other lists are replaced. */
 const growing = new Set([
   'ports',
   'expose',
@@ -38,9 +38,8 @@ const growing = new Set([
   'group_add',
   'profiles',
 ])
-/** Lists that are mappings in another dress, most of `KEY=value`. */
+/** Mappings that can also be written as lists, usually of `KEY=value`. */
 const pairs = new Set(['environment', 'labels', 'networks', 'sysctls'])
-/** How long a chain may be. */
 const mostDeep = 20
 
 interface Named {
@@ -59,10 +58,10 @@ export function writeOutExtends(scene: Scene): void {
     effect: base === null ? 'refused' : 'changed',
     title:
       base === null
-        ? `extends goes: ${wanted?.service ?? 'what it names'} is not there`
-        : `What it takes over from ${wanted?.service ?? ''} is written out`,
-    reason: 'A stack file knows no extends.',
-    hint: base === null ? `Add the file ${wanted?.file ?? ''} beside the others.` : '',
+        ? `extends is removed: ${wanted?.service ?? 'the base service'} was not found`
+        : `The settings inherited from ${wanted?.service ?? ''} are copied into the service`,
+    reason: 'Stack files do not support extends.',
+    hint: base === null ? `Add the file ${wanted?.file ?? ''} to the stack’s files.` : '',
     switchable: false,
   })
   dropKey(node, 'extends')
@@ -71,7 +70,7 @@ export function writeOutExtends(scene: Scene): void {
   inherit(node, base)
 }
 
-/** @param chain what led here, as `file#service`: services may extend each other in a circle */
+/** @param chain the services visited so far, as `file#service`, to detect cycles */
 function resolved(stack: StackScene, { file, service }: Named, chain: readonly string[]): YAMLMap | null {
   const link = `${file}#${service}`
   if (chain.includes(link) || chain.length > mostDeep) return null
@@ -88,7 +87,7 @@ function resolved(stack: StackScene, { file, service }: Named, chain: readonly s
   return node
 }
 
-/** A copy of it, from a file that is merged or any other that was given. */
+/** `path` can be any of the stack's files, even one that is not merged. */
 function serviceAt(stack: StackScene, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null
@@ -107,7 +106,7 @@ function namedBy(node: YAMLMap, here: string, folder = folderOf(here)): Named | 
   return service === null ? null : { service, file: file === null ? here : joined(folder, file) }
 }
 
-/** What `own` says wins; mappings and some lists are put together. */
+/** The child's values take precedence. Mappings and some lists are merged. */
 function inherit(own: YAMLMap, base: YAMLMap): void {
   for (const pair of base.items) {
     const key = keyOf(pair.key)

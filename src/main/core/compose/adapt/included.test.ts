@@ -1,4 +1,4 @@
-// Files that are included and services that are extended: they keep their paths and variables.
+// Included files and extended services must keep their relative paths and variables.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { loadStack } from '../loadStack.ts'
@@ -38,7 +38,7 @@ describe('paths of a service from another folder', () => {
   it.each([
     ['included', `include: [apps/app.yml]\nservices: { ${web} }\n${cache}`],
     ['extended', `services: { ${web}, app: { extends: { file: apps/app.yml, service: app } } }\n${cache}`],
-  ])('are led from here in every form: %s', (_, text) => {
+  ])('are rebased in every syntax: %s', (_, text) => {
     const file = stackOf(adapt(sourceOf({ 'compose.yml': text, 'apps/app.yml': app, ...beside })))
     const [own, main] = ['app', 'web'].map((name) => file.services.find((each) => each.name === name))
     expect(own?.environment).toEqual({ A: '1', B: '2' })
@@ -53,7 +53,7 @@ describe('paths of a service from another folder', () => {
     )
   })
 
-  it('a build that begins at a repository keeps it', () => {
+  it('keeps a repository URL as the build context', () => {
     const build = (context: string) =>
       adapt(
         sourceOf({
@@ -67,7 +67,7 @@ describe('paths of a service from another folder', () => {
 })
 
 describe('extends and include', () => {
-  it('writes out what is taken over, from this and from another file, with its paths led from here', () => {
+  it('inlines settings from the same and other files and rebases their paths', () => {
     const { services } = dataOf(adapt(corpus('extends')))
     expect(services.web).toEqual({
       image: 'registry.lab:5000/web:1.0',
@@ -81,7 +81,7 @@ describe('extends and include', () => {
   it.each([
     ['a list', '[front]', ['back', 'front']],
     ['a mapping', '{ front: { aliases: [a] } }', { back: null, front: { aliases: ['a'] } }],
-  ])('adds its own networks to those that it takes over: %s', (_, networks, expected) => {
+  ])('merges the service’s networks with inherited networks: %s', (_, networks, expected) => {
     const text = `services:
   base: { image: x, networks: [back] }
   web: { extends: base, networks: ${networks} }
@@ -89,15 +89,15 @@ describe('extends and include', () => {
     expect(dataOf(adapt(text)).services.web.networks).toEqual(expected)
   })
 
-  it('survives services that extend each other', () => {
+  it('handles circular extends', () => {
     const adapted = adapt(
       'services:\n  a: {extends: b, image: x}\n  b: {extends: a}\n  c: {extends: {service: gone}, image: y}\n',
     )
     expect(dataOf(adapted).services.a.image).toBe('x')
-    expect(titles(adapted)).toContain('c: extends goes: gone is not there')
+    expect(titles(adapted)).toContain('c: extends is removed: gone was not found')
   })
 
-  it('merges what was included, adapted as well', () => {
+  it('adapts and merges included files', () => {
     const adapted = adapt(corpus('modern'))
     expect(adapted.source.compose).toEqual(['compose.yml', 'extra.yml'])
     expect(parse(textOf(adapted, 'extra.yml')).services.extra.deploy).toEqual({
@@ -107,7 +107,7 @@ describe('extends and include', () => {
 })
 
 describe('a file that is included from another folder', () => {
-  it('has its paths led from the folder of the file that includes it', () => {
+  it('has its paths rebased to the folder of the including file', () => {
     const text = (path: string, content: string) => ({ path, text: content, encoding: 'utf8' as const })
     const { source } = adaptStack(
       {
@@ -149,7 +149,7 @@ secrets: { token: { file: ./token.txt } }
   })
 })
 
-describe('what include says beside the path', () => {
+describe('variables and options of included files', () => {
   const probe = `services:
   probe:
     image: "probe:\${TAG}"
@@ -173,18 +173,16 @@ describe('what include says beside the path', () => {
         'mon/.env': 'TAG=3\n',
       },
     ],
-  ])('fills the variables of that file in, and only there: %s', (_, include, more) => {
+  ])('applies the variables to the included file only: %s', (_, include, more) => {
     const files = { 'compose.yml': main(include), '.env': 'ZONE=outer\n', 'mon/probe.yml': probe, ...more }
     const adapted = adapt(sourceOf(files))
     const { services } = stackOf(adapted)
     expect(services.map(({ image }) => image)).toEqual(['probe:2', 'web:1'])
     expect(services[0]).toMatchObject({ hostname: 'none', environment: expected })
-    expect(titles(adapted)).toContain(
-      'The own variables of mon/probe.yml get their values as defaults: TAG, SIGN',
-    )
+    expect(titles(adapted)).toContain('Variables specific to mon/probe.yml become default values: TAG, SIGN')
   })
 
-  it('as what their places want', () => {
+  it('gives each value the type that its key expects', () => {
     const text =
       'services: { a: { image: a, user: $ID, stdin_open: "${OPEN}", command: [$TEXT, "${NO:-b}", "x${NO}"] } }\n'
     const env = 'ID=010\nOPEN=true\nTEXT="a: b # c"\nNO=\n'
@@ -196,17 +194,17 @@ describe('what include says beside the path', () => {
     })
   })
 
-  it('names what may be a secret, and writes it nowhere', () => {
+  it('warns about possible secrets and never writes their values', () => {
     const files = { 'compose.yml': main('mon/probe.yml'), 'mon/probe.yml': probe, 'mon/.env': env }
     const adapted = adapt(sourceOf(files))
     expect(adapted.problems).toMatchObject([
-      { code: 'adapt.includedVariables', message: expect.stringContaining('had PASSWORD from mon/.env') },
+      { code: 'adapt.includedVariables', message: expect.stringContaining('uses PASSWORD from mon/.env') },
     ])
     expect(JSON.stringify([adapted.adaptations, adapted.problems])).not.toContain('hunter2')
     expect(textOf(adapted, 'mon/probe.yml')).toContain('"${PASSWORD}"')
   })
 
-  it('names a file with variables that is not there', () => {
+  it('warns about a missing env file', () => {
     const include = '{ path: mon/probe.yml, env_file: gone.env }'
     const adapted = adapt(sourceOf({ 'compose.yml': main(include), 'mon/probe.yml': probe, 'mon/.env': env }))
     expect(adapted.problems).toMatchObject([
@@ -214,7 +212,7 @@ describe('what include says beside the path', () => {
     ])
   })
 
-  it('holds for what that file includes or extends, too', () => {
+  it('applies to nested include and extends', () => {
     const adapted = adapt(
       sourceOf({
         'compose.yml': 'include: [{ path: a/a.yml, project_directory: . }]\n',
@@ -232,7 +230,7 @@ describe('what include says beside the path', () => {
   })
 })
 
-it('a service that a file waits for until it has ended well runs once, wherever both stand', () => {
+it('detects a one-off dependency in an included file', () => {
   const adapted = adapt(
     sourceOf({
       'compose.yml': 'include: [jobs.yml]\nservices: { web: { image: web } }\n',

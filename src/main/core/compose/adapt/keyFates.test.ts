@@ -1,10 +1,10 @@
-// Completeness: every key of the Compose specification and of version 2 has a fate, and none goes without a word.
+// Checks that every key in the Compose specification and version 2 is handled, and none is silently removed.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { adaptStack } from './adaptStack.ts'
 import { networkKeys, networkUseKeys, serviceKeys, topKeys } from './keyFates.ts'
 
-/** Of the Compose specification (compose-spec.json, definitions.service) and the schemas of 2.0–2.4 and 1. */
+/** From compose-spec.json (definitions.service) and the schemas for versions 1 and 2.0–2.4. */
 const ofServices =
   'annotations attach blkio_config build cap_add cap_drop cgroup cgroup_parent command configs container_name cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset credential_spec depends_on deploy develop device_cgroup_rules devices dns dns_opt dns_search domainname entrypoint env_file environment expose extends external_links extra_hosts gpus group_add healthcheck hostname image init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_limit mem_reservation mem_swappiness memswap_limit models network_mode networks oom_kill_disable oom_score_adj pid pids_limit platform ports post_start pre_stop privileged profiles provider pull_policy pull_refresh_after read_only restart runtime scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user userns_mode uts volume_driver volumes volumes_from working_dir'.split(
     ' ',
@@ -17,7 +17,6 @@ const ofUses =
   )
 const ofTop = 'version name include services networks volumes secrets configs models'.split(' ')
 
-/** A value that a file would have there. */
 const example = (key: string): string =>
   ({
     build: '.',
@@ -45,8 +44,8 @@ const example = (key: string): string =>
     image: 'x',
   })[key] ?? '5'
 
-describe('every key of a service', () => {
-  it('has a fate', () => {
+describe('every service key', () => {
+  it('is listed in the support table', () => {
     expect(ofServices.filter((key) => !Object.hasOwn(serviceKeys, key))).toEqual([])
     expect(
       Object.keys(serviceKeys).filter((key) => !ofServices.includes(key) && key !== 'cgroupns_mode'),
@@ -56,7 +55,7 @@ describe('every key of a service', () => {
     expect(ofTop.filter((key) => !Object.hasOwn(topKeys, key))).toEqual([])
   })
 
-  it.each(ofServices)('%s stays, or what becomes of it is said', (key) => {
+  it.each(ofServices)('%s is either kept or reported', (key) => {
     const text = `version: "3.8"\nservices:\n  a:\n    ${key === 'image' ? '' : 'image: x\n    '}${key}: ${example(key)}\n  b:\n    image: y\n`
     const files = [
       { path: 'c.yml', text, encoding: 'utf8' as const },

@@ -1,8 +1,8 @@
-// Every key that a service of a Compose file may have, and what becomes of it in a swarm. Nothing is dropped without a word.
+// How each Compose key is handled when adapting to Swarm. Every removed key is reported to the user.
 
 /**
- * `kept`: as it is, `docker stack deploy` takes it. `rule`: a rule of its own says what becomes of it.
- * Else: it goes, with the reason and what to do about it.
+ * `kept`: `docker stack deploy` accepts the key as is. `rule`: a dedicated rule handles it.
+ * Otherwise the key is removed, with a reason and a hint.
  */
 export type Fate = 'kept' | 'rule' | Gone
 
@@ -10,7 +10,7 @@ export interface Gone {
   readonly effect: 'dropped' | 'refused'
   readonly reason: string
   readonly hint: string
-  /** `docker stack deploy` refuses a file that has it; otherwise it only warns. */
+  /** True if `docker stack deploy` rejects a file with this key, false if it only warns. */
   readonly refusesFile: boolean
 }
 
@@ -29,19 +29,20 @@ const refused = (reason: string, hint: string): Gone => ({
   refusesFile: true,
 })
 
-const noTuning = 'Swarm passes limits of cores, memory and processes on to the engine, and nothing finer.'
-const nodesOwn = 'Set it for the whole engine of the nodes where it is needed, and place the service there.'
+const noTuning = 'Swarm supports only basic CPU, memory and process limits.'
+const nodesOwn =
+  'Set it in the Docker daemon on the nodes that need it, and place the service on those nodes.'
 
 export const serviceKeys: Readonly<Record<string, Fate>> = {
-  annotations: dropped('Swarm keeps no annotations.', 'Use labels, which containers and services both have.'),
-  attach: dropped('Nothing is attached to in a swarm; logs are read from the service.'),
+  annotations: dropped('Swarm does not support annotations.', 'Use container or service labels instead.'),
+  attach: dropped('Swarm does not attach to containers. Output is available in the service logs.'),
   blkio_config: dropped(noTuning),
   build: 'rule',
   cap_add: 'kept',
   cap_drop: 'kept',
-  cgroup: dropped('Swarm gives tasks the cgroup of their node.'),
-  cgroup_parent: ignored('Swarm gives tasks the cgroup of their node.', nodesOwn),
-  cgroupns_mode: ignored('Swarm gives tasks the cgroup of their node.', nodesOwn),
+  cgroup: dropped('Swarm tasks use their node’s cgroup settings.'),
+  cgroup_parent: ignored('Swarm tasks use their node’s cgroup settings.', nodesOwn),
+  cgroupns_mode: ignored('Swarm tasks use their node’s cgroup settings.', nodesOwn),
   command: 'kept',
   configs: 'kept',
   container_name: 'rule',
@@ -54,50 +55,53 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   cpu_shares: dropped(noTuning, 'Reserve cores with deploy.resources.reservations.cpus.'),
   cpus: 'rule',
   cpuset: dropped(
-    'Which cores a task gets is the node’s business.',
-    'Reserve cores, or place it on nodes of its own.',
+    'Swarm cannot pin a task to specific CPU cores.',
+    'Reserve cores, or place the service on dedicated nodes.',
   ),
   credential_spec: 'kept',
   depends_on: 'rule',
   deploy: 'rule',
-  develop: dropped('It is for work on one machine.'),
+  develop: dropped('This key is only for local development.'),
   device_cgroup_rules: refused(
-    'Swarm gives tasks no devices.',
-    'Run it with Compose on the machine that has the device, or write a generic resource for it.',
+    'Swarm cannot pass devices to tasks.',
+    'Run the service with Compose on the host that has the device, or define a generic resource for the device.',
   ),
   devices: warned(
-    'Swarm gives tasks no devices.',
-    'Run it with Compose on the machine that has the device, or place it there and reach the device through a bind mount.',
+    'Swarm cannot pass devices to tasks.',
+    'Run the service with Compose on the host that has the device, or place it on that node and bind-mount the device.',
   ),
   dns: 'kept',
   dns_opt: dropped(
-    'A stack file has no place for resolver options.',
-    'Set dns-opts in the engine’s daemon.json of the nodes.',
+    'Stack files do not support DNS resolver options.',
+    'Set dns-opts in daemon.json on the nodes.',
   ),
   dns_search: 'kept',
-  domainname: ignored('A stack’s tasks get no domain name.', 'Write the whole name as hostname.'),
+  domainname: ignored(
+    'Swarm does not set a domain name for tasks.',
+    'Set hostname to the fully qualified name.',
+  ),
   entrypoint: 'kept',
   env_file: 'rule',
   environment: 'rule',
-  expose: ignored('Services of a network reach each other on every port.'),
+  expose: ignored('Services on the same network can already reach each other on every port.'),
   extends: 'rule',
   external_links: 'rule',
   extra_hosts: 'kept',
   gpus: refused(
-    'Swarm gives tasks no GPUs by this key.',
-    'Announce them as node-generic-resources in daemon.json, and reserve them with generic_resources.',
+    'Swarm does not assign GPUs with this key.',
+    'List the GPUs under node-generic-resources in daemon.json, and reserve them with generic_resources.',
   ),
   group_add: refused(
-    'A stack file has no place for further groups.',
-    'Let the image’s user have them, or write user: UID:GID.',
+    'Stack files do not support additional groups.',
+    'Add the user to the groups in the image, or set user: UID:GID.',
   ),
   healthcheck: 'kept',
   hostname: 'kept',
   image: 'kept',
   init: 'kept',
   ipc: warned(
-    'Tasks of a swarm do not share memory with others.',
-    'Run both in one container, or talk over the network.',
+    'Swarm tasks cannot share memory with other containers.',
+    'Run both processes in one container, or have them communicate over the network.',
   ),
   isolation: 'kept',
   label_file: 'rule',
@@ -106,66 +110,75 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   log_driver: 'rule',
   log_opt: 'rule',
   logging: 'kept',
-  mac_address: ignored('Swarm gives tasks their addresses.'),
+  mac_address: ignored('Swarm assigns task addresses automatically.'),
   mem_limit: 'rule',
   mem_reservation: 'rule',
   mem_swappiness: dropped(noTuning),
-  memswap_limit: dropped(noTuning, 'What is over the memory limit ends the task; swap is not limited apart.'),
+  memswap_limit: dropped(
+    noTuning,
+    'A task that exceeds its memory limit is killed. Swap has no separate limit.',
+  ),
   models: refused(
-    'A swarm runs no models.',
-    'Run the model as a service of its own and give its address as a variable.',
+    'Swarm does not support models.',
+    'Run the model as a separate service and pass its address in an environment variable.',
   ),
   network_mode: 'rule',
   networks: 'rule',
   oom_kill_disable: dropped(noTuning),
   oom_score_adj: dropped(noTuning),
   pid: warned(
-    'Tasks of a swarm have processes of their own.',
-    'A monitoring agent sees the node through bind mounts of /proc and /sys; else run it with Compose on each machine.',
+    'Each Swarm task has its own process namespace.',
+    'For a monitoring agent, bind-mount /proc and /sys. Otherwise, run the service with Compose on each host.',
   ),
   pids_limit: 'rule',
   platform: 'rule',
   ports: 'rule',
-  post_start: refused('Swarm runs nothing after a start.', 'Do it in the image’s entrypoint.'),
-  pre_stop: refused('Swarm runs nothing before a stop.', 'Let the program do it when it gets stop_signal.'),
+  post_start: refused(
+    'Swarm does not support post-start hooks.',
+    'Run the command in the image’s entrypoint.',
+  ),
+  pre_stop: refused(
+    'Swarm does not support pre-stop hooks.',
+    'Handle stop_signal in the application instead.',
+  ),
   privileged: warned(
-    'Swarm runs no privileged tasks.',
-    'Give what it needs with cap_add and bind mounts, or run it with Compose on each machine.',
+    'Swarm cannot run privileged tasks.',
+    'Grant access with cap_add and bind mounts, or run the service with Compose on each host.',
   ),
   profiles: 'rule',
-  provider: refused('A swarm has no providers.', 'Run what it provides as a service.'),
+  provider: refused('Swarm does not support providers.', 'Run the dependency as a regular service.'),
   pull_policy: dropped(
-    'Each node pulls the image that the deploy resolved.',
+    'Each node pulls the image that was resolved at deploy time.',
     'Choose whether to resolve images when deploying.',
   ),
-  pull_refresh_after: dropped('Each node pulls the image that the deploy resolved.'),
+  pull_refresh_after: dropped('Each node pulls the image that was resolved at deploy time.'),
   read_only: 'kept',
   restart: 'rule',
   runtime: refused(
-    'A stack file cannot choose a runtime.',
-    'Make it the default runtime in daemon.json of some nodes, and place the service there.',
+    'Stack files cannot select a runtime.',
+    'Set it as the default runtime in daemon.json on some nodes, and place the service on those nodes.',
   ),
   scale: 'rule',
   secrets: 'kept',
   security_opt: warned(
-    'Swarm passes no security options on.',
-    'Set them for the whole engine of the nodes (seccomp profile, no-new-privileges in daemon.json).',
+    'Swarm ignores security options.',
+    'Set them in daemon.json on the nodes (seccomp profile, no-new-privileges).',
   ),
   shm_size: 'rule',
   stdin_open: 'kept',
   stop_grace_period: 'kept',
   stop_signal: 'kept',
-  storage_opt: dropped('Swarm limits no container’s disk.', 'Use volumes of a limited size.'),
+  storage_opt: dropped('Swarm cannot limit a container’s disk usage.', 'Use volumes with a size limit.'),
   sysctls: 'kept',
   tmpfs: 'rule',
   tty: 'kept',
   ulimits: 'kept',
   use_api_socket: 'rule',
   user: 'kept',
-  userns_mode: warned('Tasks have the user namespace of their engine.', nodesOwn),
+  userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', nodesOwn),
   uts: refused(
-    'Tasks of a swarm have a host name of their own.',
-    'Write hostname, as in hostname: "{{.Node.Hostname}}".',
+    'Each Swarm task has its own hostname.',
+    'Set hostname instead, for example hostname: "{{.Node.Hostname}}".',
   ),
   volume_driver: 'rule',
   volumes: 'rule',
@@ -173,7 +186,6 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   working_dir: 'kept',
 }
 
-/** Of the file as such. */
 export const topKeys: Readonly<Record<string, Fate>> = {
   version: 'rule',
   name: 'rule',
@@ -184,20 +196,19 @@ export const topKeys: Readonly<Record<string, Fate>> = {
   secrets: 'rule',
   configs: 'rule',
   models: refused(
-    'A swarm runs no models.',
-    'Run the model as a service of its own and give its address as a variable.',
+    'Swarm does not support models.',
+    'Run the model as a separate service and pass its address in an environment variable.',
   ),
 }
 
-/** Of a network. */
 export const networkKeys: Readonly<Record<string, Fate>> = {
   attachable: 'kept',
   driver: 'rule',
   driver_opts: 'rule',
-  enable_ipv4: dropped('Networks of a swarm always have IPv4.'),
+  enable_ipv4: dropped('IPv4 is always enabled on Swarm networks.'),
   enable_ipv6: dropped(
-    'A stack’s networks are made without IPv6.',
-    'Create the network by hand with --ipv6 and make it external.',
+    'Stack networks are created without IPv6.',
+    'Create the network manually with --ipv6 and declare it as external.',
   ),
   external: 'kept',
   internal: 'kept',
@@ -206,21 +217,21 @@ export const networkKeys: Readonly<Record<string, Fate>> = {
   name: 'kept',
 }
 
-/** Of a service on one network. */
+/** Keys under `services.<name>.networks.<network>`. */
 export const networkUseKeys: Readonly<Record<string, Fate>> = {
   aliases: 'kept',
   driver_opts: 'kept',
-  gw_priority: dropped('Which network leads out is Swarm’s choice.'),
-  interface_name: dropped('Swarm names the interfaces.'),
+  gw_priority: dropped('Swarm chooses the default gateway.'),
+  interface_name: dropped('Swarm names network interfaces automatically.'),
   ipv4_address: ignored(
-    'Swarm gives tasks their addresses.',
-    'Reach the service by its name, which always leads to it.',
+    'Swarm assigns task addresses automatically.',
+    'Connect to the service by name instead.',
   ),
   ipv6_address: ignored(
-    'Swarm gives tasks their addresses.',
-    'Reach the service by its name, which always leads to it.',
+    'Swarm assigns task addresses automatically.',
+    'Connect to the service by name instead.',
   ),
-  link_local_ips: dropped('Swarm gives tasks their addresses.'),
-  mac_address: dropped('Swarm gives tasks their addresses.'),
-  priority: dropped('The order of networks is Swarm’s choice.'),
+  link_local_ips: dropped('Swarm assigns task addresses automatically.'),
+  mac_address: dropped('Swarm assigns task addresses automatically.'),
+  priority: dropped('Swarm chooses the order of networks.'),
 }

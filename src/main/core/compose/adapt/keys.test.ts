@@ -1,4 +1,4 @@
-// What the keys of a file for one machine become.
+// Tests how individual Compose keys are converted for Swarm.
 import { describe, expect, it } from 'vitest'
 import {
   adapt,
@@ -11,7 +11,7 @@ import {
 } from '../../../../testing/compose/adaptedFixture.ts'
 
 describe('builds', () => {
-  it('become the image that is named, and say what is built', () => {
+  it('are replaced with the chosen image and report the build settings', () => {
     const adapted = adapt(corpus('anchors'), { 'services.a.build': { text: 'registry.lab:5000/a:1' } })
     expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
     expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
@@ -29,7 +29,7 @@ describe('builds', () => {
   it.each([
     ['a list', '["NODE_VERSION", "TOKEN", "EMPTY=", "V=${V:-2}"]'],
     ['a mapping', '{ NODE_VERSION: , TOKEN: , EMPTY: "", V: "${V:-2}" }'],
-  ])('have their variables filled in, and leave out arguments in %s that have no value', (_, args) => {
+  ])('interpolate variables and omit arguments without a value in %s', (_, args) => {
     const text = `services:
   web:
     image: reg.lab/x:\${TAG:-1}
@@ -45,7 +45,7 @@ describe('builds', () => {
     expect(dataOf(adapted).services.web.image).toBe('reg.lab/x:${TAG:-1}')
   })
 
-  it('take the Dockerfile along that the file holds, with its variables filled in', () => {
+  it('include an inline Dockerfile, with variables interpolated', () => {
     const text = `services:
   web:
     build:
@@ -58,18 +58,18 @@ describe('builds', () => {
       dockerfile: 'Dockerfile.inline',
       inline: 'FROM nginx:1\nRUN echo $HOME\n',
     })
-    expect(hint).not.toContain('leaves out')
+    expect(hint).not.toContain('ignores')
   })
 
-  it('name what a build from here leaves out', () => {
+  it('list the options that Swarmdeck’s build ignores', () => {
     const text = 'services: { web: { build: { context: ., network: host, labels: [a=b], x-bake: {} } } }\n'
     expect(adapt(text).adaptations[0]?.hint).toContain(
-      'A build from here leaves out network, labels: where that matters, run docker compose build',
+      'Building in Swarmdeck ignores network, labels. If you need these options, run docker compose build',
     )
   })
 })
 
-describe('the content of a config', () => {
+describe('inline config content', () => {
   const written = (content: string, env = {}) => {
     const text = `services: { web: { image: nginx, configs: [c] } }
 configs:
@@ -82,28 +82,28 @@ configs:
     return { text: textOf(adapted, 'configs/c'), hint }
   }
 
-  it('becomes a file with its variables filled in, as Compose does', () => {
+  it('becomes a file, with variables interpolated as in Compose', () => {
     expect(written('$$host ${DOMAIN} ${PORT:-80} ${TLS:+on} $TOKEN $5', { DOMAIN: 'a.lab' })).toEqual({
       text: '$host a.lab 80  s3cret $5\n',
-      hint: 'It has the values of now: where DOMAIN, PORT, TLS, TOKEN changes, change the file, too.',
+      hint: 'The file contains the current values of DOMAIN, PORT, TLS, TOKEN. Update it if they change.',
     })
   })
 
-  it('keeps variables without a value as they are written, and says so', () => {
+  it('leaves unset variables unchanged and reports them', () => {
     const { text, hint } = written('$$a $uri ${B:?no} ${C:-${D}}')
     expect(text).toBe('$a $uri ${B:?no} ${C:-${D}}\n')
-    expect(hint).toMatch(/^As written stays \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}: no value is known/)
+    expect(hint).toMatch(/^Not replaced: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. The value is not set/)
   })
 
-  it('gets no secret that was given beside the files', () => {
+  it('does not include secrets from stack variables', () => {
     const { text, hint } = written('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
     expect(text).toBe('${DB_PASSWORD:-none}\n')
-    expect(hint).toContain('it may be a secret that was given beside the files')
+    expect(hint).toContain('may be a secret from the stack’s variables')
   })
 })
 
 describe('resources', () => {
-  it('become those of deploy', () => {
+  it('move to deploy.resources', () => {
     const { solver, batch } = dataOf(adapt(corpus('limits'))).services
     expect(solver.deploy).toEqual({
       restart_policy: { condition: 'on-failure', max_attempts: 5 },
@@ -118,7 +118,7 @@ describe('resources', () => {
     expect(dataOf(adapt(corpus('limits'))).version).toBe('3.9')
   })
 
-  it('names what Swarm cannot give, and what to do', () => {
+  it('reports unsupported keys with a hint', () => {
     const adapted = adapt(corpus('privileged'))
     expect(
       idsOf(adapted)
@@ -152,16 +152,16 @@ describe('resources', () => {
   })
 })
 
-describe('reaching each other', () => {
+describe('networking', () => {
   const adapted = adapt(corpus('networks'))
   const { services, networks } = dataOf(adapted)
 
-  it('keeps names by which a service was reached as aliases', () => {
+  it('keeps container and link names as network aliases', () => {
     expect(services.db.networks).toEqual({ default: { aliases: ['my-postgres', 'database'] } })
     expect(services.api).not.toHaveProperty('links')
   })
 
-  it('host and none become networks of the node, without ports', () => {
+  it('converts network_mode host and none to external networks without ports', () => {
     expect(services.edge).toEqual({ image: 'nginx', networks: ['node_host'] })
     expect(networks.node_host).toEqual({ external: true, name: 'host' })
     expect(networks.node_none).toEqual({ external: true, name: 'none' })
@@ -169,7 +169,7 @@ describe('reaching each other', () => {
     expect(dataOf(overlay).services.edge).toEqual({ image: 'nginx', ports: ['80:80'] })
   })
 
-  it('publishes nothing for everybody that only the machine itself reached', () => {
+  it('does not publish ports that were bound to loopback', () => {
     expect(services.db.ports).toEqual(['5433:5433', '6000-6001:6000-6001'])
     expect(services.api.ports).toEqual([
       { target: 81, published: 9000 },
@@ -180,7 +180,7 @@ describe('reaching each other', () => {
     expect(titles(open)).toContain('db: Port 5432 is published on every node instead of on 127.0.0.1')
   })
 
-  it('makes overlay networks with subnets only', () => {
+  it('converts networks to overlay and keeps only their subnets', () => {
     expect(networks.inner).toEqual({
       driver: 'overlay',
       ipam: { driver: 'default', config: [{ subnet: '172.28.0.0/16' }] },
@@ -191,7 +191,7 @@ describe('reaching each other', () => {
 })
 
 describe('files, secrets and configs', () => {
-  it('turn into what a stack reads', () => {
+  it('are converted to stack file syntax', () => {
     const adapted = adapt(corpus('modern'))
     const { services, configs, secrets, version } = dataOf(adapted)
     expect(version).toBe('3.12')
@@ -208,7 +208,7 @@ describe('files, secrets and configs', () => {
     expect(textOf(withValue, 'secrets/token')).toBe('s3cret')
   })
 
-  it('mounts beside the file become configs, volumes, shares or folders of the nodes', () => {
+  it('converts relative bind mounts to configs, volumes, shares or node paths', () => {
     const adapted = adapt(corpus('mounts'))
     const { proxy, sidecar } = dataOf(adapted).services
     expect(proxy.configs).toEqual([
@@ -237,7 +237,7 @@ describe('files, secrets and configs', () => {
     expect(put.services.proxy.volumes[0]).toBe('/opt/nginx.conf:/etc/nginx/nginx.conf:ro')
   })
 
-  it('a named volume is local, or lies on the share that is named', () => {
+  it('makes a named volume local or puts it on the given share', () => {
     const cifs = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//nas/db' } })
     expect(dataOf(cifs).volumes).toEqual({
       photos: { driver: 'local' },
@@ -258,8 +258,8 @@ describe('files, secrets and configs', () => {
   })
 })
 
-describe('what talks to the engine or to the proxy', () => {
-  it('goes to managers, and its labels to the service', () => {
+describe('Docker socket and proxy labels', () => {
+  it('places socket users on managers and moves proxy labels to deploy.labels', () => {
     const { traefik, wiki, other } = dataOf(adapt(corpus('proxy'))).services
     expect(traefik.deploy.placement.constraints).toEqual(['node.role == manager'])
     expect(wiki.labels).toEqual(['com.example.team=ops'])
@@ -271,7 +271,7 @@ describe('what talks to the engine or to the proxy', () => {
   })
 })
 
-it('a port whose variable has a default keeps it, and an address before it is seen', () => {
+it('keeps variable defaults in ports and still detects the host address', () => {
   const ports = '["8080:${PORT:-80}", "127.0.0.1:${DB_PORT:-5432}:5432", "[::1]:1:2", "${AT:-0.0.0.0}:3:4"]'
   const adapted = adapt(`services: { web: { image: a, ports: ${ports} } }`)
   expect(dataOf(adapted).services.web.ports).toEqual(['8080:${PORT:-80}', '3:4'])

@@ -1,5 +1,5 @@
-// What a key means on one machine, where a stack reads the same text otherwise: files of variables, variables with a default,
-// scripts, memory, and agents.
+// Covers settings that Compose and Swarm interpret differently: env files, variable defaults, scripts, tmpfs
+// and agents.
 import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { loadStack } from '../loadStack.ts'
@@ -9,14 +9,14 @@ import { adaptStack, type Adapted } from './adaptStack.ts'
 type Files = Readonly<Record<string, string>>
 const adapt = (text: string, beside: Files = {}, choices: AdaptChoices = {}, env: Files = {}): Adapted =>
   adaptStack(sourceOf({ 'compose.yml': text, ...beside }, undefined, env), 'shop', choices)
-// oxlint-disable-next-line typescript/no-unsafe-return -- whatever the file holds
+// oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
 const webOf = (adapted: Adapted) => dataOf(adapted).services.web
-/** The service’s variables as a deploy would set them. */
+/** The environment that the service would be deployed with. */
 const loadedOf = ({ source }: Adapted) =>
   loadStack(source).file?.services.find(({ name }) => name === 'web')?.environment
 const web = (keys: string): string => `version: "3.8"\nservices:\n  web:\n    image: a\n    ${keys}\n`
 
-describe('a file of env_file', () => {
+describe('an env file', () => {
   const env = `# of the shop
 export DB_PASSWORD="post gres"
 HOST=db # the host
@@ -26,7 +26,7 @@ PRICE="5\\$ \\"net\\""
 SAME=as it is
 LATE: yes
 `
-  it('is copied with the values that Compose reads, and survives the loader', () => {
+  it('is copied so that the stack gets the same values as Compose', () => {
     const adapted = adapt(web('env_file: web.env'), { 'web.env': env })
     expect(webOf(adapted).env_file).toBe('web.swarm.env')
     expect(textOf(adapted, 'web.env')).toBe(env)
@@ -43,7 +43,7 @@ LATE: yes
     expect(adaptStack(adapted.source, 'shop', {}).adaptations).toEqual([])
   })
 
-  it('keeps dollar signs that begin no variable that anybody knows, as in hashes', () => {
+  it('keeps dollar signs that do not start a known variable, as in password hashes', () => {
     const hashes = 'HASH=$2y$10$EixZaYVK\nUSERS=admin:$apr1$H6usk$Igx/\nPASS="a b"\nTAG=${TAG:-1}\n'
     const adapted = adapt(web('env_file: web.env'), { 'web.env': hashes })
     expect(loadedOf(adapted)).toEqual({
@@ -55,7 +55,7 @@ LATE: yes
     expect(adapt(web('env_file: web.env'), { 'web.env': 'HASH=$2y$10$EixZaYVK\n' }).adaptations).toEqual([])
   })
 
-  it('stays where both read the same, where it is raw, and where the change is off', () => {
+  it('is unchanged if Compose and Swarm agree, if it is raw, or if the adaptation is disabled', () => {
     const plain = adapt(web('env_file: web.env'), { 'web.env': 'A=1\r\n\r\n# "x"\r\nB=a b\r\nC\r\n' })
     expect(plain.adaptations).toEqual([])
     const raw = adapt(web('env_file: [{ path: web.env, format: raw }]'), { 'web.env': env })
@@ -66,7 +66,7 @@ LATE: yes
     expect(off.source.files).toHaveLength(2)
   })
 
-  it('keeps what is given beside the files as a variable, under environment', () => {
+  it('moves values that use stack variables to environment', () => {
     const files = {
       '.env': 'HOST=db\nURL="pg://u:${DB_PASS}@${HOST}/$$x"\nNEW="${DB_PASS}"\n',
       'b.env': 'NEW=b\n',
@@ -80,14 +80,14 @@ LATE: yes
     expect(loadedOf(adapted)).toEqual({ HOST: 'db', URL: 'pg://u:hunter2@db/$x', NEW: 'b' })
   })
 
-  it('says which values have several lines, and leaves them', () => {
+  it('warns about multiline values and leaves them unchanged', () => {
     const adapted = adapt(web('env_file: web.env'), { 'web.env': 'KEY="a\nb"\nB="x"\n' })
     expect(textOf(adapted, 'web.swarm.env')).toMatch(/\nKEY="a\nb"\nB=x\n$/)
-    expect(adapted.adaptations[0]?.reason).toContain('KEY: a value of several lines')
+    expect(adapted.adaptations[0]?.reason).toContain('KEY: multiline values')
     expect(adapted.problems).toMatchObject([{ code: 'adapt.envFileLines', severity: 'warning' }])
   })
 
-  it('has one copy for all that read it', () => {
+  it('is copied once for all services that use it', () => {
     const text = 'services:\n  web: { image: a, env_file: x.env }\n  api: { image: a, env_file: x.env }\n'
     const { source } = adapt(text, { 'x.env': 'A="1"\n', 'x.swarm.env': 'mine\n' })
     expect(source.files.map(({ path }) => path)).toEqual([
@@ -99,8 +99,8 @@ LATE: yes
   })
 })
 
-describe('a variable with a default is judged by its value', () => {
-  it('an address of the machine itself publishes nothing', () => {
+describe('rules use the interpolated value of a variable with a default', () => {
+  it('does not publish a port on a loopback address', () => {
     const ports = '"${BIND:-127.0.0.1}:5432:5432", "${WEB:-127.0.0.1:8080}:80", "${AT:-10.0.0.1}:${P:-1}:1"'
     expect(webOf(adapt(web(`ports: [${ports}]`))).ports).toEqual(['${P:-1}:1'])
   })
@@ -109,7 +109,7 @@ describe('a variable with a default is judged by its value', () => {
     expect(webOf(adapt(web('restart: ${RESTART:-no}'))).deploy.restart_policy).toEqual({ condition: 'none' })
   })
 
-  it('a folder beside the file is offered as a volume, and docker.sock goes to managers', () => {
+  it('converts a relative folder to a volume and places docker.sock users on managers', () => {
     const mounts = '"${DATA:-./data}:/data", "${SOCKET:-/var/run/docker.sock}:/var/run/docker.sock"'
     const adapted = adapt(web(`volumes: [${mounts}]`))
     expect(adapted.adaptations[0]?.ways.map(({ id }) => id)).toContain('nfs')
@@ -120,7 +120,7 @@ describe('a variable with a default is judged by its value', () => {
   })
 })
 
-it('a script that is mounted may be run', () => {
+it('makes a mounted script executable', () => {
   const beside = { 'start.sh': '#!/bin/sh\n', 'a.conf': 'a\n' }
   const adapted = adapt(web('volumes: ["./start.sh:/start.sh", "./a.conf:/a.conf"]'), beside)
   expect(textOf(adapted)).toMatch(/target: \/start.sh\n +mode: 0555\n/)
@@ -128,7 +128,7 @@ it('a script that is mounted may be run', () => {
 })
 
 describe('tmpfs', () => {
-  it('becomes memory under volumes, with its size', () => {
+  it('becomes a tmpfs mount under volumes and keeps its size', () => {
     const adapted = adapt(web('read_only: true\n    tmpfs: ["/tmp", "/run:size=${S:-64m},uid=5,noexec"]'))
     expect(webOf(adapted)).toEqual({
       image: 'a',
@@ -138,16 +138,16 @@ describe('tmpfs', () => {
         { type: 'tmpfs', target: '/run', tmpfs: { size: 67108864 } },
       ],
     })
-    expect(adapted.adaptations[0]?.reason).toMatch(/only a size there: uid=5 goes/)
+    expect(adapted.adaptations[0]?.reason).toMatch(/Unsupported options are removed: uid=5/)
   })
 
-  it('takes no place that is mounted already', () => {
+  it('does not replace an existing mount at the same path', () => {
     const adapted = adapt(web('tmpfs: /data\n    volumes: ["data:/data"]'))
     expect(webOf(adapted).volumes).toEqual(['data:/data'])
   })
 })
 
-it('an agent of every node is not held to managers', () => {
+it('does not restrict a global service to managers', () => {
   const keys = 'deploy: { mode: global }\n    volumes: ["/var/run/docker.sock:/var/run/docker.sock"]'
   const adapted = adapt(web(keys))
   expect(adapted.adaptations).toEqual([])

@@ -1,8 +1,8 @@
-// Names for what adapting adds to a file.
+// Generates names for the objects that adapting adds to a file.
 import type { YAMLMap } from 'yaml'
 import { hasKey, mapIn } from './yamlNodes.ts'
 
-/** `./conf/nginx.conf` → `conf_nginx_conf`: what a config or volume may be called. */
+/** Derives a valid config or volume name: `./conf/nginx.conf` → `conf_nginx_conf`. */
 export const namesFile = (path: string): string =>
   path
     .replace(/^[./~]+/, '')
@@ -10,7 +10,7 @@ export const namesFile = (path: string): string =>
     .replaceAll(/^_+|_+$/g, '')
     .slice(0, 40) || 'data'
 
-/** The name, or it with a number where it is taken. */
+/** Appends a number if the name is taken. */
 export function uniqueName(
   root: YAMLMap,
   kind: 'volumes' | 'configs' | 'secrets' | 'networks',
@@ -21,9 +21,9 @@ export function uniqueName(
   for (let count = 2; ; count++) if (!hasKey(known, `${name}_${count}`)) return `${name}_${count}`
 }
 
-/** Where something from beside the Compose file lies on the nodes: as the user gives it, else in a folder of the stack. */
+/** The node path for a relative bind mount: the absolute path that the user entered, or a default in /srv. */
 export const pathOnNodes = (stack: string, path: string, given: string): string =>
   given.startsWith('/') ? given : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 
-/** Label of a volume that stands for a folder beside the Compose file, with its path: a deploy copies the files there. */
+/** Marks a volume that replaces a project folder. The value is the folder to copy into it at deploy time. */
 export const folderLabel = 'swarmdeck.folder'

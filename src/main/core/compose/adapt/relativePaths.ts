@@ -1,17 +1,17 @@
-// Relative paths of files that were included or extended: they read theirs from a folder of their own. Merged, all begin at the
-// folder of the first file.
+// Paths in an included or extended file are relative to that file's folder. After merging, all paths are
+// relative to the first file's folder, so they must be rebased.
 import { isMap, isSeq, type YAMLMap } from 'yaml'
 import type { Scene } from './scene.ts'
 import { mountParts } from './service/mount.ts'
 import { pairOf, seqIn, textIn, textOf, word } from './yamlNodes.ts'
 
-/** Where the relative paths of this part were written, and where they will be read. */
+/** The base folder for this file's relative paths, before and after merging. */
 export function foldersOf({ file, stack }: Scene): readonly [from: string, to: string] {
   const to = folderOf(stack.source.compose[0] ?? '')
   return [stack.included.get(file.path)?.folder ?? to, to]
 }
 
-/** A relative path that was written in the folder `from`, as it is written in `to`. */
+/** Converts a path relative to `from` into a path relative to `to`. */
 export function led(path: string, from: string, to: string): string {
   if (path.startsWith('/') || path.startsWith('~')) return path
   const here = to === '' ? [] : to.split('/')
@@ -22,7 +22,6 @@ export function led(path: string, from: string, to: string): string {
   return `${up}${there.slice(same).join('/')}`.replace(/\/$/, '')
 }
 
-/** The relative paths of a service in a file that was included. */
 export function leadIncluded(scene: Scene): void {
   const [from, to] = foldersOf(scene)
   if (from === to) return
@@ -30,7 +29,6 @@ export function leadIncluded(scene: Scene): void {
   scene.touch()
 }
 
-/** Relative paths of a service that comes from another folder, led from here. */
 export function rebase(node: YAMLMap, from: string, to: string): void {
   if (from === to) return
   const lead = (path: string): string => led(path, from, to)
@@ -40,7 +38,7 @@ export function rebase(node: YAMLMap, from: string, to: string): void {
   changeEach(node, 'build', 'context', (context) => (isElsewhere(context) ? context : lead(context)))
 }
 
-/** Changes the text at `key`, or each of its list; of a mapping the one at `inner`. */
+/** Transforms the string or each list item at `key`. For a mapping, transforms its `inner` field. */
 function changeEach(node: YAMLMap, key: string, inner: string, change: (text: string) => string): void {
   const pair = pairOf(node, key)
   if (pair === undefined) return
@@ -60,7 +58,7 @@ function changeEach(node: YAMLMap, key: string, inner: string, change: (text: st
 function mountLed(item: unknown, lead: (path: string) => string): unknown {
   if (isMap(item)) {
     if (textIn(item, 'type') !== 'bind') return item
-    // In the long form `data` is a folder, too, and no volume; what a variable begins may be a whole path.
+    // In the long syntax, a bare `data` is a folder too. A path that starts with a variable may be absolute.
     for (const key of ['source', 'src'])
       changeEach(item, key, key, (path) => (path.startsWith('$') ? path : lead(path)))
     return item
@@ -72,13 +70,12 @@ function mountLed(item: unknown, lead: (path: string) => string): unknown {
   return isBeside ? word([lead(source), ...rest].join(':')) : item
 }
 
-/** A build may begin at a repository instead of a folder. */
 const isElsewhere = (context: string): boolean => /^([a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
 
 export const folderOf = (path: string): string =>
   path.includes('/') ? path.slice(0, path.lastIndexOf('/')) : ''
 
-/** `stacks/web` and `../common.yml` are `stacks/common.yml`. */
+/** `stacks/web` + `../common.yml` → `stacks/common.yml` */
 export function joined(folder: string, path: string): string {
   const parts = folder === '' ? [] : folder.split('/')
   for (const part of path.split('/')) {

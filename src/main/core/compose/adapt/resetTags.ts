@@ -1,23 +1,22 @@
-// `!reset` and `!override`: what a later file says takes the place of what earlier ones say. A stack reads over both tags and
-// merges all the same.
+// Applies `!reset` and `!override`, which let a later file replace values from earlier files.
+// `docker stack deploy` ignores both tags and merges the values anyway.
 import { isMap, isNode, type YAMLMap } from 'yaml'
 import { partsOf, type Scene } from './scene.ts'
 import { inWords } from './service/startAndEnd.ts'
 import { dropKey, hasKey, keyOf, mapIn } from './yamlNodes.ts'
 
-/** Null where the value is merged as any other. */
+/** Returns null if the value is merged normally. */
 export function placeTag(value: unknown): '!reset' | '!override' | null {
   const tag = isNode(value) ? value.tag : undefined
   return tag === '!reset' || tag === '!override' ? tag : null
 }
 
 const reasons = {
-  '!reset':
-    'By the tag !reset nothing of it is left. A stack reads over that, and merges what all files say.',
-  '!override': 'By the tag !override only this file counts. A stack reads over that, and merges all files.',
+  '!reset': 'In Compose, !reset removes the value. Swarm ignores the tag and merges all files.',
+  '!override': 'In Compose, !override replaces earlier values. Swarm ignores the tag and merges all files.',
 }
 
-/** Before any rule looks at what the merged files say of a service. */
+/** Must run before any rule reads the merged service. */
 export function adaptResets(scene: Scene): void {
   const parts = partsOf(scene)
   const before = parts.slice(0, parts.indexOf(scene))
@@ -29,8 +28,8 @@ export function adaptResets(scene: Scene): void {
     effect: 'changed',
     title:
       tag === '!reset'
-        ? `It goes, as ${scene.file.path} resets it`
-        : `It is only what ${scene.file.path} says${without(before)}`,
+        ? `The service is removed because ${scene.file.path} resets it`
+        : `The service is taken only from ${scene.file.path}${without(before)}`,
     reason: reasons[tag],
     switchable: false,
   })
@@ -41,14 +40,14 @@ export function adaptResets(scene: Scene): void {
   }
 }
 
-/** Names of the services of which nothing is left. */
+/** Returns the names of services that `!reset` removed entirely. */
 export const resetServices = (parts: readonly Scene[]): readonly string[] =>
   parts.flatMap((part) => {
     const isGone = partsOf(part).every(({ node, isChanged }) => node.items.length === 0 && isChanged())
     return isGone ? [part.service ?? ''] : []
   })
 
-/** @param keys of the mappings that lead to `map` */
+/** @param keys the key path from the service to `map` */
 function resetInside(scene: Scene, before: readonly Scene[], map: YAMLMap, keys: readonly string[]): void {
   for (const { key, value } of map.items) {
     const name = keyOf(key)
@@ -59,13 +58,13 @@ function resetInside(scene: Scene, before: readonly Scene[], map: YAMLMap, keys:
       continue
     }
     const having = before.filter(({ node }) => hasKey(mapIn(node, ...keys), name))
-    // Alone the tag says nothing that the value does not.
+    // The tag has no effect if no earlier file sets the key.
     if (tag === '!override' && having.length === 0) continue
     const { on } = scene.tell({
       key: path[0] ?? '',
       as: `${path.join('.')}.reset`,
       effect: 'changed',
-      title: `${path.join('.')} ${tag === '!reset' ? 'goes' : `is only what ${scene.file.path} says`}${without(having)}`,
+      title: `${path.join('.')} ${tag === '!reset' ? 'is removed' : `is taken only from ${scene.file.path}`}${without(having)}`,
       reason: reasons[tag],
       at: key,
     })
@@ -81,9 +80,9 @@ function resetInside(scene: Scene, before: readonly Scene[], map: YAMLMap, keys:
 }
 
 const without = (parts: readonly Scene[]): string =>
-  parts.length === 0 ? '' : `, without what is in ${inWords(parts.map(({ file }) => file.path))}`
+  parts.length === 0 ? '' : `, overriding ${inWords(parts.map(({ file }) => file.path))}`
 
-/** For what another service takes over: its tags have had their effect where they stand. */
+/** Resolves the tags in a base service, so that services that extend it do not inherit them. */
 export function settleTags(map: YAMLMap): void {
   for (const { key, value } of map.items) {
     const tag = placeTag(value)

@@ -1,4 +1,4 @@
-// What a rule of adapting sees and may do: one service (or top-level thing) of one file, and the way to say what it changes.
+// The context passed to an adaptation rule: one service or top-level object in one file.
 import type { YAMLMap } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type {
@@ -13,85 +13,81 @@ import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from './yamlFile.ts'
 import { pairOf } from './yamlNodes.ts'
 
-/** What a rule has to say about one key. */
+/** A change that a rule proposes for one key. */
 export interface Notice {
   readonly key: string
-  /** Told apart from others of the same key, as in `ports.0`; the key itself where left out. */
+  /** Distinguishes proposals for the same key, such as `ports.0`. Defaults to the key. */
   readonly as?: string
   readonly effect: Adaptation['effect']
-  /** May depend on what was chosen. */
   readonly title: string | ((choice: Choice) => string)
   readonly reason: string | ((choice: Choice) => string)
   readonly hint?: string | ((choice: Choice) => string)
-  /** False where the file would not load with the key as it is. */
+  /** Whether the user can disable the change. False if the file would not load without it. */
   readonly switchable?: boolean
   readonly on?: boolean
   readonly ways?: Adaptation['ways']
   readonly way?: string
   readonly text?: string
-  /** The way that leaves all as it is: nothing is applied with it. */
+  /** The option that leaves the file unchanged. */
   readonly idleWay?: string
-  /** The only ways that need the text; all where left out. */
+  /** The options that need text input. Defaults to all. */
   readonly textFor?: readonly string[]
   readonly build?: (choice: Choice) => Adaptation['build']
   readonly at?: unknown
 }
 
-/** What the user decided, or what is proposed where they did not. */
+/** The user's choice, or the proposal's default. */
 export interface Choice {
   readonly on: boolean
   readonly way: string | null
   readonly text: string | null
 }
 
-/** The whole of what is adapted. Rules add files and problems to it. */
+/** State shared by all rules, which add files and problems to it. */
 export interface StackScene {
   readonly source: StackSource
   readonly stack: string
   readonly choices: AdaptChoices
-  /** Those that were saved. */
   readonly shares: readonly ShareProfile[]
-  /** The variables that the files are filled in with. The files themselves keep theirs. */
+  /** Resolves variables for the rules. The files themselves are not interpolated. */
   readonly lookup: Lookup
   readonly adaptations: Adaptation[]
-  /** Of the adaptations so far. */
+  /** Adaptation IDs used so far. */
   readonly ids: Set<string>
   readonly problems: ComposeProblem[]
-  /** By path; changed and new ones in their new text. */
+  /** The current content by path, including changed and new files. */
   readonly files: Map<string, StackFile>
-  /** Reads a file once; null where it is not there or holds no mapping. */
+  /** Parses and caches a file. Returns null if it is missing or not a YAML mapping. */
   readonly yaml: (path: string) => YamlFile | null
-  /** The first document, in which new top-level networks, configs and volumes go. */
+  /** The first document, which receives new top-level networks, configs and volumes. */
   readonly main: YAMLMap
-  /** Compose files to merge, as they will be. */
+  /** The Compose files to merge after adapting. */
   readonly compose: string[]
-  /** By path, the files that others include. */
+  /** Keyed by path. */
   readonly included: Map<string, Included>
-  /** By name, what each of the merged files says of a service: later ones win. */
+  /** Each service's definitions, one per file. Later definitions take precedence. */
   readonly services: Map<string, readonly Scene[]>
-  /** Services that others wait for until they have ended well: they run once. */
+  /** Services that others depend on with `service_completed_successfully`. */
   readonly runOnce: Set<string>
-  /** By service, those that share its network. */
+  /** Maps a service to the services that share its network namespace. */
   readonly sharers: Map<string, ReadonlySet<string>>
-  /** By service, the folder that its image is built from, as the files here are called. */
+  /** Maps a service to its build context, relative to the project root. */
   readonly contexts: Map<string, string>
-  /** What became of a folder or file beside the Compose file: whoever mounts it too gets the same. */
+  /** How each relative bind source was converted, so that all services that mount it get the same result. */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
-  /** Names of nodes that a service may be placed on, the best first; empty where they are not known. */
+  /** Candidate node names for placement, best first. Empty if unknown. */
   readonly nodes: readonly string[]
-  /** Those of them that are managers. */
+  /** The subset of `nodes` that are managers. */
   readonly managers: readonly string[]
-  /** Volumes that adapting has made local to each node. */
+  /** Volumes that are node-local after adapting. */
   readonly localVolumes: Set<string>
-  /** Whether anything was changed so far. */
   isChanged: boolean
 }
 
-/** What `include` gives a file beside its name. */
 export interface Included {
-  /** Where its relative paths begin. */
+  /** The base folder for the file's relative paths. */
   readonly folder: string
-  /** Files with variables that only it knows, and these variables. */
+  /** Env files that apply to this file only. */
   readonly envFiles: readonly string[]
   readonly variables: ReadonlyMap<string, string>
 }
@@ -99,27 +95,27 @@ export interface Included {
 export interface Scene {
   readonly stack: StackScene
   readonly file: YamlFile
-  /** As in `services.web` or `volumes.data`; empty for the file as such. */
+  /** For example `services.web` or `volumes.data`. Empty for the file root. */
   readonly path: string
   readonly service: string | null
-  /** With aliases and merge keys spelled out, save that of the file as such. */
+  /** Aliases and merge keys are expanded, except for the file root. */
   readonly node: YAMLMap
-  /** Says it; where the answer is `on`, the rule does it. */
+  /** Records the proposal. The rule should apply it if the returned choice is `on`. */
   tell(notice: Notice): Choice
-  /** Says that it was changed where nothing is told of that, as by the rule of another service. */
+  /** Marks a change made without a proposal, for example by a rule for another service. */
   readonly touch: () => void
   readonly isChanged: () => boolean
 }
 
-/** All that the merged files say of the service that this is a part of: later ones win. */
+/** The definitions of this service in all merged files. Later definitions take precedence. */
 export const partsOf = ({ stack, service }: Scene): readonly Scene[] =>
   stack.services.get(service ?? '') ?? []
 
-/** What a text stands for once its variables are filled in: rules judge by that, while the file keeps its variables. */
+/** Rules decide based on the interpolated value, but leave the variables in the file. */
 export const filledIn = ({ stack }: Pick<Scene, 'stack'>, text: string): string =>
   substitute(text, stack.lookup).text
 
-/** The same for a path of the machine, where PWD is the folder of the files. */
+/** Like `expandVariables`, but resolves PWD to the project folder. */
 export const filledPath = ({ stack }: Pick<Scene, 'stack'>, text: string): string =>
   substitute(text, (name) => (name === 'PWD' ? '.' : stack.lookup(name))).text
 
@@ -183,7 +179,7 @@ export function sceneOf(
   }
 }
 
-/** Where what was made here stands nowhere, what it was made of does. */
+/** Generated nodes have no source position, so this returns the position of the first node that has one. */
 function firstPlace(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
     const place = file.place(node)
@@ -192,7 +188,7 @@ function firstPlace(file: YamlFile, nodes: readonly unknown[]): Adaptation['plac
   return null
 }
 
-/** The same thing may stand in several files. */
+/** The same key can appear in several files. */
 function freeId({ ids }: StackScene, id: string, file: YamlFile): string {
   const isTaken = (each: string): boolean => ids.has(each)
   if (!isTaken(id)) return id

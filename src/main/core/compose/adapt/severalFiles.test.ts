@@ -1,4 +1,4 @@
-// Files that are merged: what each says of one service fits together when it is adapted.
+// Tests adapting a service that is defined across several merged files.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -23,13 +23,13 @@ describe('profiles of merged files', () => {
   it.each([
     ['the first', whole, ports],
     ['the second', plain, profile],
-  ])('leave every part of a service out: profiles in %s', (_, base, over) => {
+  ])('remove the service from every file: profiles in %s', (_, base, over) => {
     const adapted = adapt(merged(base, over))
-    expect(titles(adapted)).toContain('dbg: The profile debug is left out: dbg')
+    expect(titles(adapted)).toContain('dbg: The profile debug is excluded: dbg')
     expect(stackOf(adapted).services.map(({ name }) => name)).toEqual(['web'])
   })
 
-  it('add to each other, and go from every file', () => {
+  it('are combined and removed from every file', () => {
     const source = merged(whole, 'services: { dbg: { profiles: [tools] } }\n')
     const adapted = adapt({ ...source, profiles: ['tools'] })
     expect(stackOf(adapted).services.map(({ name }) => name)).toEqual(['dbg', 'web'])
@@ -37,7 +37,7 @@ describe('profiles of merged files', () => {
   })
 })
 
-describe('the name of a container', () => {
+describe('container_name', () => {
   const networks = 'networks: { back: {}, front: {} }\n'
   const named = 'container_name: my-db'
 
@@ -51,7 +51,7 @@ describe('the name of a container', () => {
       { front: ['my-db'], back: ['x', 'my-db'] },
     ],
     ['none', 'image: db', named, { default: ['my-db'] }],
-  ])('is an alias on the networks that the merged service has: %s', (_, base, over, expected) => {
+  ])('becomes an alias on all networks of the merged service: %s', (_, base, over, expected) => {
     const adapted = adapt(
       merged(`services: { db: { ${base} } }\n${networks}`, `services: { db: { ${over} } }\n`),
     )
@@ -59,7 +59,7 @@ describe('the name of a container', () => {
     expect(Object.fromEntries(uses.map(([name, use]) => [name, use?.aliases]))).toEqual(expected)
   })
 
-  it('is none on the network of the node, whichever file says so', () => {
+  it('is dropped if any file selects the host network', () => {
     const adapted = adapt(
       merged(`services: { db: { image: db, ${named} } }\n`, 'services: { db: { network_mode: host } }\n'),
     )
@@ -67,7 +67,7 @@ describe('the name of a container', () => {
     expect(Object.keys(stackOf(adapted).services[0]?.networks ?? {})).toEqual(['node_host'])
   })
 
-  it('of a link is an alias there, too', () => {
+  it('adds link aliases to the merged networks too', () => {
     const adapted = adapt(
       merged(
         `services: { web: { image: web, links: ["db:pg"] }, db: { image: db } }\n${networks}`,
@@ -78,7 +78,7 @@ describe('the name of a container', () => {
   })
 })
 
-describe('what a later file mounts', () => {
+describe('a mount in a later file', () => {
   const files = { 'dev.conf': 'dev', 'prod.conf': 'prod' }
   const mounting = (...mounts: readonly string[]) =>
     `services: { web: { image: nginx:1, volumes: ${JSON.stringify(mounts)} } }\n`
@@ -87,17 +87,17 @@ describe('what a later file mounts', () => {
     './dev.conf:/etc/nginx.conf',
     '/srv/dev.conf:/etc/nginx.conf:ro',
     '${D:-./dev.conf}:/etc/nginx.conf',
-  ])('takes the place of %s', (before) => {
+  ])('replaces %s', (before) => {
     const adapted = adapt(
       merged(mounting(before, '/srv/a:/a'), mounting('./prod.conf:/etc/nginx.conf'), files),
     )
     const [web] = stackOf(adapted).services
     expect(web?.configs).toMatchObject([{ source: 'prod_conf', target: '/etc/nginx.conf' }])
     expect(web?.volumes?.map(({ target }) => target)).toEqual(['/a'])
-    expect(titles(adapted).filter((title) => title.includes('gives way'))).toHaveLength(1)
+    expect(titles(adapted).filter((title) => title.includes('is overridden by'))).toHaveLength(1)
   })
 
-  it('leaves alone what the merge itself replaces', () => {
+  it('is unchanged if the normal merge already replaces the earlier mount', () => {
     const source = merged(mounting('/srv/a:/a'), mounting('/srv/b:/a'))
     expect(adapt(source).source).toEqual(source)
   })
@@ -110,7 +110,7 @@ describe('a build in one of several files', () => {
   it.each([
     ['first', build, image],
     ['second', image, build],
-  ])('keeps the image that the other file names, or takes the name that is given: %s', (_, base, over) => {
+  ])('keeps the image from the other file unless a name is entered: %s', (_, base, over) => {
     const kept = adapt(merged(base, over))
     expect(titles(kept)).toContain('web: build becomes the image nginx:1')
     expect(stackOf(kept).services[0]?.image).toBe('nginx:1')
@@ -118,7 +118,7 @@ describe('a build in one of several files', () => {
     expect(stackOf(named).services[0]?.image).toBe('reg.lab/web:2')
   })
 
-  it('is one build where both have some of it', () => {
+  it('merges build settings from both files', () => {
     const adapted = adapt(
       merged(
         'services: { web: { build: { context: web, args: { A: 1, B: 1 } } } }\n',
@@ -138,7 +138,7 @@ describe('a build in one of several files', () => {
   })
 })
 
-it('a file that is merged after one with include is adapted once', () => {
+it('adapts a file only once if it follows a file with include', () => {
   const restart = 'services: { web: { image: web, restart: always } }\n'
   const more = { 'more.yml': 'services: { more: { image: more } }\n' }
   const adapted = adapt(merged(`include: [more.yml]\n${restart}`, restart, more))
@@ -149,7 +149,7 @@ it('a file that is merged after one with include is adapted once', () => {
 it.each([
   ['changed', 'restart: always'],
   ['left out', 'profiles: [x]'],
-])('a service keeps what it shares with one that is %s', (_, change) => {
+])('keeps aliased values if the service with the anchor is %s', (_, change) => {
   const text = `services:
   a:
     image: &image nginx:1
@@ -168,7 +168,7 @@ it.each([
   ])
 })
 
-it('several files are adapted each for itself, under ids of their own', () => {
+it('adapts each file separately, with unique IDs', () => {
   const adapted = adapt(
     merged(
       'version: "2"\nservices:\n  a:\n    image: x\n    restart: always\n',
@@ -191,8 +191,8 @@ it('several files are adapted each for itself, under ids of their own', () => {
 })
 
 it.each([
-  ['a policy that the other file has', 'restart: "no"', 'none'],
-  ['one policy where none has any', 'hostname: job', 'on-failure'],
+  ['the policy from the other file', 'restart: "no"', 'none'],
+  ['a single policy if no file sets one', 'hostname: job', 'on-failure'],
 ])('a service that runs once gets %s', (_, over, condition) => {
   const waits = 'depends_on: { job: { condition: service_completed_successfully } }'
   const base = `services: { job: { image: job }, web: { image: web, ${waits} } }\n`

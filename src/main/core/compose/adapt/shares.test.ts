@@ -1,4 +1,4 @@
-// Volumes on saved shares: chosen by name, written as the form of a volume writes them, without their password.
+// Saved shares produce the same driver options as the volume form, but without the password.
 import { expect, it } from 'vitest'
 import { share as shareSchema, type ShareInput, type ShareProfile } from '../../../../shared/model/share.ts'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
@@ -21,10 +21,10 @@ const team = saved('Team files', { kind: 'cifs', server: 'files', share: 'team',
 const adapt = (name: string, choices: AdaptChoices) =>
   adaptStack(besideCorpus(corpus(name)), 'shop', choices, {}, [site, team])
 
-it('they are offered by name beside those that are typed, and need no text', () => {
+it('offers saved shares by name and needs no address for them', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Site' } })
   expect(adapted.adaptations.find(({ id }) => id === 'volumes.db.driver')).toMatchObject({
-    title: 'The volume db lies on the share Site',
+    title: 'The volume db is stored on the share Site',
     text: null,
     hint: '',
     ways: [
@@ -38,17 +38,17 @@ it('they are offered by name beside those that are typed, and need no text', () 
   expect(stackOf(adapted).volumes).toMatchObject({ db: { driver_opts: shareOptions(site.share) } })
 })
 
-it('a kept password is not written, and the user is told where to give it', () => {
+it('omits the saved password and names the variable to set', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Team files' } })
   expect(dataOf(adapted).volumes.db.driver_opts).toEqual(
     shareOptions(team.share, '${SHARE_PASSWORD_TEAM_FILES}'),
   )
   expect(adapted.adaptations.find(({ id }) => id === 'volumes.db.driver')?.hint).toBe(
-    'The password kept with Team files is not written into the file: give it in the variable SHARE_PASSWORD_TEAM_FILES, each comma in it doubled.',
+    'The saved password for Team files is not written to the file. Set it in the variable SHARE_PASSWORD_TEAM_FILES, and double any commas in it.',
   )
 })
 
-it('a folder beside the file may go there, too', () => {
+it('can move a relative bind mount to a saved share', () => {
   const id = 'services.proxy.volumes.2'
   const adapted = adapt('mounts', { [id]: { way: 'share:id of Site' } })
   expect(idsOf(adapted)).toContain(id)
@@ -58,7 +58,7 @@ it('a folder beside the file may go there, too', () => {
   expect(dataOf(adapted).volumes.html.driver_opts.o).toBe('addr=nas,nfsvers=4.2,rw,hard,noatime')
 })
 
-it('one that was forgotten meanwhile is no way any more', () => {
+it('falls back to a local volume if the chosen share was deleted', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:gone' } })
   expect(dataOf(adapted).volumes.db).toEqual({ driver: 'local' })
 })

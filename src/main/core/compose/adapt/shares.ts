@@ -1,4 +1,4 @@
-// Volumes on NFS and CIFS shares, as driver options of the local driver: saved shares by their names, others by their address.
+// Builds local driver options for NFS and CIFS volumes, from a saved share or an entered address.
 import type { YAMLMap } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type { Adaptation } from '../../../../shared/model/stack.ts'
@@ -15,27 +15,26 @@ import { mapping, quoted, word } from './yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 
-/** Saved ones come first: they have their version and options, and were tried. */
+/** Saved shares come first, because they include a version and options and have been tested. */
 export const shareWays = ({ stack }: Scene): Adaptation['ways'] => [
   ...stack.shares.map((each) => ({
     id: idOf(each),
     label: `The saved share ${each.name} (${shareAddress(shareOptions(each.share))})`,
   })),
-  { id: 'nfs', label: 'An NFS share, the same for all nodes' },
-  { id: 'cifs', label: 'A CIFS share, the same for all nodes' },
+  { id: 'nfs', label: 'An NFS share used by all nodes' },
+  { id: 'cifs', label: 'A CIFS share used by all nodes' },
 ]
 
-/** The saved share that a way stands for; null where it stands for none. */
 export const savedShare = ({ stack }: Scene, way: string | null): ShareProfile | null =>
   stack.shares.find((each) => idOf(each) === way) ?? null
 
-/** What the user has to do for a saved share; empty where it is nothing. */
+/** Empty if the share has no password. */
 export const passwordHint = (profile: ShareProfile): string =>
   profile.password === 'none'
     ? ''
-    : `The password kept with ${profile.name} is not written into the file: give it in the variable ${passwordVariable(profile.name)}, each comma in it doubled.`
+    : `The saved password for ${profile.name} is not written to the file. Set it in the variable ${passwordVariable(profile.name)}, and double any commas in it.`
 
-/** @param text the address, where the way is no saved share. Where it is none the user is told so. */
+/** @param text the address, unless the option is a saved share. An invalid address is reported as a problem. */
 export function shareVolume(scene: Scene, way: string | null, text: string): YAMLMap {
   const saved = savedShare(scene, way)
   if (saved !== null) {
@@ -47,7 +46,7 @@ export function shareVolume(scene: Scene, way: string | null, text: string): YAM
   if (typed?.kind === kind) return volumeOf(shareOptions(typed, '${SHARE_PASSWORD}'))
   const [form, example] =
     kind === 'nfs'
-      ? ['server:/path, as in nas.example.com:/export/data', 'SERVER:/PATH']
+      ? ['server:/path, such as nas.example.com:/export/data', 'SERVER:/PATH']
       : ['//server/share, or //user@server/share', '//SERVER/SHARE']
   missing(scene, form)
   return shareVolume(scene, kind, example)

@@ -1,16 +1,16 @@
-// What a file for one machine says and a swarm would quietly do otherwise.
+// Covers Compose settings whose behavior would silently change in Swarm.
 import { describe, expect, it } from 'vitest'
 import { adaptStack } from './adaptStack.ts'
 import { adapt, dataOf, sourceOf, stackOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
 
-describe('data on local volumes', () => {
+describe('local volumes', () => {
   const constraints = (text: string, choices = {}): unknown => {
     const places = [['node2', 'node3', 'node1'], ['node1']] as const
     const adapted = adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], ...places)
     return stackOf(adapted).services.map(({ deploy }) => deploy?.placement?.constraints)
   }
 
-  it('keep every single copy where they are, spread over the workers', () => {
+  it('pin single-replica services, spread across the workers', () => {
     const text = `services:
   vault: {image: web, volumes: ["vault:/data"], restart: always}
   photos: {image: web, volumes: ["library:/data"]}
@@ -20,7 +20,7 @@ volumes: {vault: , library: {driver: local}, cache: }
     expect(constraints(text)).toEqual([['node.hostname == node2'], ['node.hostname == node3'], undefined])
   })
 
-  it('are on a manager where a service that shares them needs one', () => {
+  it('are placed on a manager if a service that shares them needs one', () => {
     const text = `services:
   proxy: {image: web, volumes: ["certs:/certs", "/var/run/docker.sock:/tmp/docker.sock:ro"]}
   companion: {image: web, volumes: ["certs:/certs"]}
@@ -32,7 +32,7 @@ volumes: {certs: }
     ])
   })
 
-  it('take all services that share them along to the chosen node', () => {
+  it('pin all services that share them to the chosen node', () => {
     const text =
       'services: {a: {image: web, volumes: ["d:/d"]}, b: {image: web, volumes: ["d:/d"]}}\nvolumes: {d: }\n'
     const choices = { 'services.b.deploy.placement.data': { way: 'node3' } }
@@ -46,7 +46,7 @@ volumes: {certs: }
   const placed = (adapted: ReturnType<typeof on>, service = 'db'): unknown =>
     dataOf(adapted).services[service].deploy?.placement?.constraints
 
-  it.each(['data', './pg'])('of a database (%s) keep it on one node, which may be chosen', (source) => {
+  it.each(['data', './pg'])('pin a database (%s) to a node that the user can choose', (source) => {
     const pinned = on(file(source))
     expect(placed(pinned)).toEqual(['node.hostname == node2'])
     expect(titles(on(pinned.source.files[0]?.text ?? ''))).toEqual([])
@@ -54,34 +54,34 @@ volumes: {certs: }
     expect(placed(on(file(source), undefined, choices))).toEqual(['node.hostname == node1'])
   })
 
-  it('need a name where no node is known, and no place where the volume lies on a share', () => {
-    expect(titles(on(file('data'), []))).toContain('db: It needs one node for its data')
+  it('need a node name if no nodes are known, and no pinning if moved to a share', () => {
+    expect(titles(on(file('data'), []))).toContain('db: The service needs a fixed node for its data')
     expect(placed(on(file('data'), []))).toBeUndefined()
     const share = { 'volumes.data.driver': { way: 'nfs', text: 'nas:/data' } }
     expect(placed(on(file('data'), undefined, share))).toBeUndefined()
   })
 
-  it('that two services share keep both on the same node, and each names the other', () => {
+  it('pin two services that share them to the same node and explain why', () => {
     const more = '  web: {image: web, volumes: ["data:/d"]}\n  log: {image: log, volumes: ["data:/d:ro"]}\n'
     const shared = on(file('other', more))
     expect(placed(shared, 'web')).toEqual(placed(shared, 'log'))
     const { reason } = shared.adaptations.find(({ id }) => id === 'services.web.deploy.placement.data') ?? {}
     expect(reason).toBe(
-      'It shares the volume data with log. On different nodes they would not see the same files.',
+      'The service shares the volume data with log. On different nodes they would not see the same files.',
     )
   })
 })
 
-it('an address that another service names is missed there, with the place', () => {
+it('warns if another service refers to a removed static address', () => {
   const { problems } = adapt(
     'services:\n  resolver: {image: a, networks: {lan: {ipv4_address: 172.20.0.2}}}\n  dns: {image: b, environment: {UPSTREAM: "172.20.0.2#5054"}, networks: [lan]}\nnetworks: {lan: }\n',
   )
   expect(problems.map(({ message }) => message)).toEqual([
-    'resolver no longer has the address 172.20.0.2, which dns.environment.UPSTREAM still names.',
+    'resolver no longer has the address 172.20.0.2, which dns.environment.UPSTREAM still uses.',
   ])
 })
 
-it('a service behind a VPN stays stopped until somebody lets it out, and takes its ports along', () => {
+it('keeps a service behind a VPN stopped by default and moves the VPN’s ports to it', () => {
   const text =
     'services:\n  vpn: {image: a, cap_add: [NET_ADMIN], ports: ["8080:8080"]}\n  torrent: {image: b, network_mode: "service:vpn"}\n'
   const { vpn, torrent } = dataOf(adapt(text)).services
@@ -89,7 +89,7 @@ it('a service behind a VPN stays stopped until somebody lets it out, and takes i
   const open = adapt(text, { 'services.torrent.network_mode': { way: 'open' } })
   expect(dataOf(open).services.torrent.deploy?.replicas).toBeUndefined()
   expect(titles(open)).toContain(
-    'torrent: Its traffic no longer goes through vpn: it leaves with the node’s own address',
+    'torrent: Traffic no longer goes through vpn and uses the node’s own address',
   )
 })
 
@@ -100,17 +100,17 @@ it.each([
     'traefik:v2.11',
     ['--providers.docker=true', '--providers.docker.network=edge', '--providers.docker.swarmMode=true'],
   ],
-])('the proxy %s reads the services of the swarm', (image, command) => {
+])('configures %s to discover Swarm services', (image, command) => {
   const text = `services:\n  proxy:\n    image: ${image}\n    restart: always\n    command: ["--providers.docker=true", "--providers.docker.network=edge"]\n`
   expect(stackOf(adapt(text)).services[0]?.command).toEqual(command)
 })
 
-it('words of restart under deploy become those of a swarm', () => {
+it('converts Compose restart values in deploy.restart_policy to Swarm conditions', () => {
   const text = 'services: {web: {image: a, deploy: {restart_policy: {condition: unless-stopped}}}}\n'
   expect(dataOf(adapt(text)).services.web.deploy.restart_policy).toEqual({ condition: 'any' })
 })
 
-it('the folder of the project itself is served without its Compose file and variables', () => {
+it('excludes the Compose file and .env when the project folder is mounted', () => {
   const files = {
     'compose.yml': 'services: {web: {image: nginx, volumes: [".:/usr/share/nginx/html:ro"]}}\n',
     '.env': 'A=1\n',

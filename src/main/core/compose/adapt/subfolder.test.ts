@@ -1,8 +1,8 @@
-// A Compose file that lies in a folder of what was given: the paths in it begin there.
+// If the Compose file is in a subfolder, its paths are relative to that subfolder.
 import { expect, it } from 'vitest'
 import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
 
-/** @param beside others, by their paths from the top */
+/** @param otherFiles keyed by path from the project root */
 const adaptThere = (text: string, beside: Readonly<Record<string, string>> = {}) =>
   adapt(sourceOf({ 'deploy/compose.yml': text, ...beside }, ['deploy/compose.yml']))
 
@@ -13,7 +13,7 @@ it.each(['web.labels', './web.labels', '../deploy/${WHO:-web}.labels'])('finds t
   expect(stackOf(adapted).services[0]?.labels).toEqual({ team: 'ops' })
 })
 
-it('finds what is mounted from beside it, and from above', () => {
+it('finds mounted files in the same and parent folders', () => {
   const mounts = '["./a.conf:/a.conf", "./conf.d:/conf.d:ro", "../all/b.conf:/b.conf"]'
   const files = { 'deploy/a.conf': 'a', 'deploy/conf.d/c.conf': 'c', 'all/b.conf': 'b' }
   const { services, configs } = stackOf(
@@ -31,13 +31,13 @@ it('finds what is mounted from beside it, and from above', () => {
   })
 })
 
-it.each(['.', './', '../deploy'])('offers no configs of the whole project, as mounted by %s', (path) => {
+it.each(['.', './', '../deploy'])('does not offer configs when %s mounts the whole project', (path) => {
   const text = `services: { web: { image: web, volumes: ["${path}:/src:ro"] } }\n`
   const [told] = adaptThere(text, { 'deploy/.env': 'PASSWORD=x\n' }).adaptations
   expect(told?.ways.map(({ id }) => id)).not.toContain('configs')
 })
 
-it('puts files that are made of configs and secrets beside it', () => {
+it('puts generated config and secret files next to the Compose file', () => {
   const text = `services: { web: { image: web, configs: [a], secrets: [b] } }
 configs: { a: { content: x } }
 secrets: { b: { environment: B } }

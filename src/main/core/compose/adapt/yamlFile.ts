@@ -1,4 +1,4 @@
-// One YAML file that is edited in place: what is not touched keeps its comments, its order and the way it was written.
+// Edits a YAML file in place. Untouched content keeps its comments, order and formatting.
 import {
   isAlias,
   isCollection,
@@ -20,7 +20,7 @@ import type { ComposePlace, StackFile } from '../../../../shared/model/stack.ts'
 import { yamlDocument } from '../load/yamlDocument.ts'
 import { keyOf, word } from './yamlNodes.ts'
 
-/** What a merge key or an alias may grow to, in nodes; more is meant to hurt. */
+/** Limits the expansion of aliases and merge keys, to guard against alias bombs. */
 const mostNodes = 100_000
 
 export class YamlFile {
@@ -30,20 +30,20 @@ export class YamlFile {
   readonly #flatLists: boolean
   readonly #byteOrderMark: string
   readonly #crlf: boolean
-  /** Further documents, which nobody reads: they stay as they are. */
+  /** Docker ignores documents after the first, so they are kept verbatim. */
   readonly #rest: string
   #nodes = 0
-  /** What each alias stands for: to ask the alias itself takes a walk through the whole document. */
+  /** Cached because `Alias.resolve` walks the whole document on every call. */
   readonly #meant = new Map<Alias, Node>()
 
   constructor(path: string, given: string) {
     this.path = path
-    // A return alone ends a line, too, which the parser does not know.
+    // A lone carriage return is also a line break, but the parser does not treat it as one.
     const text = given.replace(/\r(?!\n)/g, '\n')
     this.#byteOrderMark = text.startsWith('\uFEFF') ? '\uFEFF' : ''
     this.#crlf = /\r\n/.test(text)
     this.#flatLists = /^( *)[^\s#-][^\n]*:[ \t]*\r?\n\1- /m.test(text)
-    // Every scalar stays the text that it is: 0644, yes and 1_000 mean something to whoever reads them later.
+    // Keep scalars as strings, so that values such as 0644, yes and 1_000 are written back unchanged.
     const { document, lines, endsAt, nextAt } = yamlDocument(text, { nulls: true })
     this.document = document
     this.#lines = lines
@@ -60,7 +60,7 @@ export class YamlFile {
     })
   }
 
-  /** Null where it is no YAML, or no mapping: checking the file says why. */
+  /** Null if the file is not a valid YAML mapping. Validation reports the reason. */
   get root(): YAMLMap | null {
     const { contents, errors } = this.document
     return errors.length === 0 && isMap(contents) ? contents : null
@@ -71,7 +71,8 @@ export class YamlFile {
     const flow = isMap(contents) && contents.flow
     const inBrackets = (path: readonly unknown[]): boolean =>
       path.some((each) => isCollection(each) && each.flow === true)
-    // In brackets the CLI takes `a:,` for a text: there, what is nothing is written out. It reads no `?` in a text there.
+    // In flow collections, the CLI reads `a:,` as a string and rejects an unquoted `?`. Write explicit nulls
+    // and add quotes to avoid both.
     visit(this.document, {
       Pair: (_, { value }, path) => {
         const isNothing = isScalar(value) && value.value === null && !value.source
@@ -101,9 +102,10 @@ export class YamlFile {
     return { file: this.path, line: start.line, column: start.col, endLine: end.line, endColumn: end.col }
   }
 
-  /** A copy with its own keys only: aliases replaced by what they stand for, merge keys spelled out. Throws a RangeError where that is too much. */
+  /** Returns a copy with aliases and merge keys expanded. Throws a RangeError if the result is too large. */
   spelledOut(node: Node, isMeant = false): Node {
-    if (isMeant && ++this.#nodes > mostNodes) throw new RangeError('The aliases stand for too much.')
+    if (isMeant && ++this.#nodes > mostNodes)
+      throw new RangeError('The YAML aliases expand to too much data.')
     if (isAlias(node)) {
       const meant = this.#meant.get(node)
       return meant === undefined ? word('') : this.spelledOut(meant, true)
@@ -131,7 +133,7 @@ export class YamlFile {
         continue
       }
       const value = isNode(pair.value) ? this.spelledOut(pair.value, isMeant) : null
-      // Of several the first one wins.
+      // If several mappings are merged, the first one wins.
       for (const each of isSeq(value) ? value.items : [value]) {
         if (!isMap(each)) continue
         for (const inherited of each.items) {
@@ -146,7 +148,7 @@ export class YamlFile {
   }
 }
 
-/** Reads each of `files` once, by its path. Null where it is not there or holds no mapping. */
+/** Returns a caching parser. It yields null if a file is missing or not a YAML mapping. */
 export function yamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
   const known = new Map<string, YamlFile>()
   return (path) => {
@@ -158,7 +160,7 @@ export function yamlReader(files: ReadonlyMap<string, StackFile>): (path: string
   }
 }
 
-/** Its comments, place and form, without the anchor. */
+/** Copies comments, position and style, but not the anchor. */
 function likeness<T extends YAMLMap | YAMLSeq>(copy: T, node: YAMLMap | YAMLSeq): T {
   const { comment, commentBefore, spaceBefore, flow, range, tag } = node
   Object.assign(copy, { comment, commentBefore, spaceBefore, flow, range, tag })

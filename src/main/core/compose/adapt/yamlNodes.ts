@@ -1,13 +1,13 @@
-// Nodes of a YAML file: what they say, and how they are changed and made.
+// Helpers for reading, changing and creating YAML nodes.
 import { isMap, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Node } from 'yaml'
 
-/** As plain data: every scalar is the text it was written as, or null. */
+/** Every scalar is its source text or null. */
 export type Plain = string | null | readonly Plain[] | { readonly [key: string]: Plain }
 
 export const keyOf = (key: unknown): string =>
   isScalar(key) && typeof key.value === 'string' ? key.value : typeof key === 'string' ? key : ''
 
-/** The value as plain data. Aliases must have been spelled out. */
+/** Aliases must already be expanded. */
 export function plainOf(node: unknown): Plain {
   if (isMap(node)) return Object.fromEntries(node.items.map((pair) => [keyOf(pair.key), plainOf(pair.value)]))
   if (isSeq(node)) return node.items.map(plainOf)
@@ -18,7 +18,7 @@ export function plainOf(node: unknown): Plain {
 export const textOf = (node: unknown): string | null =>
   isScalar(node) && typeof node.value === 'string' ? node.value : null
 
-/** A text, or each of a list. */
+/** Accepts a single string or a list of strings. */
 export function textsOf(node: unknown): readonly string[] {
   const given = plainOf(node)
   return (Array.isArray(given) ? given : [given]).flatMap((each) => (typeof each === 'string' ? [each] : []))
@@ -33,7 +33,7 @@ export function seqIn(map: YAMLMap | null, key: string): YAMLSeq | null {
   const value = valueOf(map, key)
   return isSeq(value) ? value : null
 }
-/** The mapping at `keys`, each in the one before. */
+/** Returns the nested mapping at the key path. */
 export function mapIn(map: YAMLMap | null, ...keys: readonly string[]): YAMLMap | null {
   let at = map
   for (const key of keys) {
@@ -47,7 +47,7 @@ export function dropKey(map: YAMLMap, key: string): void {
   map.items = map.items.filter((pair) => keyOf(pair.key) !== key)
 }
 
-/** Replaces the value where the key is, else adds it at the end. */
+/** Replaces the value in place, or appends the key if it is missing. */
 export function setKey(map: YAMLMap, key: string, value: Node): void {
   const pair = pairOf(map, key)
   if (pair) pair.value = value
@@ -55,7 +55,7 @@ export function setKey(map: YAMLMap, key: string, value: Node): void {
   if (!isScalar(value) && map.flow !== true && 'flow' in value && value.items.length > 0) value.flow = false
 }
 
-/** The mapping at `keys`, made where it is missing. */
+/** Returns the nested mapping at the key path, creating it if needed. */
 export function within(map: YAMLMap, ...keys: readonly string[]): YAMLMap {
   let at = map
   for (const key of keys) {
@@ -69,11 +69,11 @@ export function within(map: YAMLMap, ...keys: readonly string[]): YAMLMap {
   return at
 }
 
-/** A scalar as it stands: a number where it reads as one. */
+/** An unquoted scalar, so numeric text is read as a number. */
 export function word(text: string): Scalar {
   return new Scalar(text)
 }
-/** A scalar that is a text whatever it reads like. */
+/** A quoted scalar, which is always read as a string. */
 export function quoted(text: string): Scalar {
   const scalar = new Scalar(text)
   scalar.type = Scalar.QUOTE_DOUBLE

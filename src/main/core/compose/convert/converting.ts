@@ -1,14 +1,14 @@
-// What every part of converting is given, and how it says what cannot be converted.
+// Shared context and helpers for converting a stack file to Docker API requests.
 import type { ComposeFile } from '../composeFile.ts'
 
-/** A body of the Engine API as JSON. */
+/** A JSON body for the Docker API. */
 export type Json = Readonly<Record<string, unknown>>
 
 export type Path = readonly (string | number)[]
 
-/** What only converting finds out. `docker stack deploy` stops at the first; here all are named. */
+/** An error found during conversion. `docker stack deploy` stops at the first, but Swarmdeck reports all. */
 export interface ConvertProblem {
-  /** As in `services.web.networks`, and its parts: names may hold dots. */
+  /** For example `services.web.networks`. `at` has the separate segments, because names can contain dots. */
   readonly path: string
   readonly at: Path
   readonly message: string
@@ -27,20 +27,20 @@ export const imageLabel = 'com.docker.stack.image'
 
 export const scoped = (stack: string, key: string): string => `${stack}_${key}`
 
-/** The engine's name of what the file calls `key`: its own where it has one, and unscoped where others made it. */
+/** The object's name in Docker: its explicit `name`, the bare key if external, or the key with a stack prefix. */
 export const engineName = (
   stack: string,
   key: string,
   declared: { readonly name?: string; readonly external?: boolean },
 ): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scoped(stack, key))
 
-/** The stack's own label wins over one of the file's. */
+/** The namespace label overrides a label of the same name in the file. */
 export const ownedLabels = (
   labels: Readonly<Record<string, string>> | undefined,
   stack: string,
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
 
-/** The field as the CLI writes it with `omitempty`: not at all where it is empty, zero or false. */
+/** Like Go's `omitempty` in the CLI: omits the field if it is empty, zero or false. */
 export function unlessEmpty(key: string, value: unknown): Record<string, unknown> {
   const empty =
     value === undefined ||
@@ -52,15 +52,13 @@ export function unlessEmpty(key: string, value: unknown): Record<string, unknown
   return empty ? {} : { [key]: value }
 }
 
-/** The field where the file has it, whatever it holds. */
 export const ifGiven = (key: string, value: unknown): Record<string, unknown> =>
   value === undefined ? {} : { [key]: value }
 
-/** By bytes, as Go sorts text; stable. */
+/** Stable sort in byte order, matching Go's string comparison. */
 export const sortedBy = <T>(items: readonly T[], key: (item: T) => string): T[] =>
   items.toSorted((a, b) => Buffer.compare(Buffer.from(key(a)), Buffer.from(key(b))))
 
-/** Whether `apiVersion` is at least `wanted`. */
 export function atLeast(apiVersion: string, wanted: string): boolean {
   const [major = 0, minor = 0] = apiVersion.split('.').map(Number)
   const [wantedMajor = 0, wantedMinor = 0] = wanted.split('.').map(Number)

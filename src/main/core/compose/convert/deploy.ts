@@ -1,4 +1,4 @@
-// `deploy` and `restart`: how many tasks, where, with how much, and how they are replaced.
+// Converts `deploy` and `restart`: mode, placement, resources, and update and restart policies.
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
 import { type Converting, ifGiven, type Json, type Path, unlessEmpty } from './converting.ts'
 
@@ -10,8 +10,8 @@ export function modeOf(converting: Converting, service: ComposeService): Json {
     if (replicas === undefined) return
     converting.complain(
       [...path, 'replicas'],
-      `The service ${service.name} is ${mode} and asks for ${replicas} replicas; it runs once on each node.`,
-      'Leave replicas out, or use the mode replicated or replicated-job.',
+      `The service ${service.name} sets ${replicas} replicas, but ${mode} mode runs one task on each node.`,
+      'Remove replicas, or set mode to replicated or replicated-job.',
     )
   }
   switch (mode) {
@@ -31,14 +31,14 @@ export function modeOf(converting: Converting, service: ComposeService): Json {
     default:
       converting.complain(
         [...path, 'mode'],
-        `The mode ${mode} of ${service.name} is not known.`,
+        `The service ${service.name} has an unknown mode: ${mode}.`,
         'Use replicated, global, replicated-job or global-job.',
       )
       return {}
   }
 }
 
-/** Spec.UpdateConfig and .RollbackConfig; undefined where the file has none. */
+/** Builds Spec.UpdateConfig or Spec.RollbackConfig. */
 export const updateConfigOf = (config: ComposeUpdateConfig | undefined): Json | undefined =>
   config === undefined
     ? undefined
@@ -51,7 +51,7 @@ export const updateConfigOf = (config: ComposeUpdateConfig | undefined): Json | 
         Order: config.order ?? '',
       }
 
-/** The shortest number that is the same in 32 bits, in which the CLI keeps and sends it: 0.333333333 is 0.33333334. */
+/** Rounds to the shortest equivalent float32, as the CLI does: 0.333333333 becomes 0.33333334. */
 export function asFloat32(value: number): number {
   const kept = Math.fround(value)
   for (let digits = 1; digits < 9; digits++) {
@@ -93,8 +93,8 @@ function amounts(
   if (typeof nano === 'string') {
     converting.complain(
       [...path, 'cpus'],
-      `The cpus of ${service.name}, ${resources.cpus ?? ''}, ${nano}`,
-      'Write it as in 0.5 or 2.',
+      `The cpus value of ${service.name} (${resources.cpus ?? ''}) ${nano}`,
+      'Use a number such as 0.5 or 2.',
     )
     return {}
   }
@@ -108,16 +108,16 @@ const genericOf = ({
     ? {}
     : { DiscreteResourceSpec: { ...unlessEmpty('Kind', spec.kind), ...unlessEmpty('Value', spec.value) } }
 
-/** Billionths of a CPU of `0.5` or `2`; else what is wrong with it. */
+/** Converts a value such as `0.5` to billionths of a CPU. Returns an error phrase if it is invalid. */
 export function nanoCpus(text: string): number | string {
   if (text === '') return 0
   const [, whole = '', fraction = ''] = /^\+?(\d*)\.?(\d*)$/.exec(text) ?? []
-  if (whole + fraction === '') return 'are not a number.'
-  if (/[1-9]/.test(fraction.slice(9))) return 'are finer than a billionth of a CPU.'
+  if (whole + fraction === '') return 'is not a number.'
+  if (/[1-9]/.test(fraction.slice(9))) return 'has more than 9 decimal places.'
   return Number(whole + fraction.slice(0, 9).padEnd(9, '0'))
 }
 
-/** TaskTemplate.RestartPolicy: of `deploy`, else of the key `restart` that is for one machine. */
+/** Builds TaskTemplate.RestartPolicy from `deploy`, falling back to the Compose key `restart`. */
 export function restartPolicyOf(converting: Converting, service: ComposeService): Json | undefined {
   const policy = service.deploy?.restart_policy
   if (policy !== undefined) {
@@ -143,7 +143,7 @@ function restartOf(converting: Converting, service: ComposeService): Json | unde
   }
   if (more.length > 0) return complain('has more than one number.')
   if (times !== undefined && !/^(?:[+-]?\d+)?$/.test(times))
-    return complain('has something else than a number of times.')
+    return complain('has a retry count that is not a number.')
   switch (kind) {
     case '':
       return times === undefined ? undefined : complain('has no name before the colon.')
@@ -155,11 +155,11 @@ function restartOf(converting: Converting, service: ComposeService): Json | unde
     case 'on-failure':
       return { Condition: 'on-failure', MaxAttempts: unsigned(Number(times ?? 0)) }
     default:
-      return complain('is not known.')
+      return complain('is not valid.')
   }
 }
 
-/** The CLI keeps -1 in 64 bits without a sign. What is nearest to that and fits them is sent: engines refuse numbers below 0. */
+/** The CLI wraps -1 to a uint64, and Docker rejects negative counts. Uses the nearest double that fits. */
 const unsigned = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
 
 /** TaskTemplate.Placement. */
@@ -175,7 +175,7 @@ export function placementOf(service: ComposeService): Json {
   }
 }
 
-/** Spec.EndpointSpec: ports by the number they are published under. */
+/** Builds Spec.EndpointSpec, sorted by published port. */
 export const endpointOf = (service: ComposeService): Json => ({
   ...unlessEmpty('Mode', service.deploy?.endpoint_mode?.toLowerCase()),
   ...unlessEmpty(

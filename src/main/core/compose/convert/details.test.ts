@@ -1,4 +1,4 @@
-// The small parts of converting: cores, images, what is said of several mistakes at once.
+// Conversion edge cases: CPU values, image references and reporting several errors at once.
 import { describe, expect, it } from 'vitest'
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { convertProblems, stackRequests } from '../stackRequests.ts'
@@ -19,27 +19,27 @@ const file = (service: Partial<ComposeService>, rest: Partial<ComposeFile> = {})
   ...rest,
 })
 
-describe('cores', () => {
+describe('CPU values', () => {
   it.each([
     ['0.5', 500_000_000],
     ['2', 2_000_000_000],
     ['.125', 125_000_000],
     ['0.000000001', 1],
     ['', 0],
-  ])('%s are counted in billionths', (text, nano) => {
+  ])('converts %s to nano CPUs', (text, nano) => {
     expect(nanoCpus(text)).toBe(nano)
   })
 
-  it.each(['many', '1/4', '1..2', '0x10', '-'])('%s is no number', (text) => {
-    expect(nanoCpus(text)).toBe('are not a number.')
+  it.each(['many', '1/4', '1..2', '0x10', '-'])('rejects %s as not a number', (text) => {
+    expect(nanoCpus(text)).toBe('is not a number.')
   })
 
-  it('are refused where they are finer than the engine counts', () => {
-    expect(nanoCpus('0.0000000001')).toBe('are finer than a billionth of a CPU.')
+  it('rejects more precision than Docker supports', () => {
+    expect(nanoCpus('0.0000000001')).toBe('has more than 9 decimal places.')
   })
 })
 
-describe('what is written in several ways', () => {
+describe('value normalization', () => {
   const sent = (service: Partial<ComposeService>) =>
     stackRequests(file(service), 'shop', '1.51').services[0]?.spec
 
@@ -48,35 +48,35 @@ describe('what is written in several ways', () => {
     [0.1, 0.1],
     [0.123456789, 0.12345679],
     [0, 0],
-  ])('is a ratio of %d, sent as the 32 bits that the CLI keeps', (given, ratio) => {
+  ])('rounds the ratio %d to float32, as the CLI does', (given, ratio) => {
     const spec = sent({ deploy: { update_config: { max_failure_ratio: given } } })
     expect(spec).toMatchObject({ UpdateConfig: { MaxFailureRatio: ratio } })
   })
 
-  it('is an endpoint mode in capital letters, sent in small ones', () => {
+  it('lowercases the endpoint mode', () => {
     expect(sent({ deploy: { endpoint_mode: 'DNSRR' } })).toMatchObject({ EndpointSpec: { Mode: 'dnsrr' } })
   })
 
-  it('is an IPv6 address of a host, sent without brackets', () => {
+  it('removes brackets from IPv6 addresses in extra_hosts', () => {
     expect(sent({ extra_hosts: ['h:[::1]', 'i:::1'] })).toMatchObject({
       TaskTemplate: { ContainerSpec: { Hosts: ['::1 h', '::1 i'] } },
     })
   })
 
-  it('is a host with an equals sign, cut at the first colon all the same', () => {
+  it('splits extra_hosts at the first colon after replacing the equals sign', () => {
     expect(sent({ extra_hosts: ['h=::1', 'i:b=c'] })).toMatchObject({
       TaskTemplate: { ContainerSpec: { Hosts: ['::1 h', 'b:c i'] } },
     })
   })
 
-  it('is a number of restarts below nothing, which goes round to the most that there can be', () => {
+  it('wraps a negative restart count to the maximum', () => {
     const { TaskTemplate } = JSON.parse(JSON.stringify(sent({ restart: 'on-failure:-1' })))
     expect(TaskTemplate.RestartPolicy.MaxAttempts).toBeGreaterThan(2 ** 63)
     expect(TaskTemplate.RestartPolicy.MaxAttempts).toBeLessThan(2 ** 64)
   })
 })
 
-describe('an image', () => {
+describe('image references', () => {
   it.each([
     'nginx',
     'nginx:1.25-alpine',
@@ -88,22 +88,22 @@ describe('an image', () => {
     'my_registry.lan/app',
     `app@sha256:${'0'.repeat(64)}`,
     `app:1@sha256:${'0'.repeat(64)}`,
-  ])('can be called %s', (image) => {
+  ])('accepts %s', (image) => {
     expect(imageProblem(image)).toBeNull()
   })
 
   it.each([
     ['', 'it is empty.'],
-    ['APP', 'its name has capital letters.'],
+    ['APP', 'its name contains uppercase letters.'],
     ['app:', 'the tag is empty.'],
-    ['app:one two', 'one two is no tag.'],
-    ['app@sha256:12', 'what follows the @ is no digest.'],
-    [`app@md5:${'0'.repeat(32)}`, 'what follows the @ is no digest.'],
-    ['app//x', 'app//x is no name of an image.'],
-    ['-bad-.host/app', '-bad-.host is no name of a registry.'],
-    ['app:1 ', 'a blank stands before or after it.'],
-    [' app:1', 'a blank stands before or after it.'],
-  ])('cannot be called %s', (image, reason) => {
+    ['app:one two', 'one two is not a valid tag.'],
+    ['app@sha256:12', 'the digest after the @ is not valid.'],
+    [`app@md5:${'0'.repeat(32)}`, 'the digest after the @ is not valid.'],
+    ['app//x', 'app//x is not a valid image name.'],
+    ['-bad-.host/app', '-bad-.host is not a valid registry name.'],
+    ['app:1 ', 'it starts or ends with whitespace.'],
+    [' app:1', 'it starts or ends with whitespace.'],
+  ])('rejects %s', (image, reason) => {
     expect(imageProblem(image)).toBe(reason)
   })
 })
@@ -116,7 +116,7 @@ describe('a file that cannot be converted', () => {
     deploy: { mode: 'global', replicas: 2 },
   })
 
-  it('tells every mistake with its path, where the CLI stops at the first', () => {
+  it('reports every error with its path, unlike the CLI, which stops at the first', () => {
     expect(convertProblems(bad).map(({ path }) => path)).toEqual([
       'services.web.volumes[0]',
       'services.web.secrets',
@@ -125,7 +125,7 @@ describe('a file that cannot be converted', () => {
     ])
   })
 
-  it('puts no two secrets in one place', () => {
+  it('rejects two secrets with the same target', () => {
     const two = file(
       { secrets: [{ source: 'a' }, { source: 'b', target: 'a' }] },
       { secrets: { a: { external: true }, b: { external: true } } },
@@ -135,12 +135,12 @@ describe('a file that cannot be converted', () => {
         path: 'services.web.secrets[1]',
         at: ['services', 'web', 'secrets', 1],
         message: 'The service web has two secrets at a: a and b.',
-        hint: 'Give one of them another target, or leave it out.',
+        hint: 'Change the target of one of them, or remove it.',
       },
     ])
   })
 
-  it('is refused with the first of them in words', () => {
+  it('throws the first error', () => {
     expect(() => stackRequests(bad, 'shop', '1.51')).toThrow(
       'The mount on /data of web uses the volume data, which the file does not declare.',
     )
@@ -148,7 +148,7 @@ describe('a file that cannot be converted', () => {
 })
 
 describe('the ids of secrets and configs', () => {
-  it('are filled in by the engine’s names, in a credential spec too', () => {
+  it('are filled in by Docker name, including in a credential spec', () => {
     const { services } = stackRequests(
       file(
         { configs: [{ source: 'site' }], secrets: [{ source: 'key' }], credential_spec: { config: 'spec' } },
@@ -178,15 +178,15 @@ describe('the ids of secrets and configs', () => {
   })
 })
 
-describe('what only converting finds out', () => {
-  it('is told with the rest of a file’s problems, at its place', () => {
+describe('a conversion error', () => {
+  it('is reported with the file’s other problems and has a position', () => {
     const text = 'services:\n  web.1:\n    image: app:1\n    deploy:\n      mode: sometimes\n'
     const { problems } = loadStack(textSource({ 'stack.yml': text }, 'stack.yml'))
     expect(problems).toContainEqual({
       severity: 'error',
       code: 'compose.convert',
       path: 'services.web.1.deploy.mode',
-      message: 'The mode sometimes of web.1 is not known.',
+      message: 'The service web.1 has an unknown mode: sometimes.',
       hint: 'Use replicated, global, replicated-job or global-job.',
       place: expect.objectContaining({ file: 'stack.yml', line: 5 }),
     })

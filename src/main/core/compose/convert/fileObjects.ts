@@ -1,4 +1,4 @@
-// Secrets and configs: which the stack makes, and how a service uses them.
+// Converts secrets and configs, and the references to them in services.
 import type { ComposeFileObject, ComposeObjectUse, ComposeService } from '../composeFile.ts'
 import {
   type Converting,
@@ -17,7 +17,7 @@ export type ObjectKind = 'secret' | 'config'
 const declared = ({ file }: Converting, kind: ObjectKind): Readonly<Record<string, ComposeFileObject>> =>
   kind === 'secret' ? file.secrets : file.configs
 
-/** All that the file declares, used or not. */
+/** Includes every declared object, even if no service uses it. */
 export function fileObjects(
   converting: Converting,
   kind: ObjectKind,
@@ -52,7 +52,7 @@ function objectBody(stack: string, name: string, object: ComposeFileObject): Jso
 const base64 = (data: Uint8Array | undefined): string =>
   data === undefined ? '' : Buffer.from(data).toString('base64')
 
-/** ContainerSpec.Secrets or .Configs, sorted by the engine's name; ids are empty until they are known. */
+/** Builds ContainerSpec.Secrets or .Configs, sorted by Docker name. `withObjectIds` adds the IDs later. */
 export function objectUses(converting: Converting, service: ComposeService, kind: ObjectKind): Json[] {
   const uses = (kind === 'secret' ? service.secrets : service.configs) ?? []
   const found: { readonly name: string; readonly entry: Json }[] = uses.flatMap((use) => {
@@ -69,7 +69,6 @@ export function objectUses(converting: Converting, service: ComposeService, kind
 
 const targetName = (use: ComposeObjectUse): string => nonEmpty(use.target) ?? use.source
 
-/** Two of them cannot be the same file in the container. */
 function refuseSharedTargets(
   converting: Converting,
   service: ComposeService,
@@ -82,7 +81,7 @@ function refuseSharedTargets(
     converting.complain(
       ['services', service.name, `${kind}s`, index],
       `The service ${service.name} has two ${kind}s at ${targetName(use)}: ${uses[first]?.source ?? ''} and ${use.source}.`,
-      'Give one of them another target, or leave it out.',
+      'Change the target of one of them, or remove it.',
     )
   }
 }
@@ -97,23 +96,23 @@ const target = (use: ComposeObjectUse): Json => ({
 const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
-/** The engine's name of the config that a credential spec is in; null where it is elsewhere or undeclared. */
+/** The Docker name of the credential spec's config. Null if it uses no config or the config is undeclared. */
 function credentialConfig(converting: Converting, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null
   const name = nameOf(converting, service, 'config', key, ['credential_spec', 'config'])
-  // The docker CLI looks it up by what the file calls it, not by its own name.
+  // The Docker CLI looks up the config by its key in the file and ignores its `name`.
   if (name !== null && name !== key && name !== scoped(converting.stack, key)) {
     converting.complain(
       ['services', service.name, 'credential_spec', 'config'],
-      `The credential spec of ${service.name} is in the config ${key}, whose own name is ${name}.`,
-      `Call it ${name} in the file, too: there, and under configs.`,
+      `The credential spec of ${service.name} uses the config ${key}, which has a different name: ${name}.`,
+      `Use ${name} as the key in both credential_spec and configs.`,
     )
   }
   return name
 }
 
-/** Privileges.CredentialSpec, the config by the engine's name until its id is known; null where there is none. */
+/** Builds Privileges.CredentialSpec. `Config` holds the Docker name until the ID is known. */
 export function credentialSpec(converting: Converting, service: ComposeService): Json | null {
   const given = service.credential_spec ?? {}
   const ways = (['config', 'file', 'registry'] as const).filter((way) => nonEmpty(given[way]) !== undefined)
@@ -121,7 +120,7 @@ export function credentialSpec(converting: Converting, service: ComposeService):
   if (ways.length > 1) {
     converting.complain(
       ['services', service.name, 'credential_spec'],
-      `The credential spec of ${service.name} names ${ways.join(' and ')}; it can be in one place only.`,
+      `The credential spec of ${service.name} sets ${ways.join(' and ')}, but only one source is allowed.`,
       `Keep one of them.`,
     )
   }
@@ -149,7 +148,7 @@ function nameOf(
   return null
 }
 
-/** Ids by the engine's names. */
+/** IDs keyed by Docker name. */
 export interface ObjectIds {
   readonly secrets: Readonly<Record<string, string>>
   readonly configs: Readonly<Record<string, string>>
@@ -160,8 +159,8 @@ const isLoose = (value: unknown): value is Loose =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /**
- * `spec` with the ids of its secrets and configs filled in, as it is sent.
- * Names that `ids` lacks keep an empty id; `missingObjects` tells them before.
+ * Returns `spec` with its secret and config IDs filled in, ready to send.
+ * Names missing from `ids` keep an empty ID, so check for missing objects first.
  */
 export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   const template = spec['TaskTemplate']
@@ -196,7 +195,7 @@ export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   }
 }
 
-/** The engine's names of all secrets and configs that `spec` uses. */
+/** The Docker names of all secrets and configs that `spec` uses. */
 export function usedObjects(spec: Json): {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]

@@ -1,4 +1,4 @@
-// Networks: which the stack makes, which must be there, and which a service is on.
+// Converts the stack's networks and each service's network attachments.
 import type { ComposeNetwork, ComposeService } from '../composeFile.ts'
 import {
   atLeast,
@@ -16,13 +16,13 @@ const implied: ComposeNetwork = {}
 const declaredNetwork = ({ file }: Converting, key: string): ComposeNetwork | undefined =>
   file.networks[key] ?? (key === 'default' ? implied : undefined)
 
-/** The keys of the networks a service is on: those it names, else `default`. `network_mode` has no say in a swarm. */
+/** Falls back to `default` if the service lists no networks. Swarm ignores `network_mode`. */
 const networksOf = (service: ComposeService): readonly string[] => {
   const named = Object.keys(service.networks ?? {})
   return named.length === 0 ? ['default'] : named
 }
 
-/** Only networks that a service is on are made or asked for; what is declared and unused is not. */
+/** A network that is declared but unused is neither created nor required to exist. */
 export function usedNetworks(converting: Converting): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
   readonly external: readonly string[]
@@ -44,7 +44,7 @@ export function usedNetworks(converting: Converting): {
 
 function networkBody({ stack, apiVersion }: Converting, name: string, network: ComposeNetwork): Json {
   return {
-    // Both were on the wire of the older CLIs without saying anything
+    // Older CLIs always sent these two fields, although they have no effect.
     ...(atLeast(apiVersion, '1.44') ? {} : { CheckDuplicate: false }),
     ...(atLeast(apiVersion, '1.48') ? {} : { EnableIPv6: false }),
     Driver: nonEmpty(network.driver) ?? 'overlay',
@@ -72,7 +72,7 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
   }
 }
 
-/** TaskTemplate.Networks: by name, sorted by it; the engine finds the ids. */
+/** Builds TaskTemplate.Networks, sorted by name. Docker resolves the names to IDs. */
 export function attachments(converting: Converting, service: ComposeService): readonly Json[] {
   const attached: { Target: string; Aliases?: readonly string[]; DriverOpts?: unknown }[] = []
   for (const key of networksOf(service)) {
@@ -97,6 +97,6 @@ export function attachments(converting: Converting, service: ComposeService): re
   return sortedBy(attached, ({ Target }) => Target)
 }
 
-/** Those of every engine, in which nobody has an alias. */
+/** Docker's built-in networks do not support aliases. */
 const isPredefined = (name: string): boolean =>
   ['default', 'bridge', 'host', 'none'].includes(name) || name.startsWith('container:')

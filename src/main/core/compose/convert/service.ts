@@ -1,4 +1,4 @@
-// One service: the body of POST /services/create as the docker CLI sends it.
+// Builds the body of POST /services/create exactly as the Docker CLI does.
 import { familiarImage } from '../../docker/imageReference.ts'
 import type {
   ComposeMount,
@@ -26,7 +26,7 @@ import { credentialSpec, objectUses } from './fileObjects.ts'
 import { attachments } from './networks.ts'
 import { capital } from '../../../../shared/text/words.ts'
 
-/** The spec; the image as the CLI sends it where its digest is not looked up. */
+/** The image is not resolved to a digest yet. */
 export function serviceSpec(converting: Converting, service: ComposeService): Json {
   const { deploy } = service
   return {
@@ -76,7 +76,7 @@ function containerSpec(converting: Converting, service: ComposeService): Json {
   }
 }
 
-/** Checked for the whole file before anything is sent. */
+/** All images in the file are validated before any request is sent. */
 function imageOf(converting: Converting, service: ComposeService): string {
   const problem = imageProblem(service.image)
   if (problem === null) return familiarImage(service.image)
@@ -84,13 +84,13 @@ function imageOf(converting: Converting, service: ComposeService): string {
     ['services', service.name, 'image'],
     service.image === ''
       ? `The service ${service.name} has no image.`
-      : `The image ${service.image} of ${service.name} cannot be: ${problem}`,
-    'Write it as in registry/name:tag.',
+      : `The image ${service.image} of ${service.name} is not valid: ${problem}`,
+    'Use the format registry/name:tag.',
   )
   return service.image
 }
 
-/** `KEY=value`, or `KEY` alone where it is unset; sorted. */
+/** Returns sorted `KEY=value` entries, or just `KEY` for an unset variable. */
 const environmentOf = (environment: OpenMapping | undefined): string[] =>
   sortedBy(
     Object.entries(environment ?? {}).map(([key, value]) => (value === null ? key : `${key}=${value}`)),
@@ -104,8 +104,8 @@ function healthcheckOf(converting: Converting, service: ComposeService): Json | 
     if (check.test !== undefined && check.test.length > 0) {
       converting.complain(
         ['services', service.name, 'healthcheck'],
-        `The health check of ${service.name} has a test and is disabled.`,
-        'Leave out test or disable.',
+        `The health check of ${service.name} has a test but is disabled.`,
+        'Remove either test or disable.',
       )
     }
     return { Test: ['NONE'] }
@@ -113,13 +113,13 @@ function healthcheckOf(converting: Converting, service: ComposeService): Json | 
   return healthcheckFields.toEngine(check)
 }
 
-/** `host:ip` or `host=ip` become lines of a hosts file; what is neither is left out, as the CLI does. */
+/** Converts `host:ip` and `host=ip` to hosts file lines. Skips other entries, as the CLI does. */
 const hostsOf = (hosts: readonly string[]): string[] =>
   hosts.flatMap((written) => {
-    // The CLI makes the first = a colon, and only then looks for the first colon
+    // The CLI replaces the first = with a colon before it splits at the first colon.
     const line = written.replace('=', ':')
     const at = line.indexOf(':')
-    // An IPv6 address may be in brackets, which a hosts file does not have
+    // Hosts files do not allow brackets around IPv6 addresses.
     const address = line.slice(at + 1).replace(/^\[(.+)\]$/, '$1')
     return at === -1 ? [] : [`${address} ${line.slice(0, at)}`]
   })
@@ -135,16 +135,14 @@ const ulimitsOf = ({ ulimits }: ComposeService): Json[] =>
     ({ Name }) => Name,
   )
 
-// cap_add and cap_drop, brought to one spelling; what is both added and dropped is added.
-
-/** ContainerSpec.CapabilityAdd and .CapabilityDrop, sorted. */
+/** Builds the sorted CapabilityAdd and CapabilityDrop lists. A capability in both is added. */
 function capabilitiesOf({ cap_add: added = [], cap_drop: dropped = [] }: ComposeService): Json {
   const add = spelled(added)
   const drop = spelled(dropped).filter((name) => !add.includes(name))
   return { ...unlessEmpty('CapabilityAdd', add), ...unlessEmpty('CapabilityDrop', drop) }
 }
 
-/** ALL stands for every other; RESET is for changing a service and says nothing in a file. */
+/** ALL replaces all other entries. RESET applies only to service updates and is ignored in a file. */
 function spelled(names: readonly string[]): string[] {
   const known = new Set(
     names.map((name) => {
@@ -156,7 +154,7 @@ function spelled(names: readonly string[]): string[] {
   return known.has('ALL') ? ['ALL'] : sortedBy([...known], (name) => name)
 }
 
-// Whether a text can be an image's reference, by the grammar that engines and registries share.
+// Validates image references against the grammar that Docker and registries use.
 
 const host =
   /^(?:[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[a-fA-F0-9:]+\])(?::\d+)?$/
@@ -164,29 +162,30 @@ const part = /^[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*$/
 const tagText = /^\w[\w.-]{0,127}$/
 const digestText = /^(?:sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})$/
 
-/** Null where it can be one; else why not, as a clause. */
+/** Returns a clause that explains why the reference is invalid, or null if it is valid. */
 export function imageProblem(reference: string): string | null {
   if (reference === '') return 'it is empty.'
-  if (reference.trim() !== reference) return 'a blank stands before or after it.'
+  if (reference.trim() !== reference) return 'it starts or ends with whitespace.'
   const [named = '', digest, ...more] = reference.split('@')
   if (more.length > 0) return 'it has more than one @.'
-  if (digest !== undefined && !digestText.test(digest)) return 'what follows the @ is no digest.'
+  if (digest !== undefined && !digestText.test(digest)) return 'the digest after the @ is not valid.'
   const slash = named.indexOf('/')
   const first = slash === -1 ? '' : named.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost' || first.toLowerCase() !== first
-  // With an underscore, as in my_registry.lan/app, it is taken for a part of the name
-  if (isHost && !host.test(first) && !part.test(first)) return `${first} is no name of a registry.`
+  // A host with an underscore, as in my_registry.lan/app, is parsed as a path component.
+  if (isHost && !host.test(first) && !part.test(first)) return `${first} is not a valid registry name.`
   const rest = isHost ? named.slice(slash + 1) : named
   const colon = rest.lastIndexOf(':')
   const tag = colon > rest.lastIndexOf('/') ? rest.slice(colon + 1) : null
   const path = tag === null ? rest : rest.slice(0, colon)
-  if (tag !== null && !tagText.test(tag)) return tag === '' ? 'the tag is empty.' : `${tag} is no tag.`
-  if (path.toLowerCase() !== path) return 'its name has capital letters.'
-  if (!path.split('/').every((each) => part.test(each))) return `${path} is no name of an image.`
-  return path.length > 255 ? 'its name is longer than 255 letters.' : null
+  if (tag !== null && !tagText.test(tag))
+    return tag === '' ? 'the tag is empty.' : `${tag} is not a valid tag.`
+  if (path.toLowerCase() !== path) return 'its name contains uppercase letters.'
+  if (!path.split('/').every((each) => part.test(each))) return `${path} is not a valid image name.`
+  return path.length > 255 ? 'its name is longer than 255 characters.' : null
 }
 
-// Mounts: short and long form are the same by now; volumes of the stack carry its name, its label and their options.
+// Mounts are already in the long syntax. Stack volumes get the stack's prefix, its label and their options.
 
 /** ContainerSpec.Mounts, in the file's order. */
 const mountsOf = (converting: Converting, service: ComposeService): Json[] =>
@@ -202,23 +201,23 @@ const describe = (mount: ComposeMount): string => `the mount on ${mount.target ?
 
 const kinds = ['volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image']
 const needSource = ['bind', 'npipe', 'cluster', 'image']
-/** Which options go with which type; `volume` ones of a bind are refused, not dropped. */
+/** Option groups, named after their mount type. Options for a different type are an error. */
 const options = ['bind', 'volume', 'tmpfs', 'cluster'] as const
 
 function problemOf({ file }: Converting, mount: ComposeMount): readonly [string, string] | null {
   const source = mount.source ?? ''
   if (!kinds.includes(mount.type)) {
-    return [`is of the type ${mount.type}, which there is not.`, `Use ${kinds.join(', ')}.`]
+    return [`has an unknown type: ${mount.type}.`, `Use one of: ${kinds.join(', ')}.`]
   }
   if (mount.type === 'tmpfs' && source !== '') {
-    return ['is in memory and has a source.', 'Leave the source out, or use the type volume or bind.']
+    return ['is a tmpfs mount and cannot have a source.', 'Remove the source, or set type to volume or bind.']
   }
   if (needSource.includes(mount.type) && source === '') {
-    return ['has no source.', 'Name what is mounted there with source.']
+    return ['has no source.', 'Set source to the item to mount.']
   }
   const foreign = options.find((each) => mount[each] !== undefined && each !== mount.type)
   if (foreign !== undefined) {
-    return [`is of the type ${mount.type} and has options of the type ${foreign}.`, `Leave ${foreign} out.`]
+    return [`has type ${mount.type} but sets ${foreign} options.`, `Remove ${foreign}.`]
   }
   const named =
     mount.type === 'volume' ? source !== '' : mount.type === 'cluster' && !source.startsWith('group:')
@@ -264,14 +263,14 @@ function optionsOf({ stack }: Converting, mount: ComposeMount, volume: ComposeVo
     case 'cluster':
       return { ClusterOptions: {} }
     case 'volume':
-      // One without a name gets none of the options, not even nocopy
+      // Anonymous volumes get no options, not even nocopy.
       return volume === undefined ? {} : { VolumeOptions: volumeOptions(stack, mount, volume) }
     default:
       return {}
   }
 }
 
-/** Those of a volume that others made stay theirs: neither label nor driver is sent. */
+/** Labels and the driver are not sent for external volumes. */
 function volumeOptions(stack: string, mount: ComposeMount, volume: ComposeVolume): Json {
   const own = {
     ...unlessEmpty('NoCopy', mount.volume?.nocopy),

@@ -1,4 +1,4 @@
-// A second deploy, against what the docker CLI sent for it.
+// Compares the requests for a redeploy with those recorded from the Docker CLI.
 import { describe, expect, it } from 'vitest'
 import { corpusSource } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { inOrder } from '../../../../testing/compose/corpus/recording.ts'
@@ -29,7 +29,6 @@ const wanted = () => {
 const named = (list: readonly LiveObject[], name: string): LiveObject | null =>
   list.find(({ Spec }) => Spec['Name'] === name) ?? null
 
-/** In the shape of a recording. */
 const sent = (kind: string, request: SpecRequest): Recorded => ({
   method: 'POST',
   path: request.kind === 'create' ? `/${kind}/create` : `/${kind}/${request.id}/update`,
@@ -37,7 +36,7 @@ const sent = (kind: string, request: SpecRequest): Recorded => ({
   body: request.body,
 })
 
-/** What a registry with these digests says, as the service actions put it. */
+/** Fakes a registry lookup, in the format that the service actions return. */
 function lookUp(image: string, gone: readonly string[]): LookedUp {
   const digest = gone.includes(image) ? undefined : digests[image]
   return digest === undefined
@@ -51,7 +50,7 @@ function lookUp(image: string, gone: readonly string[]): LookedUp {
       }
 }
 
-/** The CLI leaves an empty architecture out. */
+/** The CLI omits an empty architecture. */
 const spoken = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value).replaceAll('"Architecture":"",', ''))
 
@@ -82,7 +81,7 @@ describe('a second deploy', () => {
     expect(spoken(inOrder(requests))).toEqual(posted)
   })
 
-  it('removes services first, and nothing but services, where it prunes', () => {
+  it('prunes only services, before sending anything else', () => {
     const { order, requests } = secondDeploys()['prunes']!
     expect(order).toEqual(['DELETE services', 'POST secrets', 'POST configs', 'POST services'])
     expect(requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)).toEqual([
@@ -91,10 +90,10 @@ describe('a second deploy', () => {
   })
 })
 
-describe('what an update of a secret or config would change', () => {
+describe('objectChange', () => {
   const of = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
 
-  it('is its labels, which the engine takes', () => {
+  it('detects changed labels', () => {
     const present = of({ Name: 's_key', Labels: { a: '1' } })
     expect(objectChange('secret', present, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
       labels: true,
@@ -103,7 +102,7 @@ describe('what an update of a secret or config would change', () => {
     })
   })
 
-  it('is its data, which the engine refuses, as far as it can be read', () => {
+  it('detects changed config data', () => {
     const present = of({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
     expect(objectChange('config', present, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
     expect(objectChange('config', present, { Name: 's_conf', Data: 'YQ==' })).toEqual({
@@ -114,8 +113,8 @@ describe('what an update of a secret or config would change', () => {
   })
 })
 
-describe('two values', () => {
-  it('are the same whatever the order of their keys, and whether nothing is said as null or not at all', () => {
+describe('sameValue', () => {
+  it('ignores key order and treats null as absent', () => {
     expect(sameValue({ a: 1, b: [{ c: null }] }, { b: [{}], a: 1 })).toBe(true)
     expect(sameValue({ a: 0 }, {})).toBe(false)
     expect(sameValue([1, 2], [2, 1])).toBe(false)

@@ -1,36 +1,36 @@
-// What a second `docker stack deploy` sends to what is already there: pure, over the live objects as the engine gave them.
+// Pure functions that compute the requests `docker stack deploy` sends when the stack already exists.
 //
-// The CLI's order is: removal of services that the file has no more (only with --prune), networks, secrets, configs, services.
-// A network that is there is left as it is, whatever the file says. A secret or config that is there gets the file's labels
-// and the file's data again; the engine takes labels and refuses other data ("only updates to Labels are allowed"). Prune
-// takes services only: networks, secrets and configs that the file has no more stay. `stack rm` takes services by name, then
-// secrets, configs, networks.
+// The CLI first removes services that are no longer in the file (only with --prune), then deploys networks,
+// secrets, configs and services. Existing networks are never updated. Existing secrets and configs are sent
+// again with their labels and data, and Docker rejects changed data ("only updates to Labels are allowed").
+// Pruning never removes networks, secrets or configs. `docker stack rm` removes services in name order, then
+// secrets, configs and networks.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Json } from './converting.ts'
 import { imageLabel } from './converting.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'
 
-/** A service or file object as GET /services, /secrets, /configs answer it. */
+/** An item returned by GET /services, /secrets or /configs. */
 export interface LiveObject {
   readonly ID: string
   readonly Version: { readonly Index: number }
   readonly Spec: Json
 }
 
-/** What a registry says of an image: see `resolveImage` of the service actions. */
+/** The result of a registry lookup. See `resolveImage` in the service actions. */
 export interface LookedUp {
-  /** With its digest, or without where it could not be had. */
+  /** Includes the digest unless the lookup failed. */
   readonly image: string
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
 }
 
-/** POST /services/create, or /services/{id}/update?version=. Never `registryAuthFrom` nor `rollback`. */
+/** POST /services/create or /services/{id}/update?version=. Never sets `registryAuthFrom` or `rollback`. */
 export type SpecRequest =
   | { readonly kind: 'create'; readonly body: Json }
   | { readonly kind: 'update'; readonly id: string; readonly version: number; readonly body: Json }
 
-/** Whether the CLI asks a registry for the digest of this service's image before it sends the service. */
+/** Whether the CLI would look up the image digest in the registry before sending the service. */
 export function looksUpImage(live: LiveObject | null, wanted: Json, resolveImage: ResolveImage): boolean {
   switch (resolveImage) {
     case 'always':
@@ -45,18 +45,18 @@ export function looksUpImage(live: LiveObject | null, wanted: Json, resolveImage
 }
 
 /**
- * The request that brings one service to what the file wants.
+ * Builds the request that makes a service match the file.
  *
- * - A service is always sent whole; that none of its tasks restart where nothing differs is the engine's doing.
- * - ForceUpdate of the live service is kept, since otherwise every restart by hand would be followed by another.
- * - Where the image is not looked up and the file's image is the one of the last deploy (label com.docker.stack.image), the
- *   live image with its digest stays, but Placement.Platforms goes, as the CLI does it.
- * - Where it is looked up in vain, the image is sent without digest.
- * - X-Registry-Auth goes along only where there is a login to give: without it an update keeps the login that the service has
- *   for that registry.
+ * - The full spec is always sent. Docker itself avoids restarting tasks if nothing changed.
+ * - The current ForceUpdate is kept. Otherwise, a deploy after a manual restart would restart the tasks again.
+ * - If the image is not looked up and matches the last deploy (label com.docker.stack.image), the current image
+ *   and digest are kept, but Placement.Platforms is dropped, as in the CLI.
+ * - If the lookup fails, the image is sent without a digest.
+ * - X-Registry-Auth is sent only if credentials are available. Without it, the service keeps its current
+ *   credentials for that registry.
  *
- * @param wanted of `stackRequests`, its objects' ids filled in
- * @param lookedUp where `looksUpImage` says so; null where it was not
+ * @param desired the spec from `stackRequests`, with secret and config IDs filled in
+ * @param lookup null if the image was not looked up (see `shouldResolveImage`)
  */
 export function serviceRequest(
   live: LiveObject | null,
@@ -77,18 +77,18 @@ export function serviceRequest(
   }
 }
 
-/** The request for one secret or config of the stack; an update that changes no label may as well be left out. */
+/** Builds the request for a secret or config. An update that changes no labels can be skipped. */
 export const objectRequest = (live: LiveObject | null, wanted: Json): SpecRequest =>
   live === null
     ? { kind: 'create', body: wanted }
     : { kind: 'update', id: live.ID, version: live.Version.Index, body: wanted }
 
 export interface ObjectChange {
-  /** Whether any label differs: the only thing an update can do. */
+  /** Whether any label differs. Updates are meant only for labels. */
   readonly labels: boolean
-  /** Whether the data differs, which the engine refuses; null where it cannot be known, since no secret can be read. */
+  /** Whether the data differs, which Docker rejects. Null for secrets, because they cannot be read. */
   readonly data: boolean | null
-  /** Whether the driver or the templating differs; the engine takes it over with the labels. */
+  /** Whether the driver or templating differs. Docker accepts this along with the labels. */
   readonly driver: boolean
 }
 
@@ -101,7 +101,7 @@ export function objectChange(kind: 'secret' | 'config', live: LiveObject, wanted
   }
 }
 
-/** Equal whatever the order of keys; a field that is null or absent is the same. */
+/** Deep equality that ignores key order and treats null and absent fields as equal. */
 export function sameValue(a: unknown, b: unknown): boolean {
   if (isJson(a) && isJson(b)) {
     return [...new Set([...Object.keys(a), ...Object.keys(b)])].every((key) => sameValue(a[key], b[key]))
@@ -121,9 +121,8 @@ const part = (value: Json, key: string): Json => {
   return isJson(inner) ? inner : {}
 }
 
-/** The image as the file of the last deploy wrote it; empty where the service is none of a stack's. */
+/** The image as written in the last deployed file. Empty if the service is not part of a stack. */
 const labelOf = (spec: Json): string => text(part(spec, 'Labels')[imageLabel])
-/** The image of a spec as it is or would be sent: what is looked up. */
 export const imageOf = (spec: Json): string =>
   text(part(part(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
 function forceUpdateOf(spec: Json): number {

@@ -1,4 +1,4 @@
-// Stacks that the docker CLI deployed to a real swarm, written back as files: deployed again from those, nothing changes.
+// Exports stacks that the Docker CLI deployed to a real swarm, and checks that redeploying changes nothing.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { readdirSync, readFileSync } from 'node:fs'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -11,7 +11,7 @@ import { exportLive } from './readLive.ts'
 const { signal } = new AbortController()
 const stacks = 'lab-export'
 const stackOf = (name: string): string => `${stacks}-${name}`
-/** Those of the corpus that every engine takes as they are. */
+/** Corpus files that every Docker version deploys unchanged. */
 const names = [
   'anchors',
   'commands',
@@ -61,7 +61,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     engine = await link.ready(AbortSignal.timeout(120_000))
     await dockerCli('volume', 'create', 'outside')
   })
-  // Tasks that end at once and are started again keep the machines busy for the next test.
+  // Tasks in a restart loop would keep the nodes busy during the next test.
   afterEach(async () => {
     if (deployed.size > 0) await labShell(`docker stack rm ${[...deployed].join(' ')}; true`)
     deployed.clear()
@@ -71,7 +71,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     await link.close()
   })
 
-  /** Lays the files down on the node and deploys the first of them there. */
+  /** Writes the files to the node and deploys `compose` there. */
   async function deploy(
     stack: string,
     files: Readonly<Record<string, Uint8Array>>,
@@ -92,7 +92,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
   const exported = (source: StackSource): Record<string, Uint8Array> =>
     Object.fromEntries(source.files.map(({ path, text, encoding }) => [path, Buffer.from(text, encoding)]))
 
-  /** Every service of the stack as the engine keeps it, by name. */
+  /** The stored spec of each service in the stack, sorted by name. */
   async function kept(stack: string): Promise<unknown> {
     const ids = (await dockerCli('stack', 'services', '-q', stack)).split('\n').filter((id) => id !== '')
     const services: unknown = JSON.parse(await dockerCli('service', 'inspect', ...ids))
@@ -100,7 +100,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     return specs.toSorted((a, b) => (a.Name < b.Name ? -1 : 1))
   }
 
-  it.each(names)('%s comes back as a file that changes nothing', async (name) => {
+  it.each(names)('exports %s to a file that redeploys without changes', async (name) => {
     const stack = stackOf(name)
     const beside = readdirSync(corpusPath('good', 'files'))
     await deploy(
@@ -113,12 +113,12 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     )
     const before = await kept(stack)
     const { source } = await exportLive(engine, { stack }, signal)
-    // Docker's command gives up where the engine still writes to a service that was only just made.
+    // The CLI fails if Docker is still updating a newly created service, so retry.
     await eventually(() => deploy(stack, exported(source), 'docker-compose.yml'))
     expect(await kept(stack)).toEqual(before)
   })
 
-  it('goes on with the tasks that run, its networks, secrets and configs', async () => {
+  it('keeps running tasks, networks, secrets and configs when the export is redeployed', async () => {
     const stack = stackOf('running')
     await deploy(
       stack,
@@ -144,7 +144,7 @@ describe.skipIf(noLab !== null)('a stack on a real swarm', () => {
     expect(alone.source.files[0]?.text).toBe(source.files[0]?.text)
   })
 
-  it('says so where there is no such stack or service', async () => {
+  it('rejects an unknown stack or service', async () => {
     await expect(exportLive(engine, { stack: 'nowhere' }, signal)).rejects.toMatchObject({
       code: 'engine.notFound',
     })

@@ -1,4 +1,4 @@
-// What people get to read, and what they are told the file cannot say.
+// Tests the exported text and the notes about settings that cannot be exported.
 import { describe, expect, it } from 'vitest'
 import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveRecords.ts'
@@ -9,7 +9,7 @@ const namespace = { 'com.docker.stack.namespace': 'shop' }
 const digest = `sha256:${'a'.repeat(64)}`
 const pools = { ranges: ['10.0.0.0/8'], size: 24 }
 
-/** As an engine answers. */
+/** A service as the Docker API returns it. */
 const service = (name: string, container: object, template: object = {}, spec: object = {}) =>
   liveService.parse({
     ID: `id-${name}`,
@@ -69,7 +69,7 @@ const live = (change: Partial<LiveStack> = {}): LiveStack => ({
 const textOf = (stack: LiveStack): string => exportStack(stack).source.files[0]?.text ?? ''
 
 describe('a live stack', () => {
-  it('leaves out all that goes without saying', () => {
+  it('omits default values', () => {
     const { source, notes } = exportStack(live())
     expect(source.files).toEqual([
       {
@@ -80,11 +80,11 @@ describe('a live stack', () => {
     ])
     expect(source.compose).toEqual(['docker-compose.yml'])
     expect(notes).toEqual([
-      'The subnet 10.0.1.0/24 of shop_default may have been chosen by the swarm itself; it is left out, so that the next one is chosen too.',
+      'The subnet 10.0.1.0/24 of shop_default may have been assigned automatically. It is omitted so that Swarm can assign one again.',
     ])
   })
 
-  it('keeps what is said although the engine would do the same: tasks start again when it falls away', () => {
+  it('keeps explicit default values, because removing them would restart the tasks', () => {
     const said = service(
       'shop_web',
       { StopGracePeriod: 10_000_000_000 },
@@ -102,7 +102,7 @@ describe('a live stack', () => {
 `)
   })
 
-  it('is written as people write it, with short names', () => {
+  it('uses conventional formatting and unprefixed names', () => {
     const web = service(
       'shop_web',
       {
@@ -209,11 +209,11 @@ configs:
 `)
     expect(source.files[1]).toEqual({ path: 'configs/site', text: 'site', encoding: 'utf8' })
     expect(notes).toEqual([
-      'The value of the secret shop_key cannot be read back, so the file expects it to be there: create it first where it is not.',
+      'The value of the secret shop_key cannot be read back, so it is declared as external. Create it before you deploy if it does not exist.',
     ])
   })
 
-  it('declares volumes under keys that no reader takes for a path', () => {
+  it('uses volume keys that cannot be mistaken for paths', () => {
     const Mounts = ['{{.Service.Name}}-{{.Task.Slot}}', 'd'].map((Source, index) => ({
       Type: 'volume',
       Source,
@@ -231,7 +231,7 @@ configs:
     name: "{{.Service.Name}}-{{.Task.Slot}}"`)
   })
 
-  it('keeps a config that is no text as it is', () => {
+  it('exports a binary config as base64', () => {
     const { source } = exportStack(
       live({
         configs: [
@@ -242,17 +242,17 @@ configs:
     expect(source.files[1]).toEqual({ path: 'configs/bin', text: '/wA=', encoding: 'base64' })
   })
 
-  it('names the image that runs where somebody changed it by hand, and says that the digest is open', () => {
+  it('exports a manually changed image and notes that its digest is omitted', () => {
     const { source, notes } = exportStack(
       live({ services: [service('shop_web', { Image: `nginx:1.27@${digest}` })] }),
     )
     expect(source.files[0]?.text).toContain('image: nginx:1.27\n')
     expect(notes).toContain(
-      `shop_web runs nginx:1.27@${digest}; the file names nginx:1.27 and leaves the digest open.`,
+      `shop_web runs nginx:1.27@${digest}. The file uses nginx:1.27 without the digest.`,
     )
   })
 
-  it('asks for a later version only for what needs it', () => {
+  it('uses a later file version only if a key requires it', () => {
     const check = { Test: ['CMD', 'true'], StartInterval: 1_000_000_000 }
     expect(textOf(live({ services: [service('shop_web', { Healthcheck: check })] }))).toMatch(
       /^version: "3.12"\n/,
@@ -261,7 +261,7 @@ configs:
     expect(textOf(live({ services: [service('shop_web', {}, limits)] }))).toMatch(/^version: "3.9"\n/)
   })
 
-  it('leaves the password of each volume to a variable of its own, whatever its driver, and says so', () => {
+  it('replaces each volume’s password with its own variable, for any driver', () => {
     const volume = (name: string, Name: string, Options: Readonly<Record<string, string>>) => ({
       Type: 'volume',
       Source: `shop_${name}`,
@@ -279,11 +279,11 @@ configs:
     expect(textOf(shop)).toContain('password: ${SHARE_PASSWORD_SSH}\n')
     expect(JSON.stringify(exportStack(shop))).not.toContain('hunter')
     expect(exportStack(shop).notes).toContain(
-      'The password in the options of shop_ssh is not written: give it as the variable SHARE_PASSWORD_SSH.',
+      'The password in the options of shop_ssh is not exported. Set it in the variable SHARE_PASSWORD_SSH.',
     )
   })
 
-  it('says what a stack file has no words for', () => {
+  it('lists settings that a stack file cannot express', () => {
     const odd = service('shop_web', {
       Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'unconfined' } },
       OomScoreAdj: 5,
@@ -296,14 +296,14 @@ configs:
       { Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 9 } } },
     )
     expect(exportStack(live({ services: [odd, job], pools: { ranges: [], size: 24 } })).notes).toEqual([
-      'The job shop_job runs 2 of its 9 tasks at a time; from a file all of them run at once.',
-      'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot say.',
-      'The mount on /b of shop_web has NonRecursive, which a stack file cannot say.',
+      'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, it runs all of them at once.',
+      'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot express.',
+      'The mount on /b of shop_web has NonRecursive, which a stack file cannot express.',
     ])
   })
 })
 
-describe('a service of no stack', () => {
+describe('a standalone service', () => {
   const lone = liveService.parse({
     ID: 'id',
     Spec: {
@@ -318,7 +318,7 @@ describe('a service of no stack', () => {
     },
   })
 
-  it('names what it uses as made by others', () => {
+  it('declares its networks and volumes as external', () => {
     const { source, notes } = exportStack(live({ stack: null, services: [lone] }))
     expect(source.files[0]?.text).toBe(`version: "3.8"
 
@@ -338,12 +338,12 @@ volumes:
   cache:
     external: true
 `)
-    expect(notes).toEqual([`lone runs redis:7@${digest}; the file names redis:7 and leaves the digest open.`])
+    expect(notes).toEqual([`lone runs redis:7@${digest}. The file uses redis:7 without the digest.`])
   })
 })
 
-describe('amounts', () => {
-  it('are written so that they read back to the same number', () => {
+describe('sizes and CPU values', () => {
+  it('are formatted without losing precision', () => {
     expect([1024 ** 3, 1536 * 1024 ** 2, 1000, 2048].map(writtenBytes)).toEqual([
       '1G',
       '1536M',
@@ -355,7 +355,7 @@ describe('amounts', () => {
 })
 
 describe('a subnet', () => {
-  it('may come from a pool of the swarm where it lies in one and is of its size', () => {
+  it('counts as auto-assigned if it is in a swarm address pool and has the pool’s subnet size', () => {
     expect(isFromPool('10.0.3.0/24', pools)).toBe(true)
     expect(isFromPool('10.0.0.0/16', pools)).toBe(false)
     expect(isFromPool('192.168.1.0/24', pools)).toBe(false)

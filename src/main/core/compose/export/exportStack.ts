@@ -1,4 +1,4 @@
-// Live services, networks, secrets and configs as a stack file which, deployed again, wants what is there. Pure.
+// Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { namespaceLabel } from '../convert/converting.ts'
 import { exporting, filled, type Tree } from './exporting.ts'
@@ -11,8 +11,8 @@ import { writtenFile } from './written.ts'
 export const exportedFile = 'docker-compose.yml'
 
 /**
- * The stack file and the files it names; what it cannot say is in the notes, a sentence each.
- * Defaults are left out, names are short again, the version is as low as fits from 3.8 on.
+ * Returns the stack file and the files it refers to. The notes list settings that a stack file cannot express.
+ * Omits defaults and stack prefixes, and uses the lowest sufficient version, starting at 3.8.
  */
 export function exportStack(live: LiveStack): {
   readonly source: StackSource
@@ -26,7 +26,7 @@ export function exportStack(live: LiveStack): {
     const tree = serviceOut(one, service, key)
     if (tree !== null) services[key] = tree
   }
-  // Those that no service uses are the stack's all the same
+  // Unused secrets and configs still belong to the stack.
   for (const kind of ['secrets', 'configs'] as const) {
     for (const { ID, Spec } of live[kind]) {
       if (live.stack !== null && Spec.Labels[namespaceLabel] === live.stack) {
@@ -34,7 +34,7 @@ export function exportStack(live: LiveStack): {
       }
     }
   }
-  // The default network goes without saying where it is as every other
+  // The default network needs no declaration unless it has custom settings.
   if (one.networks['default'] === null) delete one.networks['default']
   const text = writtenFile({
     version: one.version(),

@@ -1,4 +1,4 @@
-// What every part of writing a live stack as a file shares: the sections it fills and the notes it leaves.
+// Shared state and helpers for exporting a deployed stack as a file.
 import { formatDuration } from '../../../../shared/text/units.ts'
 import type { LiveFileObject, LiveNetwork, LiveStack } from './liveRecords.ts'
 import { Keys } from './names.ts'
@@ -14,21 +14,21 @@ export interface Exporting {
     readonly secrets: Keys
     readonly configs: Keys
   }
-  /** Sections of the file, by key. */
+  /** The top-level sections of the file. */
   readonly networks: Tree
   readonly volumes: Tree
   readonly secrets: Tree
   readonly configs: Tree
-  /** Files that go along, by path. */
+  /** Additional files to export, by path. */
   readonly files: Map<string, Uint8Array>
-  /** Raises the version of the file format, which is as low as fits. */
+  /** Requires at least version 3.`version` of the file format. */
   needs(version: number): void
-  /** As in `3.8`. */
+  /** For example `3.8`. */
   version(): string
 }
 
 export function exporting(live: LiveStack): Exporting {
-  // What every CLI from 20.10 on reads
+  // Every CLI since 20.10 supports version 3.8.
   let minor = 8
   return {
     live,
@@ -60,19 +60,17 @@ export const objectOf = (
   name: string,
 ): LiveFileObject | undefined => all.find(({ ID }) => ID === id) ?? all.find(({ Spec }) => Spec.Name === name)
 
-/** `value` where it is not what it is by default, else nothing. */
 export const unless = <T>(value: T, standard: T | null | undefined): T | undefined =>
   value === standard || value === null || value === undefined ? undefined : value
 
-/** As in `1m30s`; nothing where nothing is said. */
+/** For example `1m30s`. */
 export const durationOut = (nanoseconds: number | null | undefined): string | undefined =>
   nanoseconds === null || nanoseconds === undefined ? undefined : formatDuration(nanoseconds)
 
-/** A list or mapping that holds something, else nothing. */
 export const filled = <T extends object>(value: T | null | undefined): T | undefined =>
   value === null || value === undefined || Object.keys(value).length === 0 ? undefined : value
 
-/** A tree in which something is said, else nothing. */
+/** Returns undefined if all of the tree's values are undefined. */
 export const said = (tree: Tree): Tree | undefined =>
   Object.values(tree).some((value) => value !== undefined) ? tree : undefined
 

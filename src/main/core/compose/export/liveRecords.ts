@@ -1,4 +1,4 @@
-// What is live as the engine answers it, as far as a stack file can say it; everything else is looked for by its name.
+// Schemas for the Docker API fields that a stack file can express. Other fields pass through unvalidated.
 import { z } from 'zod'
 import { labelMap, list, text, whole } from '../../docker/fields.ts'
 
@@ -29,7 +29,7 @@ export type LiveNetwork = z.output<typeof liveNetwork>
 
 const driver = z.looseObject({ Name: text, Options: options }).nullish()
 
-/** A secret or config; `Data` is there for configs only. */
+/** A secret or config. Only configs have `Data`. */
 export const liveFileObject = z.looseObject({
   ID: z.string(),
   Spec: z.looseObject({
@@ -183,15 +183,15 @@ export type LiveService = z.output<typeof liveService>
 export type LiveContainer = z.output<typeof containerSpec>
 export type LiveAmounts = z.output<typeof amounts>
 
-/** Everything that a stack file may have to name. */
+/** All deployed objects that the exported file may refer to. */
 export interface LiveStack {
-  /** The stack it is written for; null for a service that is in none. */
+  /** Null for a standalone service. */
   readonly stack: string | null
   readonly services: readonly LiveService[]
-  /** All of the swarm: services name those of others too. */
+  /** All networks in the swarm, because services can use external networks. */
   readonly networks: readonly LiveNetwork[]
   readonly secrets: readonly LiveFileObject[]
   readonly configs: readonly LiveFileObject[]
-  /** From which the engine takes subnets by itself, as `10.0.0.0/8`, and how large: 24. */
+  /** The swarm's default address pools, such as `10.0.0.0/8`, and its subnet prefix length, such as 24. */
   readonly pools: { readonly ranges: readonly string[]; readonly size: number }
 }

@@ -1,4 +1,4 @@
-// Mounts of a service in the short form where it says all, and the volumes they name.
+// Exports a service's mounts, in the short syntax if possible, and declares their volumes.
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { maskedOptions } from '../../../../shared/storage/volumeOptions.ts'
 import { namespaceLabel } from '../convert/converting.ts'
@@ -7,7 +7,6 @@ import type { LiveMount, LiveService } from './liveRecords.ts'
 import { unscoped } from './names.ts'
 import { variablePlace, writtenBytes } from './written.ts'
 
-/** `volumes` of a service. */
 export const mountsOut = (exporting: Exporting, service: LiveService): (string | Tree)[] | undefined =>
   filled(
     (service.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).map((mount) =>
@@ -39,7 +38,7 @@ function mountOut(exporting: Exporting, service: LiveService, mount: LiveMount):
   return short(mount, source, [noCopy ? 'nocopy' : '', propagation ?? '']) ?? long
 }
 
-/** Null where the short form says less than there is, or would be read as something else. */
+/** Returns null if the short syntax would lose information or be ambiguous. */
 function short(mount: LiveMount, source: string | undefined, more: readonly string[]): string | null {
   const isPath = (path: string): boolean => /^\/[^:]*$/.test(path)
   if (mount.Type !== 'volume' && mount.Type !== 'bind') return null
@@ -51,7 +50,7 @@ function short(mount: LiveMount, source: string | undefined, more: readonly stri
   return [source, mount.Target, ...(options.length === 0 ? [] : [options.join(',')])].join(':')
 }
 
-/** The key under which the file declares the volume; two of one name and other options are two keys. */
+/** Returns the volume's key in the file. Mounts with the same name but different options get separate keys. */
 function declareVolume(exporting: Exporting, mount: LiveMount): string {
   const { stack } = exporting.live
   const { Labels = {}, DriverConfig } = mount.VolumeOptions ?? {}
@@ -59,7 +58,7 @@ function declareVolume(exporting: Exporting, mount: LiveMount): string {
   const labels = filled(without(Labels, namespaceLabel))
   const driverOpts = filled(withoutPassword(exporting, mount.Source, DriverConfig?.Options ?? {}))
   const owned = stack !== null && Labels[namespaceLabel] === stack
-  // What is mounted with options of its own is made on each node by them, whoever owns it
+  // A mount with its own options creates the volume on each node, so it is not external, regardless of owner.
   const external = !owned && driver === undefined && driverOpts === undefined && labels === undefined
   const identity = JSON.stringify([mount.Source, external, driver, labels, driverOpts])
   const key = exporting.keys.volumes.of(mount.Source, identity)
@@ -75,7 +74,7 @@ function declareVolume(exporting: Exporting, mount: LiveMount): string {
   return key
 }
 
-/** A file is shown and shared: where a password stood is a variable, one a volume, since their passwords differ. */
+/** Exported files are displayed and shared, so each volume's password is replaced with its own variable. */
 function withoutPassword(
   { live, notes }: Exporting,
   volume: string,
@@ -84,23 +83,22 @@ function withoutPassword(
   const variable = passwordVariable(unscoped(live.stack, volume) ?? volume)
   const masked = maskedOptions(options, variablePlace(variable))
   if (Object.entries(options).every(([key, value]) => masked[key] === value)) return options
-  const note = `The password in the options of ${volume} is not written: give it as the variable ${variable}.`
+  const note = `The password in the options of ${volume} is not exported. Set it in the variable ${variable}.`
   if (!notes.includes(note)) notes.push(note)
   return masked
 }
 
-/** What a stack file has no words for. */
 function noteUnsaid({ notes }: Exporting, service: LiveService, mount: LiveMount): void {
   const unsaid = [
     ...['NonRecursive', 'CreateMountpoint', 'ReadOnlyNonRecursive', 'ReadOnlyForceRecursive'].filter(
       (key) => mount.BindOptions?.[key] === true,
     ),
-    ...(mount.TmpfsOptions?.Mode ? ['the mode of a tmpfs'] : []),
+    ...(mount.TmpfsOptions?.Mode ? ['a tmpfs mode'] : []),
   ]
   if (unsaid.length > 0) {
     const size = mount.TmpfsOptions?.SizeBytes ? ` (${writtenBytes(mount.TmpfsOptions.SizeBytes)})` : ''
     notes.push(
-      `The mount on ${mount.Target}${size} of ${service.Spec.Name} has ${unsaid.join(', ')}, which a stack file cannot say.`,
+      `The mount on ${mount.Target}${size} of ${service.Spec.Name} has ${unsaid.join(', ')}, which a stack file cannot express.`,
     )
   }
 }

@@ -1,12 +1,12 @@
-// Short names for what the engine calls by long ones.
+// Derives stack file keys from Docker object names.
 
-/** `shop_db` of the stack shop → `db`; null where the name is none of that stack's. */
+/** `shop_db` in the stack shop → `db`. Returns null if the name does not have the stack's prefix. */
 export const unscoped = (stack: string | null, name: string): string | null =>
   stack !== null && name.startsWith(`${stack}_`) && name.length > stack.length + 1
     ? name.slice(stack.length + 1)
     : null
 
-/** Keys of one section of a file: each thing one key, no key twice. */
+/** Assigns a unique, stable key to each object in one section of a file. */
 export class Keys {
   readonly #stack: string | null
   readonly #keys = new Map<string, string>()
@@ -17,9 +17,9 @@ export class Keys {
   }
 
   /**
-   * The key for what the engine calls `name`.
-   * @param identity tells things of the same name apart; as a rule the name itself
-   * @param wished where something else than the short name reads better
+   * @param name the object's name in Docker
+   * @param identity distinguishes objects that have the same name
+   * @param preferredKey used instead of the unprefixed name
    */
   of(name: string, identity: string = name, wished?: string): string {
     const known = this.#keys.get(identity)
@@ -34,7 +34,7 @@ export class Keys {
 }
 
 /**
- * Keys hold letters, digits, `.`, `_` and `-` only. One that begins with a dot would be a path where a mount names it, so
+ * Keys may contain only letters, digits, `.`, `_` and `-`. A leading dot would look like a path in a mount, so
  * `{{.Service.Name}}-{{.Task.Slot}}` becomes `Service.Name-Task.Slot`.
  */
 const keyable = (name: string): string =>

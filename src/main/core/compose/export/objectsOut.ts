@@ -1,4 +1,4 @@
-// Secrets and configs: how a service uses them, and each as the file declares it.
+// Exports a service's secret and config references and their top-level declarations.
 import { namespaceLabel } from '../convert/converting.ts'
 import { type Exporting, filled, objectOf, type Tree, unless, without } from './exporting.ts'
 import type { LiveContainer, LiveFileObject } from './liveRecords.ts'
@@ -6,7 +6,6 @@ import { unscoped } from './names.ts'
 
 type Kind = 'secrets' | 'configs'
 
-/** `secrets` or `configs` of a service. */
 export function usesOut(
   exporting: Exporting,
   container: LiveContainer,
@@ -19,7 +18,7 @@ export function usesOut(
   return filled(
     uses.flatMap(({ id, name, file }) => {
       const key = declareObject(exporting, kind, id, name)
-      // One without a file is a credential spec, which the service names elsewhere
+      // A reference without a file is a credential spec, which is exported separately.
       if (file === null || file === undefined) return []
       const detail = {
         target: unless(file.Name, key),
@@ -33,7 +32,6 @@ export function usesOut(
   )
 }
 
-/** `credential_spec` of a service. */
 export function credentialOut(exporting: Exporting, container: LiveContainer): Tree | undefined {
   const spec = container.Privileges?.CredentialSpec
   if (spec === null || spec === undefined) return undefined
@@ -48,7 +46,7 @@ export function credentialOut(exporting: Exporting, container: LiveContainer): T
   }
 }
 
-/** The key under which the file declares it; declares it at first use. */
+/** Returns the object's key in the file, and declares the object on first use. */
 export function declareObject(exporting: Exporting, kind: Kind, id: string, name: string): string {
   const object = objectOf(exporting.live[kind], id, name)
   const realName = object?.Spec.Name ?? name
@@ -79,7 +77,7 @@ function objectOut(
   }
   if (kind === 'secrets') {
     exporting.notes.push(
-      `The value of the secret ${name} cannot be read back, so the file expects it to be there: create it first where it is not.`,
+      `The value of the secret ${name} cannot be read back, so it is declared as external. Create it before you deploy if it does not exist.`,
     )
     return external
   }

@@ -1,4 +1,4 @@
-// A live stack whose networks the engine tells in part: the swarm's own `host` is not listed, its address pool not named.
+// Docker does not list the swarm-scoped `host` network and does not report the default address pool.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { exportLive } from './readLive.ts'
@@ -21,7 +21,7 @@ const service = {
   },
 }
 
-it('is written with the name of the network, as one that is there already', async () => {
+it('exports an unlisted network by name, as external', async () => {
   fake = await fakeEngine(({ path }) => {
     const answers: Readonly<Record<string, unknown>> = {
       '/services': [service],
@@ -36,7 +36,7 @@ it('is written with the name of the network, as one that is there already', asyn
   expect(source.files[0]?.text).toContain('\nnetworks:\n  host:\n    external: true\n')
 })
 
-it('leaves out a subnet that the swarm chose from its default pool', async () => {
+it('omits a subnet that the swarm assigned from its default pool', async () => {
   const labels = { 'com.docker.stack.namespace': 'mon' }
   const network = {
     Id: 'n1',

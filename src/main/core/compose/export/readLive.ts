@@ -1,4 +1,4 @@
-// Reads what a stack file may have to name from the engine, and writes the file.
+// Reads a deployed stack or service from Docker and exports it as a stack file.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
@@ -18,9 +18,9 @@ import {
 } from './liveRecords.ts'
 
 export interface ExportWish {
-  /** The whole stack. */
+  /** Exports the whole stack. */
   readonly stack?: string | undefined
-  /** Only that service, by id or name; of whatever stack, or of none. */
+  /** Exports one service, by ID or name. It does not have to belong to a stack. */
   readonly service?: string | undefined
 }
 
@@ -30,9 +30,9 @@ const swarmPools = z.looseObject({
 })
 
 /**
- * What is live as a stack file, with what the file cannot say.
- * GET /services, /networks, /networks/{id} of those not listed, /secrets, /configs, /swarm.
- * Errors: `engine.notFound`, those of the engine.
+ * Returns the stack file and notes about the settings that it cannot express.
+ * Reads /services, /networks, /networks/{id} (for unlisted networks), /secrets, /configs and /swarm.
+ * Throws `engine.notFound` or any other Docker error.
  */
 export async function exportLive(
   engine: Engine,
@@ -46,7 +46,7 @@ export async function exportLive(
     notes: [
       ...(wish.service !== undefined && live.stack !== null
         ? [
-            `The service is of the stack ${live.stack}: deployed under that name, the file changes this service only.`,
+            `This service belongs to the stack ${live.stack}. Deploying the file under that name changes only this service.`,
           ]
         : []),
       ...notes,
@@ -54,7 +54,7 @@ export async function exportLive(
   }
 }
 
-/** The services that are wished for, with all that a stack file may have to name. Errors: as exportLive. */
+/** Reads the requested services and the objects they may refer to. Throws the same errors as `exportLive`. */
 export async function readLiveStack(
   engine: Engine,
   wish: ExportWish,
@@ -76,7 +76,7 @@ export async function readLiveStack(
     stack,
     services,
     networks: [...networks, ...(await unlistedNetworks(engine, others, read, signal))],
-    // Of one service, only what it uses; the others are found by their ids all the same
+    // For a single service, include only the secrets and configs that it uses.
     secrets: whole ? secrets : secrets.filter(({ ID }) => usesOf(services).has(ID)),
     configs: whole ? configs : configs.filter(({ ID }) => usesOf(services).has(ID)),
     pools,
@@ -95,12 +95,12 @@ async function chosen(
   }
   const { stack } = wish
   if (stack === undefined) {
-    throw new AppError('input.invalid', 'Name a stack or a service.', { field: 'stack' })
+    throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
   const every = await all(engine, '/services', liveService, signal, { label: [`${stackLabel}=${stack}`] })
   const services = every.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
   if (services.length === 0)
-    throw new AppError('engine.notFound', `There is no stack ${stack} with services.`)
+    throw new AppError('engine.notFound', `The stack ${stack} does not exist or has no services.`)
   return { stack, services }
 }
 
@@ -123,7 +123,7 @@ async function all<S extends z.ZodType>(
 async function poolsOf(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
   const raw = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const { DefaultAddrPool, SubnetSize } = parseRecord(swarmPools, raw, 'the swarm')
-  // None is named where the swarm was made without one: then it chooses from this.
+  // Docker reports no pool if the swarm was created without one, and then uses this default.
   const ranges = DefaultAddrPool?.length ? DefaultAddrPool : ['10.0.0.0/8']
   return { ranges, size: SubnetSize ?? 24 }
 }

@@ -1,4 +1,4 @@
-// What the corpus made, taken for live, comes out as a stack file that makes the same again.
+// Treats the recorded corpus requests as deployed objects and checks that their export deploys identically.
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
@@ -9,7 +9,7 @@ import { exportStack } from './exportStack.ts'
 import { liveFromRequests } from '../../../../testing/compose/liveFixture.ts'
 
 describe.each(folders)('the corpus %s', (folder) => {
-  it.each(corpusFiles(folder))('%s: the file of what is live wants what is live', (name) => {
+  it.each(corpusFiles(folder))('%s: the exported file produces the same requests', (name) => {
     const { requests } = golden(folder, name)['1.51'] ?? { requests: [] }
     const { source } = exportStack(liveFromRequests(requests, 's'))
     const again = outcomeOf(source, '1.51')
@@ -18,7 +18,7 @@ describe.each(folders)('the corpus %s', (folder) => {
   })
 })
 
-/** By name, as a swarm keeps them; secrets' values cannot come back, so their making is left out. */
+/** Keys the stored specs by name. Skips secret creation, because secret values cannot be exported. */
 const kept = (requests: readonly Recorded[]): unknown =>
   Object.fromEntries(
     requests
@@ -32,7 +32,7 @@ const kept = (requests: readonly Recorded[]): unknown =>
 const nameOf = (body: unknown): string =>
   typeof body === 'object' && body !== null && 'Name' in body ? String(body.Name) : ''
 
-/** An IPAM that says `default` says nothing. */
+/** The `default` IPAM driver is equivalent to no driver. */
 function withoutDefaultDriver(body: unknown): unknown {
   const text = JSON.stringify(body).replace('"Driver":"default",', '').replace('"IPAM":{"Config":[{}]},', '')
   return JSON.parse(text)

@@ -1,4 +1,4 @@
-// One live service as the file writes it, in the order in which people write it.
+// Exports one deployed service, with its keys in the conventional order.
 import { isWithin, readSubnet } from '../../../../shared/network/subnets.ts'
 import { familiarImage } from '../../docker/imageReference.ts'
 import { namespaceLabel, imageLabel } from '../convert/converting.ts'
@@ -19,12 +19,12 @@ import { unscoped } from './names.ts'
 import { credentialOut, usesOut } from './objectsOut.ts'
 import { writtenBytes, writtenCpus } from './written.ts'
 
-/** @param key what the file calls it */
+/** @param key the service's name in the file */
 export function serviceOut(exporting: Exporting, service: LiveService, key: string): Tree | null {
   const container = service.Spec.TaskTemplate.ContainerSpec
   if (!container) {
     exporting.notes.push(
-      `${service.Spec.Name} runs no container but a plugin, which a stack file cannot say.`,
+      `${service.Spec.Name} runs a plugin instead of a container, which a stack file cannot express.`,
     )
     return null
   }
@@ -59,7 +59,7 @@ export function serviceOut(exporting: Exporting, service: LiveService, key: stri
   }
 }
 
-/** As the last file wrote it where that is what runs; never with the digest that it was resolved to. */
+/** Prefers the image from the last deployed file if it is still current. Omits the digest of a resolved tag. */
 function imageOut({ notes, live }: Exporting, service: LiveService, container: LiveContainer): string {
   const [running = ''] = container.Image.split('@')
   const written = service.Spec.Labels[imageLabel] ?? ''
@@ -67,16 +67,14 @@ function imageOut({ notes, live }: Exporting, service: LiveService, container: L
     return written
   if (running.includes(':') && container.Image.includes('@')) {
     if (live.stack === null || written !== '') {
-      notes.push(
-        `${service.Spec.Name} runs ${container.Image}; the file names ${running} and leaves the digest open.`,
-      )
+      notes.push(`${service.Spec.Name} runs ${container.Image}. The file uses ${running} without the digest.`)
     }
     return running
   }
   return container.Image
 }
 
-/** A mapping where each variable has one value, else the lines themselves. */
+/** Uses a mapping, or a list if a variable is set more than once. */
 function environmentOut(lines: readonly string[]): Tree | string[] | undefined {
   const entries = lines.map((line): [string, string | null] => {
     const at = line.indexOf('=')
@@ -108,7 +106,7 @@ function healthcheckOut(exporting: Exporting, { Healthcheck: check }: LiveContai
   if (!check) return undefined
   if (check.Test.length === 1 && check.Test[0] === 'NONE') return { disable: true }
   if (check.StartInterval !== 0) exporting.needs(12)
-  // One that is there and says nothing stays that
+  // An empty health check is exported as an empty mapping.
   return healthcheckFields.fromEngine(check)
 }
 
@@ -128,7 +126,6 @@ const loggingOut = ({ Spec }: LiveService): Tree | undefined =>
       }) ?? {})
     : undefined
 
-/** What a stack file has no words for. */
 function noteUnsaid({ notes }: Exporting, service: LiveService, container: LiveContainer): void {
   const has: readonly (readonly [unknown, string])[] = [
     [container.Privileges?.SELinuxContext, 'an SELinux context'],
@@ -142,13 +139,11 @@ function noteUnsaid({ notes }: Exporting, service: LiveService, container: LiveC
   ]
   const unsaid = has.flatMap(([there, words]) => (there ? [words] : []))
   if (unsaid.length > 0) {
-    notes.push(`${service.Spec.Name} has ${unsaid.join(', ')}, which a stack file cannot say.`)
+    notes.push(`${service.Spec.Name} has ${unsaid.join(', ')}, which a stack file cannot express.`)
   }
 }
 
-// `deploy` of a service: what differs from what the engine fills in by itself.
-
-/** `deploy`; nothing where nothing is said. */
+/** Exports the `deploy` settings that differ from Docker's defaults, or undefined if there are none. */
 function deployOut(exporting: Exporting, service: LiveService): Tree | undefined {
   const { Spec } = service
   const template = Spec.TaskTemplate
@@ -181,7 +176,7 @@ function modeOut({ notes }: Exporting, { Spec }: LiveService): Tree {
     const total = TotalCompletions ?? MaxConcurrent ?? 1
     if ((MaxConcurrent ?? 1) !== total) {
       notes.push(
-        `The job ${Spec.Name} runs ${MaxConcurrent ?? 1} of its ${total} tasks at a time; from a file all of them run at once.`,
+        `The job ${Spec.Name} runs ${MaxConcurrent ?? 1} of its ${total} tasks at a time. When deployed from a file, it runs all of them at once.`,
       )
     }
     return { mode: 'replicated-job', replicas: unless(total, 1) }
@@ -197,7 +192,7 @@ function resourcesOut(exporting: Exporting, { Spec }: LiveService): Tree | undef
   if (
     generic.some(({ NamedResourceSpec }) => NamedResourceSpec !== undefined && NamedResourceSpec !== null)
   ) {
-    exporting.notes.push(`${Spec.Name} reserves resources by name, which a stack file cannot say.`)
+    exporting.notes.push(`${Spec.Name} reserves resources by name, which a stack file cannot express.`)
   }
   const discrete = generic.flatMap(({ DiscreteResourceSpec: spec }) =>
     spec ? [{ discrete_resource_spec: { kind: spec.Kind, value: spec.Value } }] : [],
@@ -214,8 +209,8 @@ const amountsOut = (amounts: LiveAmounts): Tree => ({
 })
 
 /**
- * What is said stays said, even where the engine would do the same by itself: a task whose policy falls away is another
- * task to the swarm, and starts again.
+ * Keeps an explicit policy even if it matches the default. Removing it would change the task spec and restart
+ * the tasks.
  */
 function restartOut({ Spec }: LiveService): Tree | undefined {
   const policy = Spec.TaskTemplate.RestartPolicy
@@ -240,12 +235,10 @@ function updateOut(config: LiveUpdateConfig | null | undefined): Tree | undefine
   }
 }
 
-// The networks of a service, and each as the file declares it.
-
-/** Options that the engine fills in by itself. */
+/** Options that Docker adds automatically. */
 const ownOptions = ['com.docker.network.driver.overlay.vxlanid_list']
 
-/** `networks` of a service; nothing where it is on the stack's default one only, which goes without saying. */
+/** Returns undefined if the service is only on the stack's default network. */
 export function networksOut(
   exporting: Exporting,
   service: LiveService,
@@ -264,7 +257,7 @@ export function networksOut(
   })
   if (uses.length === 0) {
     exporting.notes.push(
-      `${service.Spec.Name} is on no network; from a file every service is on one, here on the stack’s default.`,
+      `${service.Spec.Name} is not attached to a network. Deploying the file attaches it to the stack’s default network.`,
     )
     return undefined
   }
@@ -275,7 +268,7 @@ export function networksOut(
     : Object.fromEntries(uses.map((use) => [use.key, use.detail ?? null]))
 }
 
-/** The service's own name is an alias without being said; once. */
+/** Removes one occurrence of the service name, which every deploy adds as an alias. */
 function aliasesOut(aliases: readonly string[], key: string): readonly string[] {
   const own = aliases.lastIndexOf(key)
   return own === -1 ? aliases : aliases.toSpliced(own, 1)
@@ -301,7 +294,7 @@ function declare(exporting: Exporting, name: string, network: LiveNetwork | unde
     labels: filled(without(network.Labels, namespaceLabel)),
   }
   if (network.EnableIPv6 === true) {
-    exporting.notes.push(`The network ${name} has IPv6 enabled, which a stack file cannot say.`)
+    exporting.notes.push(`The network ${name} has IPv6 enabled, which a stack file cannot express.`)
   }
   exporting.networks[key] = said(tree) ?? null
   return key
@@ -314,7 +307,7 @@ function ipamOut({ live, notes }: Exporting, network: LiveNetwork): Tree | undef
   const asked = subnets.filter((subnet) => !isFromPool(subnet, live.pools))
   for (const subnet of subnets.filter((each) => !asked.includes(each))) {
     notes.push(
-      `The subnet ${subnet} of ${network.Name} may have been chosen by the swarm itself; it is left out, so that the next one is chosen too.`,
+      `The subnet ${subnet} of ${network.Name} may have been assigned automatically. It is omitted so that Swarm can assign one again.`,
     )
   }
   return said({
@@ -326,7 +319,7 @@ function ipamOut({ live, notes }: Exporting, network: LiveNetwork): Tree | undef
   })
 }
 
-/** Whether the engine would choose such a subnet where none is asked for; IPv4 only, as it does. */
+/** Whether Docker could have assigned this subnet automatically. It does so for IPv4 only. */
 export const isFromPool = (
   subnet: string,
   pools: { readonly ranges: readonly string[]; readonly size: number },

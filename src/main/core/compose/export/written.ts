@@ -1,4 +1,4 @@
-// How values are written in a stack file: sizes and cores as the CLI reads them back to the same number, `$` doubled.
+// Formats stack files so that the CLI parses every value back unchanged.
 import { Document, isMap, isScalar, isSeq, type Pair, visit } from 'yaml'
 
 /** Bytes in the largest binary unit that divides them: `67108864` → `64M`. */
@@ -22,10 +22,10 @@ export function writtenCpus(nano: number): string {
   return rest === '' ? String(whole) : `${whole}.${rest}`
 }
 
-/** Where a text of the tree has a variable: every `$` in it is doubled, so `writtenFile` puts the variable in at the end. */
+/** Every `$` is escaped, so variables use a placeholder that `formatStackFile` replaces at the end. */
 export const variablePlace = (name: string): string => `…{${name}}`
 
-/** The tree without what is undefined, and with every text safe from being filled in with a variable. */
+/** Removes undefined values and escapes `$` in strings to prevent interpolation. */
 export function literal(value: unknown): unknown {
   if (typeof value === 'string') return value.replaceAll('$', '$$$$')
   if (Array.isArray(value)) return value.map(literal)
@@ -38,8 +38,8 @@ export function literal(value: unknown): unknown {
 }
 
 /**
- * The file's text. YAML 1.1 quotes `yes`, `08:00` and `0123`, as readers of the CLI's kind take them for something else.
- * Ports are quoted, modes are octal, short commands are on one line, sections and services are set apart.
+ * Uses YAML 1.1 so that `yes`, `08:00` and `0123` are quoted, because the CLI may not read them as strings.
+ * Ports are quoted, modes are octal, short commands are inline, and blank lines separate sections and services.
  */
 export function writtenFile(tree: unknown): string {
   const document = new Document(literal(tree), {

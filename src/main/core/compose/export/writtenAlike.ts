@@ -1,17 +1,17 @@
-// What runs and what files would make of it, both written as a stack file by the same hand: what differs between the two
-// texts then differs in the swarm, and not in how somebody writes.
+// Renders the deployed stack and the stack files through the same exporter, so that a diff shows only real
+// differences and no formatting changes.
 import type { StackRequests } from '../stackRequests.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveRecords.ts'
 
-/** @param requests of the files @param live as it runs, of the same stack. Pure. */
+/** `live` and `requests` must describe the same stack. */
 export function writtenAlike(
   live: LiveStack,
   requests: StackRequests,
 ): { readonly live: string; readonly files: string } {
   const objects = (own: StackRequests['secrets'], there: LiveStack['secrets']): LiveStack['secrets'] => [
     ...own.map(({ name, body }) => liveFileObject.parse({ ID: name, Spec: { ...body, Name: name } })),
-    // Those of others are named by their ids or names; those of the stack are as the files say, or gone.
+    // Keep external objects so that references resolve. The stack's own objects come only from the files.
     ...there.filter(({ Spec }) => !isOwn(Spec.Labels, live) && !own.some(({ name }) => name === Spec.Name)),
   ]
   const asked: LiveStack = {

@@ -1,4 +1,4 @@
-// Durations and sizes exactly as Go's time and Docker's units read them.
+// Parses durations and sizes exactly as Go's time package and Docker's go-units do.
 
 const units: Readonly<Record<string, bigint>> = {
   ns: 1n,
@@ -11,7 +11,7 @@ const units: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 }
 
-/** `1h2m3.5s`, `-1s`, `0`. @returns nanoseconds, or null where it is none */
+/** Parses `1h2m3.5s`, `-1s` or `0` to nanoseconds. Returns null if invalid. */
 export function goDuration(text: string): number | null {
   if (/^[-+]?0$/.test(text)) return 0
   if (!/^[-+]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(text)) return null
@@ -38,7 +38,7 @@ const sizes: Readonly<Record<string, number>> = {
   p: 2 ** 50,
 }
 
-/** `512m`, `1.5GiB`, `64 MB`, and `512Mi`, which docker CLIs from 28 on refuse. @returns bytes, or null where it is none */
+/** Parses `512m`, `1.5GiB`, `64 MB` or `512Mi` (which Docker CLI 28+ rejects). Returns null if invalid. */
 export function ramInBytes(text: string): number | null {
   const [, written = '', suffix = ''] = /^(.*[\d.]) ?(b|[kmgtp]i?b?)?$/i.exec(text) ?? []
   const amount = plainNumber(written)
@@ -47,6 +47,6 @@ export function ramInBytes(text: string): number | null {
   return Number.isFinite(bytes) ? Math.trunc(bytes) : null
 }
 
-/** `2`, `-0.5` or `1e3`; null for anything else. */
+/** Accepts forms such as `2`, `-0.5` and `1e3`. Returns null otherwise. */
 export const plainNumber = (text: string): number | null =>
   /^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d{1,2})?$/i.test(text) ? Number(text) : null

@@ -1,11 +1,11 @@
-// What a look at the files alone tells, beside the problems: names, variables, profiles, missing files.
+// Summarizes the files without contacting a cluster: problems, names, variables, profiles and missing files.
 import type { StackCheck } from '../../../../shared/model/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './reading.ts'
 import { at, entriesOf, placeOf, type Tree } from './tree.ts'
 
-/** Of the files as merged where they could be, else of what can be seen in them. */
+/** Uses the merged file if loading succeeded, and falls back to the individual trees. */
 export function checkOf(loaded: LoadedFiles, file: ComposeFile | null, fitsSwarm: boolean): StackCheck {
   const names = (section: string): string[] => [
     ...new Set(loaded.trees.flatMap((tree) => entriesOf(at(tree, section)).map((entry) => entry.key))),

@@ -1,8 +1,7 @@
-// Which services of a Compose file a script deploys by naming profiles.
 import { describe, expect, it } from 'vitest'
 import { loadStack } from '../loadStack.ts'
 
-/** The services as a deploy reads them, with their images, and what it says is wrong. */
+/** Returns the image of each loaded service, and any errors. */
 function read(profiles: readonly string[], ...texts: readonly string[]) {
   const { file, problems } = loadStack({
     files: texts.map((text, index) => ({ path: `${index}.yml`, text, encoding: 'utf8' })),
@@ -34,25 +33,25 @@ const block = `services:
     image: db:1
 `
 
-describe('the services of a file with profiles', () => {
+describe('filtering services by profile', () => {
   it.each([
     [[], ['db', 'web']],
     [['debug'], ['db', 'mail', 'web']],
     [['local'], ['admin', 'db', 'mail', 'web']],
     [['*'], ['admin', 'db', 'mail', 'web']],
     [['other'], ['db', 'web']],
-  ])('are with %j those that docker compose starts: %j', (profiles, names) => {
+  ])('selects the same services as docker compose for %j: %j', (profiles, names) => {
     const { services, errors } = read(profiles, block)
     expect(errors).toEqual([])
     expect(Object.keys(services).toSorted()).toEqual(names)
   })
 
-  it('have no profile where the list is empty or nothing', () => {
+  it('treats an empty or null list as no profile', () => {
     const text = 'services:\n  a:\n    profiles:\n    image: a:1\n  b:\n    image: b:1\n    profiles: []\n'
     expect(read([], text)).toEqual({ services: { a: 'a:1', b: 'b:1' }, errors: [] })
   })
 
-  it('may have their profiles from an anchor, a variable, or another of the merged files', () => {
+  it('reads profiles from anchors, variables and other merged files', () => {
     const anchor =
       'x-tool: &tool\n  profiles: [debug]\nservices:\n  a: {<<: *tool, image: a:1}\n  b: {image: b:1}\n'
     expect(read([], anchor)).toEqual({ services: { b: 'b:1' }, errors: [] })
@@ -66,7 +65,7 @@ describe('the services of a file with profiles', () => {
     expect(merged).toEqual({ services: { web: 'web:1', db: 'db:1' }, errors: [] })
   })
 
-  it('keep what they share with one that is left out', () => {
+  it('keeps values that are aliased from an excluded service', () => {
     const text = `services:
   base: &base
     image: app:1
@@ -80,11 +79,11 @@ describe('the services of a file with profiles', () => {
     expect(read([], text)).toEqual({ services: { web: 'app:1', job: 'job:1' }, errors: [] })
   })
 
-  it('are never none: the stack would be emptied', () => {
+  it('rejects a selection that would empty the stack', () => {
     const text = 'services:\n  a: {image: a:1, profiles: [one]}\n  b: {image: b:1, profiles: [two]}\n'
     expect(read(['On'], text).errors).toEqual([
-      'No service is of these profiles, and each has one.',
-      'Name one that the file has: one, two.',
+      'No service matches the selected profiles.',
+      'Select a profile from the file: one, two.',
     ])
   })
 })

@@ -1,4 +1,4 @@
-// The services that go in where profiles were named for a file that has them: a stack has none.
+// Stacks do not support profiles, so the selected profiles are applied while loading.
 import { interpolate } from './interpolate.ts'
 import { Problems } from './problems.ts'
 import { textOrTextsOf } from './reading.ts'
@@ -6,8 +6,8 @@ import { at, entriesOf, type Entry, type MapTree } from './tree.ts'
 import type { Variables } from './variables.ts'
 
 /**
- * What `docker compose --profile` starts: services without profiles, and those of the chosen ones (`*`: of any).
- * @param trees as written, so that nothing is asked of a service that stays out
+ * Like `docker compose --profile`, keeps services that have no profile or a chosen profile (`*` matches all).
+ * @param trees not yet interpolated, so that the variables of excluded services are not required
  */
 export function chosenByProfile(
   trees: readonly MapTree[],
@@ -15,7 +15,7 @@ export function chosenByProfile(
   variables: Variables,
   problems: Problems,
 ): readonly MapTree[] {
-  // Merged files add to each other's profiles
+  // A service's profiles add up across merged files.
   const known = new Map<string, string[]>()
   for (const tree of trees) {
     for (const { key, value } of entriesOf(at(interpolate(tree, variables, new Problems()), 'services')))
@@ -26,14 +26,14 @@ export function chosenByProfile(
     return own.length === 0 || chosen.includes('*') || own.some((each) => chosen.includes(each))
   }
   const services = trees.flatMap((tree) => entriesOf(at(tree, 'services')))
-  // With `prune` that would empty the stack
+  // With `prune`, deploying no services would empty the stack.
   if (services[0] !== undefined && !services.some(goesIn)) {
     problems.error(
       'profiles',
       ['services'],
       services[0].keySpan,
-      'No service is of these profiles, and each has one.',
-      `Name one that the file has: ${[...new Set([...known.values()].flat())].join(', ')}.`,
+      'No service matches the selected profiles.',
+      `Select a profile from the file: ${[...new Set([...known.values()].flat())].join(', ')}.`,
     )
   }
   return trees.map((tree) => {

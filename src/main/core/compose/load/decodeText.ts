@@ -1,16 +1,16 @@
-// From what a file holds to its text: UTF-8, with a byte order mark taken off. Stack files may be UTF-16.
+// Decodes a file as UTF-8 and strips the byte order mark. Stack files may also be UTF-16.
 import type { StackFile } from '../../../../shared/model/stack.ts'
 import { utf16Text } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './tree.ts'
 
-/** Larger ones are no stack files, and would stop everything while they are read. */
+/** Real stack files are smaller than this, and parsing a larger file would block the process. */
 const mostCharacters = 1_000_000
 
 export const bytesOf = (file: StackFile): Uint8Array =>
   file.encoding === 'base64' ? Buffer.from(file.text, 'base64') : Buffer.from(file.text, 'utf8')
 
-/** Null, and said why, where it is no text to be read. @param mayBeUtf16 as stack files may, files of variables not */
+/** Reports a problem and returns null if the file is not text. Env files must not set `allowUtf16`. */
 export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = false): SourceText | null {
   if (file.text.length > mostCharacters * (file.encoding === 'base64' ? 4 / 3 : 1)) {
     const size = (file.text.length / 1e6).toFixed(1)
@@ -18,24 +18,24 @@ export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = fal
       file,
       problems,
       'tooLarge',
-      `${file.path} has ${size} MB; a stack file of more than 1 MB is not read.`,
-      'Keep data out of the stack file: put it into configs, images or volumes.',
+      `${file.path} is ${size} MB, but the limit is 1 MB.`,
+      'Move the data into configs, images or volumes.',
     )
   }
   const found = file.encoding === 'base64' ? decoded(file, problems, mayBeUtf16) : file.text
   if (found === null) return null
-  // A lone carriage return ends a line, too, as old Macs wrote it
+  // Classic Mac OS used a lone carriage return as the line ending.
   const text = (found.startsWith('\uFEFF') ? found.slice(1) : found).replace(/\r(?!\n)/g, '\n')
   const source = new SourceText(file.path, text)
-  // Whoever read the file put this sign where its bytes were no UTF-8: what stood there is lost.
+  // U+FFFD means that the file was decoded from invalid UTF-8, so the original character is lost.
   const lost = file.encoding === 'utf8' ? text.indexOf('\uFFFD') : -1
   if (lost !== -1) {
     problems.error(
       'notText',
       [],
       source.place(lost, lost + 1),
-      `${file.path} was not UTF-8 text when it was read: a character here is lost.`,
-      'Save the file as UTF-8, then read it again.',
+      `${file.path} is not valid UTF-8. The character at this position could not be read.`,
+      'Save the file as UTF-8, then add it again.',
     )
     return null
   }
@@ -45,7 +45,7 @@ export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = fal
       'notText',
       [],
       source.place(nul, nul + 1),
-      'There is a NUL byte here, which no text has.',
+      'The file contains a NUL byte, which is not valid in text.',
       'Remove it, or save the file as UTF-8.',
     )
     return null

@@ -1,34 +1,34 @@
-// One variable of a file as Compose reads it: quotes over several lines, comments, `export`, and variables in the value.
+// Parses one env file entry with Compose syntax: multiline quotes, comments, `export` and variables.
 
 /**
- * A variable's value as text of a stack file, in which $$ is a dollar sign and `${NAME}` what is filled in at the deploy.
- * Undefined where there is none.
+ * Returns a variable's value in stack file syntax: `$$` is a literal dollar sign, and `${NAME}` is interpolated
+ * at deploy time. Returns undefined if the variable is unset.
  */
 export type Find = (name: string) => string | undefined
 
 export interface Statement {
-  /** Null for comments, and for what Compose would refuse. */
+  /** Null for comments and for lines that Compose would reject. */
   readonly name: string | null
-  /** As `Find` answers it; null where the name stands alone: its value comes from outside. */
+  /** In stack file syntax. Null for a bare name, whose value comes from the environment. */
   readonly value: string | null
-  /** Where its last line ends. */
+  /** The offset of the end of the statement's last line. */
   readonly end: number
-  /** Whether it is refused for its quotes: one is not closed, or stands inside of others. */
+  /** True if a quote is unclosed or unescaped inside the value. */
   readonly isOpen: boolean
 }
 
-/** Hears of a dollar sign that begins no variable, and of one whose variable nobody knows, by that one's name. */
+/** Called with null for a dollar sign that starts no variable, or with the name of an unset variable. */
 type OnSign = (unknown: string | null) => void
 
 const start =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
-/** A value that goes on behind its quotes with another one is refused. */
+/** These do not match if another quote follows the closing quote. */
 const inQuotes = {
   '"': /"([^"\\]*(?:\\[^][^"\\]*)*)"(?![^#\n]*["'])/y,
   "'": /'([^'\\]*(?:\\[^][^'\\]*)*)'(?![^#\n]*["'])/y,
 }
 
-/** What begins at `at`, where a line does. @param find for the variables in its value */
+/** @param at the offset of the start of a line */
 export function statementAt(text: string, at: number, find: Find, onSign: OnSign): Statement {
   start.lastIndex = at
   const { name = null, sign } = start.exec(text)?.groups ?? {}
@@ -74,10 +74,9 @@ const signs: Readonly<Record<string, string>> = {
 const unescaped = (text: string): string =>
   text.replace(/\\([abfnrtv$"\\])/g, (_, sign: string) => signs[sign] ?? sign)
 
-/** As text of a stack file. */
 export const doubled = (text: string): string => text.replaceAll('$', () => '$$')
 
-/** `$A`, `${A}`, `${A:-b}` and the like, and variables in the b. */
+/** Expands `$A`, `${A}`, `${A:-b}` and similar forms, including nested variables. */
 function filled(text: string, find: Find, onSign: OnSign): string {
   const pattern = /\$(?:\$|(?<bare>[_a-z]\w*)|\{(?<braced>[_a-z]\w*)(?<form>:?[-?+])?)/gi
   let out = ''
@@ -89,7 +88,7 @@ function filled(text: string, find: Find, onSign: OnSign): string {
     at = pattern.lastIndex
     const end = braced === undefined ? at : closing(text, at)
     if (end === null) {
-      // Compose refuses a brace that is not closed; whoever writes one means the signs.
+      // Compose rejects an unclosed brace. It is probably meant literally, so keep it.
       out += plain(found.index, at)
       continue
     }
@@ -117,7 +116,7 @@ function chosen(value: string | undefined, form: string, other: () => string): s
   return isThere || !form.endsWith('-') ? (value ?? '') : other()
 }
 
-/** Where the brace ends that began before `from`; null where it does not. */
+/** Finds the match for the brace that was opened before `from`. */
 function closing(text: string, from: number): number | null {
   let depth = 1
   for (let at = from; at < text.length; at++) {

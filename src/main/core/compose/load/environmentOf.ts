@@ -1,4 +1,4 @@
-// A service's variables: those of its env_file first, then its own, each filled in from outside where it is empty there.
+// Builds a service's environment from env_file, then `environment`. Stack variables supply missing values.
 import type { ComposePlace } from '../../../../shared/model/stack.ts'
 import type { OpenMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
@@ -11,14 +11,14 @@ import type { Lookup } from './variables.ts'
 export interface EnvironmentContext {
   readonly files: Files
   readonly lookup: Lookup
-  /** Without those of `.env`. */
+  /** Like `lookup`, but ignores `.env`. */
   readonly lookupGiven: Lookup
-  /** Hears of each name that stands alone: its value is to come from outside. */
+  /** Called for each name without a value, which is passed through from the stack's variables. */
   readonly passedOn: (name: string, place: ComposePlace) => void
   readonly problems: Problems
 }
 
-/** Undefined where the service names none. */
+/** Returns undefined if the service has neither `environment` nor `env_file`. */
 export function environmentOf(
   context: EnvironmentContext,
   service: Tree,
@@ -35,7 +35,7 @@ export function environmentOf(
         'fileMissing',
         [...path, 'env_file'],
         envFile?.span ?? null,
-        `The file ${file} is not here.`,
+        `The file ${file} was not found.`,
         `${context.files.toAdd(file)}, or remove it from env_file.`,
       )
       continue
@@ -66,7 +66,7 @@ function namesAlone(
   ]
 }
 
-/** A shell would take them off; here they reach the program. */
+/** A shell would strip the quotes, but Docker passes them to the application. */
 function warnOfQuotes(problems: Problems, path: Path, where: Span | ComposePlace, line: string): void {
   const name = /^([^=]+)=(["']).*\2$/s.exec(line)?.[1]
   if (name === undefined) return
@@ -75,13 +75,13 @@ function warnOfQuotes(problems: Problems, path: Path, where: Span | ComposePlace
     path,
     where,
     `The quotes around ${name} become part of its value.`,
-    'Leave them out: what is behind the = is taken as it is, blanks and all.',
+    'Remove the quotes. Everything after the = is used literally, including spaces.',
   )
 }
 
 /**
- * A name alone takes its value from outside. So does an empty text where a variable of the name was given, as for the CLI;
- * `.env` leaves it empty.
+ * A bare name takes its value from the stack's variables. As in the CLI, so does an empty string, but only from
+ * an explicitly set variable and not from `.env`.
  */
 function take(
   found: Record<string, string | null>,
@@ -94,7 +94,7 @@ function take(
   }
 }
 
-/** `KEY=value` as it is, quotes and all; `KEY` alone takes the value from outside, or is left out. */
+/** `KEY=value` is literal, including quotes. A bare `KEY` uses the stack's variable, or is omitted if unset. */
 function readLines(
   { lookup, passedOn, problems }: EnvironmentContext,
   source: SourceText,
@@ -115,15 +115,15 @@ function readLines(
         [],
         place,
         'This line has no name before the =.',
-        'Write the name of a variable, =, and its value.',
+        'Use the format NAME=value.',
       )
     } else if (/[ \t]/.test(name)) {
       problems.error(
         'envLine',
         [],
         place,
-        `The name ${name.trim()} has blanks in it or after it.`,
-        'Write NAME=value without blanks around the =.',
+        `The name ${name.trim()} contains or ends with whitespace.`,
+        'Use NAME=value without spaces around the =.',
       )
     } else if (sign !== -1) {
       set(found, name, line.slice(sign + 1))
@@ -134,7 +134,7 @@ function readLines(
           [],
           place,
           `The comment after ${name} becomes part of its value.`,
-          'Put it on a line of its own.',
+          'Move the comment to its own line.',
         )
       }
     } else {

@@ -1,14 +1,14 @@
-// The files that came with a stack, looked up as the CLI would find them: from the first compose file's folder.
+// Looks up a stack's files as the CLI does, relative to the first Compose file's folder.
 import type { StackCheck, StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { cleanPath, folderOf, inFolder } from './paths.ts'
 
 export class Files {
-  /** Of the first compose file; relative paths start there. */
+  /** The folder of the first Compose file, which is the base for relative paths. */
   readonly folder: string
-  /** Where that folder is on the machine, as far as known; null else. */
+  /** The project's absolute path on the computer that it came from, if known. */
   readonly root: string | null
   readonly #byPath: ReadonlyMap<string, StackFile>
-  /** Files of secrets that stay as they are: they are here by name only. */
+  /** Paths of secret files whose content was not provided, because the deployed secret is kept. */
   readonly #kept: ReadonlySet<string>
   readonly #readsDotEnv: boolean
   readonly #missing = new Map<string, string>()
@@ -26,13 +26,13 @@ export class Files {
     return this.#byPath.get(cleanPath(path))
   }
 
-  /** The file that variables are read from, beside the first compose file or at the top. */
+  /** Looks next to the first Compose file, then in the project root. */
   get dotEnv(): StackFile | undefined {
     if (!this.#readsDotEnv) return undefined
     return this.get(inFolder(this.folder, '.env')) ?? this.get('.env')
   }
 
-  /** A file that the stack names; one that is not there is remembered. */
+  /** Looks up a referenced file and records it if it is missing. */
   named(path: string, neededBy: string): StackFile | undefined {
     const clean = this.#pathOf(path)
     this.#read.byOthers.add(clean)
@@ -41,15 +41,14 @@ export class Files {
     return found
   }
 
-  /** What to do about a file that is not here. */
   toAdd(path: string): string {
     const isOutside = /^(\.\.)?\//.test(this.#pathOf(path))
     return isOutside
-      ? 'It lies outside of the stack’s folder: add it beside the stack file and change its path here'
-      : 'Add it beside the stack file'
+      ? 'The file is outside the stack’s folder. Add it next to the stack file and update this path'
+      : 'Add it next to the stack file'
   }
 
-  /** The same for what a secret reads. `kept`: it was not given again, since the secret stays as it is live. */
+  /** Like `resolve`, but returns `kept` if the file was omitted because the deployed secret is kept. */
   ofSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
     const clean = this.#pathOf(path)
     this.#read.bySecrets.add(clean)
@@ -58,17 +57,17 @@ export class Files {
     return found
   }
 
-  /** Clean paths of all that was named until now. */
+  /** The normalized paths of all files referenced so far. */
   get read(): { readonly bySecrets: ReadonlySet<string>; readonly byOthers: ReadonlySet<string> } {
     return this.#read
   }
 
-  /** A path of the machine that the CLI would run on. */
+  /** The path on the computer where the CLI would run. */
   absolute(path: string): string {
     return this.root === null ? inFolder(this.folder, path) : inFolder(inFolder(this.root, this.folder), path)
   }
 
-  /** As the files here are called, also where the stack names one by its path on the machine. */
+  /** Converts a relative or absolute path to a path from the project root. */
   #pathOf(path: string): string {
     const clean = inFolder(this.folder, path)
     const below = this.root === null ? null : `${cleanPath(this.root).replace(/\/$/, '')}/`

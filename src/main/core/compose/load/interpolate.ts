@@ -1,5 +1,4 @@
-// Fills variables into the values of a tree (never into its keys), and turns what was filled in into the type that its key
-// wants.
+// Substitutes variables in a tree's values (never its keys) and converts each result to the expected type.
 import { assertNever } from '../../../../shared/errors.ts'
 import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
 import { orWords, typeWords } from '../../../../shared/compose/shape.ts'
@@ -53,13 +52,13 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
         'variableUnset',
         path,
         span,
-        `The variable ${name} has no value; nothing is filled in.`,
-        `Give ${name} a value, or write a default: \${${name}:-default}.`,
+        `The variable ${name} is not set, so an empty string is used.`,
+        `Set ${name}, or add a default: \${${name}:-default}.`,
       )
     }
   }
   for (const fault of faults) {
-    // The CLI refuses a text only for what is wrong after its last good variable
+    // The CLI ignores errors that come before the last valid variable in a string.
     const forgotten = fault.at < settledAt
     switch (fault.kind) {
       case 'invalid':
@@ -68,8 +67,8 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
             'variable',
             path,
             spanOf(leaf, fault.near),
-            `${fault.near} is no variable that can be filled in; its dollar sign is left out.`,
-            'Write $$ for a dollar sign, or ${NAME} for a variable.',
+            `${fault.near} is not a valid variable reference, so its dollar sign is dropped.`,
+            'Use $$ for a dollar sign, or ${NAME} for a variable.',
           )
           break
         }
@@ -77,8 +76,8 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
           'variable',
           path,
           spanOf(leaf, fault.near),
-          `${fault.near} is no variable that can be filled in.`,
-          'Write $$ for a dollar sign, or ${NAME} for a variable.',
+          `${fault.near} is not a valid variable reference.`,
+          'Use $$ for a dollar sign, or ${NAME} for a variable.',
         )
         break
       case 'missing':
@@ -87,7 +86,7 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
             'variableMissing',
             path,
             spanOf(leaf, fault.name),
-            `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'} and needs one; nothing is filled in, since another variable follows it.`,
+            `The required variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}. Docker ignores this because another variable follows it, and uses an empty string.`,
             `Give ${fault.name} a value.`,
           )
           break
@@ -96,7 +95,7 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
           'variableMissing',
           path,
           spanOf(leaf, fault.name),
-          `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}${fault.reason === '' ? ' and needs one.' : `: ${fault.reason}`}`,
+          `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}${fault.reason === '' ? ' but is required.' : `: ${fault.reason}`}`,
           `Give ${fault.name} a value.`,
         )
         break
@@ -105,8 +104,8 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
           'variableForeign',
           path,
           spanOf(leaf, fault.written),
-          `${fault.written} is filled in here, and refused by docker stack deploy.`,
-          'Use the form ${NAME:-default} if the file is to be deployed with it, too.',
+          `${fault.written} works in Swarmdeck, but docker stack deploy rejects it.`,
+          'Use ${NAME:-default} if you also deploy this file with the Docker CLI.',
         )
         break
       case 'nested':
@@ -114,8 +113,8 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
           'variableNested',
           path,
           spanOf(leaf, fault.written),
-          'A variable inside another one’s default is not filled in, but taken as it is written.',
-          'Give the variable a value, or a default without $.',
+          'A variable inside another variable’s default is not substituted. It is used literally.',
+          'Set the outer variable, or use a default without $.',
         )
         break
     }
@@ -141,7 +140,7 @@ function casted(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf 
     path,
     leaf.span,
     `${pathEnd(path)} becomes “${short(text)}”, which is not ${orWords(types.map((type) => typeWords[type]))}.`,
-    'Give the variable another value.',
+    'Change the variable’s value.',
   )
   return { ...leaf, value: null, shown: '', type: 'unknown' }
 }
@@ -149,7 +148,7 @@ function casted(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf 
 const pathEnd = (path: Path): string => path.findLast((part) => typeof part === 'string') ?? 'The value'
 const short = (text: string): string => (text.length > 40 ? `${text.slice(0, 40)}…` : text)
 
-/** Where a piece of text stands in what was written; the whole of it where that cannot be told. */
+/** Locates `fragment` in the leaf's source text. Falls back to the whole leaf. */
 function spanOf(leaf: Leaf, piece: string): Span {
   const { source, from, to } = leaf.span
   const found = source.text.slice(from, to).indexOf(piece)

@@ -1,5 +1,5 @@
-// The first half of loading, of use for any compose file: texts become trees with variables filled in, whatever version
-// they are of. Adapting files for one machine starts from here, too: `rawTrees` are as written, `trees` filled in.
+// The first stage of loading: parses and interpolates Compose files of any version. Adapting uses it too.
+// `rawTrees` are as written, and `trees` are interpolated.
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { chosenByProfile } from './chosenByProfile.ts'
 import { decodeText } from './decodeText.ts'
@@ -11,7 +11,7 @@ import type { MapTree } from './tree.ts'
 import { readEnvFile, Variables } from './variables.ts'
 
 export interface LoadedFiles {
-  /** Those of `source.compose` that could be read, in their order. */
+  /** The files in `source.compose` that could be parsed, in order. */
   readonly rawTrees: readonly MapTree[]
   readonly trees: readonly MapTree[]
   readonly files: Files
@@ -30,8 +30,8 @@ export function loadFiles(source: StackSource): LoadedFiles {
         'fileMissing',
         [],
         { file: path, line: 1, column: 1, endLine: 1, endColumn: 1 },
-        `The stack file ${path} is not here.`,
-        'Add it, or take it off the list of files.',
+        `The stack file ${path} was not found.`,
+        'Add the file, or remove it from the list.',
       )
       continue
     }
@@ -48,7 +48,7 @@ export function loadFiles(source: StackSource): LoadedFiles {
   return { rawTrees, trees, files, variables, problems }
 }
 
-/** Whoever comes from Compose expects `.env` to be filled in. */
+/** Compose users expect `.env` to be used for interpolation. */
 function warnOfUnread(source: StackSource, variables: Variables, problems: Problems): void {
   const unread = dotEnvOf({ ...source, readsDotEnv: true })
   for (const { name, from, places } of variables.list) {
@@ -57,24 +57,24 @@ function warnOfUnread(source: StackSource, variables: Variables, problems: Probl
       'dotEnvUnread',
       [],
       places[0] ?? null,
-      `${name} is not taken from .env, which docker stack deploy does not read for it either.`,
-      `Give ${name} a value beside the files.`,
+      `${name} is not read from .env. Like docker stack deploy, this deploy does not use .env for substitution.`,
+      `Set ${name} in the stack’s variables.`,
     )
   }
 }
 
-/** What the texts of `source` are filled in with: the variables given, and those of .env. */
+/** The explicitly set variables plus those from .env. */
 export const variablesOf = (source: StackSource): Variables => surroundings(source, new Problems()).variables
 
 function surroundings(source: StackSource, problems: Problems): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
   const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
-  // Whatever folder a shell stood in, the CLI begins at that of the files.
+  // The CLI resolves paths from the files' folder, regardless of the shell's working directory.
   const files = new Files(source, origin?.folder ?? given['PWD'] ?? null)
   return { files, variables: new Variables(given, envFileOf(given, files, problems)) }
 }
 
-/** What `.env` says, by name; variables that were given beside it may be filled into its values. */
+/** Parses `.env`. Its values can refer to explicitly set variables. */
 export const dotEnvOf = (source: StackSource): ReadonlyMap<string, string> =>
   envFileOf(source.env, new Files(source, null), new Problems())
 

@@ -1,8 +1,8 @@
-// Several files become one, as `docker stack deploy` merges them: services key by key, all else a name at a time.
+// Merges files as `docker stack deploy` does. Services are merged key by key, and other objects are replaced.
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import { mergeService } from './service.ts'
 
-/** @param files at least one, in their order: later ones win */
+/** Later files take precedence. */
 export function mergeFiles(files: readonly [ComposeFile, ...(readonly ComposeFile[])]): ComposeFile {
   const [first, ...rest] = files
   return rest.reduce(

@@ -1,9 +1,9 @@
-// Mounts in the short form: `data:/var/lib`, `./conf:/etc/conf:ro`, `C:\data:D:\data`.
+// Parses the short mount syntax: `data:/var/lib`, `./conf:/etc/conf:ro`, `C:\data:D:\data`.
 import type { ComposeMount } from '../composeFile.ts'
 
 const propagations = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave']
 
-/** A clause of what is wrong, or the mount. */
+/** On failure, `fault` is a clause for use in an error message. */
 export function parseMount(spec: string): ComposeMount | { readonly fault: string } {
   if (spec === '') return { fault: 'it is empty' }
   if (new TextEncoder().encode(spec).length <= 2) return { type: 'volume', target: spec }
@@ -27,7 +27,7 @@ function optionsOf(text: string): Pick<ComposeMount, 'read_only' | 'volume' | 'b
   return found
 }
 
-/** At colons, but not at that of a drive. */
+/** Splits on colons, except after a Windows drive letter. */
 function partsOf(spec: string): readonly string[] {
   const parts: string[] = []
   let part = ''
@@ -42,11 +42,11 @@ function partsOf(spec: string): readonly string[] {
 
 const isLetter = (text: string): boolean => /^\p{L}$/u.test(text)
 
-/** Whether a source is a folder or file of the node rather than a volume's name. */
+/** Whether the source is a path on the node rather than a volume name. */
 const isPath = (source: string): boolean =>
   /^[./~]/.test(source) || (source.length > 1 && (source.startsWith('\\\\') || /^\p{L}:/u.test(source)))
 
-/** Of a share of Windows, only what lies in it is absolute for the CLI; a pipe is not at all. */
+/** The CLI treats a UNC path as absolute only if it points inside a share. Named pipes are never absolute. */
 export const isAbsolute = (path: string): boolean =>
   path.startsWith('/') ||
   /^[a-zA-Z]:[\\/]/.test(path) ||

@@ -1,4 +1,4 @@
-// Networks, volumes, secrets and configs at the top of a file in their long form.
+// Reads the top-level networks, volumes, secrets and configs into the long syntax.
 import type { ComposeFileObject, ComposeNetwork, ComposeVolume, Mapping } from '../composeFile.ts'
 import { bytesOf } from './decodeText.ts'
 import type { Files } from './files.ts'
@@ -16,7 +16,6 @@ const each = <T>(
   return found
 }
 
-/** `external` and the name that follows from it. */
 function identity(
   reading: Reading,
   kind: Kind,
@@ -37,15 +36,15 @@ function identity(
         path,
         span,
         `The ${kind} ${name} has two names: ${own} and ${inside}.`,
-        'Keep name, and write external: true.',
+        'Keep name, and set external: true.',
       )
     } else {
       reading.problems.note(
         'deprecated',
         path,
         span,
-        'external.name is the old way to write it.',
-        `Write name: ${inside} and external: true.`,
+        'external.name is deprecated.',
+        `Use name: ${inside} and external: true.`,
       )
     }
   }
@@ -114,15 +113,15 @@ function checkExternal(reading: Reading, name: string, tree: Tree, volume: Compo
       'conflict',
       ['volumes', name, key],
       at(tree, key)?.span ?? tree.span,
-      `The volume ${name} is external and has ${key}, which only its maker can give it.`,
-      `Remove ${key}, or external.`,
+      `The volume ${name} is external, so it cannot set ${key}.`,
+      `Remove either ${key} or external.`,
     )
   }
 }
 
 /**
- * Secrets or configs, with what their files hold.
- * @param replaced names that a later file gives anew: what these hold here does not matter, even if it is missing
+ * Reads secrets or configs, including the content of their files.
+ * @param replaced names that a later file redefines. Their files are not read and do not have to exist.
  */
 export const fileObjectsOf = (
   reading: Reading,
@@ -150,7 +149,7 @@ export const fileObjectsOf = (
           'conflict',
           [...path, 'file'],
           fileTree?.span ?? tree.span,
-          `The ${kind} ${name} has a driver and a file.`,
+          `The ${kind} ${name} cannot have both a driver and a file.`,
           'Keep one of them.',
         )
       }
@@ -163,7 +162,7 @@ export const fileObjectsOf = (
         path,
         tree.span,
         `The ${kind} ${name} has no content.`,
-        'Name its file with file, or write external: true if it is in the swarm already.',
+        'Set file, or set external: true if it already exists in the swarm.',
       )
       return known
     }
@@ -174,8 +173,8 @@ export const fileObjectsOf = (
         'fileMissing',
         [...path, 'file'],
         fileTree?.span ?? null,
-        `The file ${file} is not here.`,
-        `${files.toAdd(file)}, or write external: true if the ${kind} is in the swarm already.`,
+        `The file ${file} was not found.`,
+        `${files.toAdd(file)}, or set external: true if the ${kind} already exists in the swarm.`,
       )
       return { ...known, file }
     }

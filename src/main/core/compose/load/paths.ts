@@ -1,6 +1,6 @@
-// Paths of files beside a stack file, with / between the parts.
+// Helpers for the paths of a stack's files, which always use forward slashes.
 
-/** `a/./b/../c` → `a/c`; `.` where nothing is left. Goes above where it began with `..`. */
+/** `a/./b/../c` → `a/c`. An empty result becomes `.`. A relative path keeps its leading `..` segments. */
 export function cleanPath(path: string): string {
   const rooted = path.startsWith('/')
   const parts: string[] = []
@@ -19,6 +19,5 @@ export const folderOf = (path: string): string => {
   return slash === -1 ? '.' : slash === 0 ? '/' : clean.slice(0, slash)
 }
 
-/** `path` as seen from `folder`. */
 export const inFolder = (folder: string, path: string): string =>
   cleanPath(path.startsWith('/') ? path : `${folder}/${path}`)

@@ -1,10 +1,10 @@
-// Where what there is to say about files is gathered.
+// Collects errors, warnings and notes about stack files.
 import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { placeOf, type Span } from './tree.ts'
 
 export type Path = readonly (string | number)[]
 
-/** `services.web.ports[0]` */
+/** For example `services.web.ports[0]`. */
 export function pathInWords(path: Path): string {
   let text = ''
   for (const part of path) {
@@ -14,7 +14,7 @@ export function pathInWords(path: Path): string {
   return text
 }
 
-/** More than these are not told: whoever has so many has one cause. */
+/** This many problems almost always have a single cause, so the rest are dropped. */
 const most = 500
 
 export class Problems {
@@ -51,7 +51,7 @@ export class Problems {
   ): void {
     if (this.#all.length >= most) return
     const place = where === null ? null : 'source' in where ? placeOf(where) : where
-    // What an anchor holds is looked at once for each use of it, and told once
+    // An anchor's content is validated once per alias, but each problem is reported only once.
     const once = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
     if (this.#said.has(once)) return
     this.#said.add(once)

@@ -1,4 +1,4 @@
-// From a file's text to its tree: YAML as the CLI reads it, every fault at its place.
+// Parses YAML into a tree as the Docker CLI does, and reports each error with its position.
 import { type Document, isNode, visit, type Node, Scalar } from 'yaml'
 import type { Problems } from './problems.ts'
 import type { MapTree, SourceText } from './tree.ts'
@@ -6,17 +6,17 @@ import { TreeReader } from './treeReader.ts'
 import { type YamlDocument, yamlDocument } from './yamlDocument.ts'
 import { yamlSentence } from './yamlSentences.ts'
 
-/** Brackets or dashes inside one another; more would only exhaust memory. */
+/** Deeper nesting would only exhaust memory. */
 const deepest = 200
 
 /**
- * What no YAML has. From 128 on it is mostly what remains of a dash or an umlaut that was encoded twice; a file of variables
- * may have all of these.
+ * Characters that YAML forbids, although env files allow them. Codes from 128 up are usually left over from a
+ * double-encoded dash or umlaut.
  */
-// oxlint-disable-next-line no-control-regex -- they are what is looked for
+// oxlint-disable-next-line no-control-regex -- matching control characters is the purpose
 const forbidden = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u009F\uFFFE\uFFFF]/
 
-/** Null, and said why, where it is no YAML or no mapping. */
+/** Reports a problem and returns null if the text is not a valid YAML mapping. */
 export function readYaml(source: SourceText, problems: Problems): MapTree | null {
   const deep = tooDeep(source.text)
   if (deep !== -1) {
@@ -48,8 +48,8 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
       empty ? 'empty' : 'notMapping',
       [],
       source.place(0, 0),
-      empty ? 'The file is empty.' : 'The file is no mapping of keys to values.',
-      'Begin with services:, and a service below it.',
+      empty ? 'The file is empty.' : 'The file must be a mapping of keys to values.',
+      'Start the file with services: and define a service below it.',
     )
   }
   return null
@@ -65,7 +65,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
       [],
       source.place(0, 0),
       'Lists and mappings are nested too deeply in this file.',
-      'No stack file needs more than a few levels.',
+      'Reduce the nesting. Stack files need only a few levels.',
     )
     return null
   }
@@ -84,7 +84,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
       'yaml',
       [],
       source.place(from, from + 5),
-      `The file says that it is YAML ${version}, and docker stack deploy reads 1.1 only.`,
+      `The file declares YAML ${version}, but docker stack deploy supports only 1.1.`,
       'Remove the line.',
     )
     return null
@@ -96,7 +96,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
     problems.error('yaml', [], source.place(at, at + 1), message, hint)
     return null
   }
-  // Where a bracket is not closed, or a tab indents, all that follows seems wrong, too
+  // An unclosed bracket or a tab causes follow-up errors, so report only the cause.
   const open = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
   const tabs = document.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
   const causes = open !== undefined ? [open] : tabs.length > 0 ? tabs : document.errors
@@ -110,8 +110,8 @@ function parsed(source: SourceText, problems: Problems): Document | null {
       'severalDocuments',
       [],
       source.place(nextAt, nextAt + 3),
-      'What follows this line is not read: only the first document of a file counts.',
-      'Put further documents into files of their own.',
+      'Everything after this line is ignored. Only the first YAML document in a file is used.',
+      'Move each additional document to its own file.',
     )
   }
   if (document.errors.length > 0) return null
@@ -121,13 +121,13 @@ function parsed(source: SourceText, problems: Problems): Document | null {
     'yaml',
     [],
     source.place(at, at + 1),
-    'In brackets, a key and its colon must stand on one line.',
-    'Write them on one line, or add the comma that is missing between them.',
+    'Inside braces, a key and its colon must be on one line.',
+    'Put them on one line, or add the missing comma.',
   )
   return null
 }
 
-/** In { and }, where a comma is most likely missing; -1 where there is none. */
+/** A multiline key in a flow mapping usually means a missing comma. Returns its offset, or -1. */
 function keyOverTwoLines(text: string, document: Document): number {
   let found = -1
   visit(document, {
@@ -143,7 +143,7 @@ function keyOverTwoLines(text: string, document: Document): number {
   return found
 }
 
-/** A quote or bracket that is not closed is shown where it opens, since the fault is found far below. */
+/** The parser notices an unclosed quote or bracket much later, so point to where it was opened. */
 function opening(
   text: string,
   document: Document,
@@ -163,14 +163,14 @@ function opening(
       if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) look(node)
     },
     Collection: (_, node) => {
-      // A pair alone in a list, as in [a: b], has no bracket of its own
+      // A single pair in a list, as in [a: b], has no opening bracket.
       if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) look(node)
     },
   })
   return found === -1 ? [from, to] : [found, found + 1]
 }
 
-/** Where brackets or dashes are nested too deeply; -1 where they are not. Roughly: a bracket in a quote counts too. */
+/** Returns the offset where nesting exceeds the limit, or -1. Approximate, because quoted brackets count too. */
 function tooDeep(text: string): number {
   let depth = 0
   let dashes = 0
@@ -198,7 +198,7 @@ function tooDeep(text: string): number {
   return -1
 }
 
-// What comes along when a file was copied from a page or a chat. The parser stumbles only later, and says something else.
+// Detects leftovers from pasting from a web page or chat, for which the parser gives misleading errors.
 
 interface Fault {
   readonly at: number
@@ -206,13 +206,13 @@ interface Fault {
   readonly hint: string
 }
 
-/** @param until where the parser gave up. Null where nothing of the kind stands before */
+/** @param until the offset of the first parser error */
 function foreignMark(text: string, until: number): Fault | null {
   const fence = /^\s*(```|~~~)/.exec(text)
   if (fence !== null) {
     return {
       at: fence[0].length - 3,
-      message: `The file begins with ${fence[1]}, which belongs to the page that it was copied from.`,
+      message: `The file begins with ${fence[1]}, a Markdown code fence that was probably copied by mistake.`,
       hint: `Remove the lines that begin with ${fence[1]}.`,
     }
   }
@@ -222,7 +222,7 @@ function foreignMark(text: string, until: number): Fault | null {
     ? null
     : {
         at,
-        message: 'There is a no-break space here: it looks like a space, and YAML takes it for a letter.',
-        hint: 'Put a plain space in its place.',
+        message: 'There is a no-break space here. It looks like a space, but YAML does not treat it as one.',
+        hint: 'Replace it with a regular space.',
       }
 }

@@ -1,10 +1,10 @@
-// Reads single values out of a checked tree. Whatever is not as it should be has been told by then, and is left out.
+// Reads values from a validated tree. Invalid values have already been reported and are skipped.
 import type { Mapping, OpenMapping } from '../composeFile.ts'
 import { goDuration, ramInBytes } from './amounts.ts'
 import type { Path, Problems } from './problems.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
 
-/** `{ key: value }`, or nothing where there is no value: absent keys stay absent. */
+/** Returns `{ key: value }`, or `{}` if the value is undefined. */
 export const given = <K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } => {
   const one: { [P in K]?: V } = {}
   if (value !== undefined) one[key] = value
@@ -37,7 +37,7 @@ export const textOrTextsOf = (tree: Tree | undefined): readonly string[] | undef
   return one === undefined ? textsOf(tree) : [one]
 }
 
-/** `KEY=value` lists and mappings alike; `KEY` alone is null. */
+/** Accepts a mapping or a list of `KEY=value`. A bare `KEY` is null. */
 export function openMappingOf(tree: Tree | undefined): OpenMapping | undefined {
   if (tree === undefined || tree.kind === 'leaf') return undefined
   const found: Record<string, string | null> = {}
@@ -50,7 +50,7 @@ export function openMappingOf(tree: Tree | undefined): OpenMapping | undefined {
   return found
 }
 
-/** The same with nothing as empty text. */
+/** Like `nullableMappingOf`, but converts null to an empty string. */
 export function mappingOf(tree: Tree | undefined): Mapping | undefined {
   const open = openMappingOf(tree)
   if (open === undefined) return undefined
@@ -59,12 +59,12 @@ export function mappingOf(tree: Tree | undefined): Mapping | undefined {
   return found
 }
 
-/** `__proto__` is a name like any other. */
+/** Uses defineProperty so that `__proto__` is treated as an ordinary key. */
 export function set<V>(record: Record<string, V>, key: string, value: V): void {
   Object.defineProperty(record, key, { value, enumerable: true, writable: true, configurable: true })
 }
 
-/** Reads values that may turn out wrong, and says so at their place. */
+/** Reads values that need further validation and reports errors at their position. */
 export class Reading {
   readonly problems: Problems
   constructor(problems: Problems) {
@@ -81,8 +81,8 @@ export class Reading {
       'duration',
       path,
       tree.span,
-      `${String(path.at(-1))} is no duration: “${text}”.`,
-      'Write numbers with units, such as 30s, 1m30s or 500ms.',
+      `${String(path.at(-1))} is not a valid duration: “${text}”.`,
+      'Use numbers with units, such as 30s, 1m30s or 500ms.',
     )
     return undefined
   }
@@ -97,8 +97,8 @@ export class Reading {
         'sizeUnit',
         path,
         tree.span,
-        `Docker command lines from 28 on refuse the unit of ${text}.`,
-        `Write ${text}B.`,
+        `Docker CLI 28 and later reject the unit in ${text}.`,
+        `Use ${text}B.`,
       )
     }
     if (found !== null) return found
@@ -106,13 +106,13 @@ export class Reading {
       'size',
       path,
       tree.span,
-      `${String(path.at(-1))} is no size: “${text}”.`,
-      'Write a number with a unit, such as 512M or 2G.',
+      `${String(path.at(-1))} is not a valid size: “${text}”.`,
+      'Use a number with a unit, such as 512M or 2G.',
     )
     return undefined
   }
 
-  /** A whole number from 0 on; fractions are cut off, as the CLI does. */
+  /** A non-negative integer. Fractions are truncated, as in the CLI. */
   count(tree: Tree | undefined, path: Path, most = Number.MAX_VALUE): number | undefined {
     const value = numberOf(tree)
     if (value === undefined || tree === undefined) return undefined
@@ -126,7 +126,6 @@ export class Reading {
     return undefined
   }
 
-  /** A whole number of either sign. */
   whole(tree: Tree | undefined): number | undefined {
     const value = numberOf(tree)
     return value === undefined ? undefined : Math.trunc(value)

@@ -1,4 +1,4 @@
-// What a plain scalar means. The CLI reads YAML with Go's yaml.v3: `yes` is text, `0440` is octal, `1_000` a number.
+// Resolves plain scalars like the CLI's yaml.v3: `yes` is a string, `0440` is octal and `1_000` is a number.
 import type { Leaf, Span } from './tree.ts'
 
 type Meaning = Pick<Leaf, 'value' | 'shown' | 'type' | 'onceFlag'>
@@ -19,12 +19,12 @@ const wholeForms = [
 ]
 const date = /^(\d{4})-(\d{1,2})-(\d{1,2})(?:[Tt ]+(\d{1,2}):(\d{1,2}):(\d{1,2})(\.\d+)?(Z|[-+]\d\d:\d\d)?)?$/
 
-/** @param tag as in `tag:yaml.org,2002:str`; null where none is written */
+/** @param tag the tag without its `tag:yaml.org,2002:` prefix, or null if the scalar is untagged */
 export function plainLeaf(text: string, tag: string | null, span: Span): Leaf {
   return { kind: 'leaf', span, ...meaning(text, tag) }
 }
 
-/** What the tags of YAML itself may stand before; whatever bears another one is text. */
+/** The types that each standard tag allows. A value with any other tag is a string. */
 const typesOfTag: Readonly<Record<string, readonly Leaf['type'][]>> = {
   int: ['whole'],
   float: ['whole', 'float'],
@@ -37,7 +37,7 @@ const typesOfTag: Readonly<Record<string, readonly Leaf['type'][]>> = {
 
 export const isTagOfText = (tag: string): boolean => !Object.hasOwn(typesOfTag, tag)
 
-/** As `!!int many` does not. */
+/** False for `!!int many`, for example. */
 export const fitsTag = ({ type }: Leaf, tag: string): boolean => typesOfTag[tag]?.includes(type) !== false
 
 function meaning(text: string, tag: string | null): Meaning {
@@ -81,7 +81,7 @@ function wholeOf(text: string): bigint | null {
     const found = form.exec(text)
     if (found === null) continue
     const [, sign, digits = ''] = found
-    // `089` is no octal number, and Go does not take it as a decimal one
+    // `089` is not valid octal, and Go does not parse it as a decimal integer either.
     if (index === 3 && digits.length > 1 && digits.startsWith('0')) return null
     const value = BigInt(index === 2 && digits !== '0' ? `0o${digits.replace(/^0[oO]?/, '')}` : digits)
     return sign === '-' ? -value : value
@@ -91,7 +91,7 @@ function wholeOf(text: string): bigint | null {
 
 const asFloat = (value: number): Meaning => ({ value, shown: floatShown(value), type: 'float' })
 
-/** As Go's fmt writes a float64: shortest, with an exponent from the seventh digit on. */
+/** Formats a float64 like Go's fmt: the shortest form, with an exponent from 1e6 up. */
 export function floatShown(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'

@@ -1,5 +1,5 @@
-// One service in its long form: how each key is read, what becomes of it where a later file has it, too, and what the engine
-// calls it. What is empty never takes the place of what is not, save where noted: so does the CLI.
+// Defines how each service key is read, merged across files and named in the Docker API. As in the CLI, an empty
+// value does not override a non-empty value unless noted.
 import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 import { formatDuration } from '../../../../shared/text/units.ts'
@@ -30,7 +30,6 @@ import {
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
 import { mountsOf, networkUsesOf, objectUsesOf, portsOf } from './usesOf.ts'
 
-/** The value of a key, and what it stands in. */
 interface Place {
   readonly tree: Tree | undefined
   readonly path: Path
@@ -43,11 +42,10 @@ type Merge<T> = (base: T | undefined, over: T | undefined) => T | undefined
 interface Row<T> {
   readonly read: (place: Place) => T | undefined
   readonly merge: Merge<T>
-  /** The engine's field that holds the same; left out where converting and exporting take more than a name. */
+  /** The matching Docker API field. Omitted if the conversion needs more than a rename. */
   readonly field?: string
-  /** Whether the engine is sent it even where it is empty. */
   readonly isExact?: boolean
-  /** As a file writes what the engine holds. */
+  /** Converts the API value to stack file syntax. */
   readonly written?: (held: unknown) => unknown
 }
 type Rows<T> = { readonly [K in keyof T]-?: Row<NonNullable<T[K]>> }
@@ -96,7 +94,7 @@ function mergeRows<T extends object>(of: Rows<T>, base: Partial<T>, over: Partia
 const called = <T>(field: string, row: Row<T>): Row<T> => ({ ...row, field })
 const exactly = <T>(field: string, row: Row<T>): Row<T> => ({ ...row, field, isExact: true })
 
-/** The fields of an engine's object that keys stand for alone. */
+/** Converts the keys that map directly to a Docker API field. */
 function toEngine<T extends object>(of: Rows<T>, value: Partial<T>): Json {
   const found: Record<string, unknown> = {}
   for (const key in of) {
@@ -106,7 +104,7 @@ function toEngine<T extends object>(of: Rows<T>, value: Partial<T>): Json {
   return found
 }
 
-/** The same back: what says nothing is left out. */
+/** The reverse of `toEngine`. Omits empty values. */
 function fromEngine<T extends object>(of: Rows<T>, held: Json): Record<string, unknown> {
   const found: Record<string, unknown> = {}
   for (const key in of) {
@@ -119,9 +117,9 @@ function fromEngine<T extends object>(of: Rows<T>, held: Json): Record<string, u
   return found
 }
 
-// What becomes of two.
+// Merge strategies
 
-/** The later one, unless it is empty, 0 or false. */
+/** The later value wins unless it is empty, 0 or false. */
 const filled = <T extends string | number | boolean>(base: T | undefined, over: T | undefined) =>
   over === undefined || (base !== undefined && (over === '' || over === 0 || over === false)) ? base : over
 
@@ -138,7 +136,7 @@ const nonEmpty: Merge<readonly string[]> = (base, over) =>
 const append = <T>(base: readonly T[] | undefined, over: readonly T[] | undefined) =>
   over === undefined || over.length === 0 ? base : [...(base ?? []), ...over]
 
-/** Entries of the same key take each other's place, even inside the first file; then all are sorted. */
+/** The last entry for each key wins, even within the first file. The result is sorted. */
 const byKey =
   <T>(keyOf: (one: T) => string, orderOf: (one: T) => string | number = keyOf): Merge<readonly T[]> =>
   (base, over) => {
@@ -150,19 +148,19 @@ const byKey =
     )
   }
 
-/** Here an empty text does win. */
+/** Unlike the other strategies, this lets an empty string override a value. */
 const allOf = both(<T extends object>(base: T, over: T): T => ({ ...base, ...over }))
 
 function mergeOpen(base: OpenMapping, over: OpenMapping): OpenMapping {
   const found: Record<string, string | null> = { ...base }
   for (const [key, value] of Object.entries(over)) {
-    // What is empty gives way to anything, and takes the place of nothing else
+    // Anything overrides an empty value, but an empty value never overrides a non-empty one.
     if ((found[key] ?? '') === '' || (value ?? '') !== '') set(found, key, value)
   }
   return found
 }
 
-// Kinds of values.
+// Rules by value type
 
 const text: Row<string> = { read: ({ tree }) => textOf(tree), merge: filled }
 const flag: Row<boolean> = { read: ({ tree }) => flagOf(tree), merge: filled }
@@ -232,7 +230,7 @@ const healthcheckRows: Rows<ComposeHealthcheck> = {
       const line = textOf(tree)
       return line === undefined ? textsOf(tree) : ['CMD-SHELL', line]
     },
-    // Appended, odd as that is
+    // Surprisingly, the CLI concatenates the commands.
     merge: append,
   },
   interval: called('Interval', duration),
@@ -257,7 +255,7 @@ const rows: Rows<Omit<ComposeService, 'name' | 'ignored'>> = {
   stop_signal: called('StopSignal', text),
   stop_grace_period: exactly('StopGracePeriod', duration),
   sysctls: called('Sysctls', mapping),
-  // What Docker takes for granted
+  // `default` is implied, so it is not exported.
   isolation: { ...called('Isolation', text), written: (held) => (held === 'default' ? undefined : held) },
   cap_add: texts,
   cap_drop: texts,
@@ -286,7 +284,7 @@ const rows: Rows<Omit<ComposeService, 'name' | 'ignored'>> = {
   networks: { read: ({ tree }) => networkUsesOf(tree), merge: both(mergeNetworks) },
   ports: {
     read: ({ reading, tree, path }) => portsOf(reading, tree, path),
-    // One for each published number, whatever its protocol; 0 where none is given
+    // Keeps one entry per published port, regardless of protocol. An unset port counts as 0.
     merge: byKey(
       (one) => String(one.published),
       (one) => one.published,
@@ -301,7 +299,6 @@ const rows: Rows<Omit<ComposeService, 'name' | 'ignored'>> = {
   },
 }
 
-/** Of a ContainerSpec, and of its health check. */
 export const containerFields = {
   toEngine: (service: ComposeService): Json => toEngine(rows, service),
   fromEngine: (held: Json) => fromEngine(rows, held),
@@ -319,7 +316,7 @@ function mergeLogging(
   if (before !== after && before !== '' && after !== '') return over
   return {
     ...given('driver', filled(base.driver, over.driver)),
-    // Where the first file has none, the later one's are lost
+    // As in the CLI, the later file's options are lost if the first file has none.
     ...given('options', base.options && { ...base.options, ...over.options }),
   }
 }
@@ -333,7 +330,7 @@ function mergeNetworks(
     const before = found[name]
     if (before === undefined || before === null || use === null) set(found, name, use ?? before ?? null)
     else {
-      // Aliases are the later file's, even where it has none; options of the driver stay the first file's
+      // Aliases come from the later file, even if it has none. Driver options come from the first file.
       set(found, name, {
         ...given('aliases', use.aliases),
         ...given('driver_opts', before.driver_opts),
@@ -360,7 +357,7 @@ function commandOf({ reading, tree, path }: Place): readonly string[] | undefine
   return undefined
 }
 
-/** A list stays as it is; a mapping is sorted. */
+/** A list keeps its order. A mapping is sorted. */
 function hostsOf(tree: Tree | undefined): readonly string[] | undefined {
   if (tree?.kind !== 'map') return textsOf(tree)
   return entriesOf(tree)
@@ -375,7 +372,7 @@ function ulimitsOf({ reading, tree, path }: Place): ComposeService['ulimits'] {
   if (tree?.kind !== 'map') return undefined
   const found: Record<string, { readonly soft: number; readonly hard: number }> = {}
   for (const { key, value } of tree.entries.values()) {
-    // Not even 1e3 or 1.0, which are whole numbers everywhere else
+    // Unlike other integer keys, ulimits do not accept 1e3 or 1.0.
     const whole = (part: Tree | undefined) =>
       part?.kind === 'leaf' && part.type === 'whole' ? reading.whole(part) : undefined
     const single = whole(value)
@@ -386,8 +383,8 @@ function ulimitsOf({ reading, tree, path }: Place): ComposeService['ulimits'] {
         'type',
         [...path, key],
         value.span,
-        `The limit ${key} must be a whole number, or soft and hard.`,
-        'Write a number, or both soft and hard.',
+        `The limit ${key} must be a whole number or have soft and hard values.`,
+        'Use a number, or both soft and hard.',
       )
     } else set(found, key, { soft, hard })
   }

@@ -12,7 +12,7 @@ const ports = (text: string) => {
     : parsed.ports.map((one) => `${one.published}:${one.target}/${one.protocol}`).join(' ')
 }
 
-describe('a port in the short form', () => {
+describe('short port syntax', () => {
   it.each([
     ['80', '0:80/tcp'],
     ['8080:80', '8080:80/tcp'],
@@ -37,7 +37,7 @@ describe('a port in the short form', () => {
     ['0.0.0.0:80:80', null],
     ['[::]:80:80', null],
     ['80:80', null],
-  ])('%s asks for the address %s, which Swarm would ignore', (text, address) => {
+  ])('%s has the host address %s, which Swarm ignores', (text, address) => {
     expect(parsePorts(text)).toMatchObject({ address })
   })
 
@@ -57,12 +57,12 @@ describe('a port in the short form', () => {
     '::1:80:80',
     '[::1:80:80',
     '[fe80::1%eth0]:80:80',
-  ])('%s is refused', (text) => {
+  ])('%s is rejected', (text) => {
     expect(parsePorts(text)).toHaveProperty('fault')
   })
 })
 
-describe('a mount in the short form', () => {
+describe('short mount syntax', () => {
   it.each([
     ['/data', { type: 'volume', target: '/data' }],
     ['data:/data', { type: 'volume', source: 'data', target: '/data' }],
@@ -78,25 +78,22 @@ describe('a mount in the short form', () => {
     expect(parseMount(text)).toEqual(expected)
   })
 
-  it.each(['', '/a::ro', ':ab', 'ab:', 'data:/b:', 'data:/b:ro:x'])('%s is refused', (text) => {
+  it.each(['', '/a::ro', ':ab', 'ab:', 'data:/b:', 'data:/b:ro:x'])('%s is rejected', (text) => {
     expect(parseMount(text)).toHaveProperty('fault')
   })
 })
 
-describe('where a bind comes from', () => {
-  it.each(['/a', 'C:\\a', 'c:/a', '\\\\server\\share\\a'])('%s is the same on every machine', (path) => {
+describe('bind mount sources', () => {
+  it.each(['/a', 'C:\\a', 'c:/a', '\\\\server\\share\\a'])('%s is absolute', (path) => {
     expect(isAbsolute(path)).toBe(true)
   })
 
-  it.each(['a', './a', 'C:', '\\\\server\\share', '\\\\.\\pipe\\docker_engine'])(
-    '%s is looked for beside the file',
-    (path) => {
-      expect(isAbsolute(path)).toBe(false)
-    },
-  )
+  it.each(['a', './a', 'C:', '\\\\server\\share', '\\\\.\\pipe\\docker_engine'])('%s is relative', (path) => {
+    expect(isAbsolute(path)).toBe(false)
+  })
 })
 
-describe('a command as text', () => {
+describe('a command string', () => {
   it.each([
     ['sh -c "echo \'a b\' \\"c\\"" d', ['sh', '-c', 'echo \'a b\' "c"', 'd']],
     ["a 'b c' # rest", ['a', 'b c']],
@@ -108,12 +105,12 @@ describe('a command as text', () => {
     expect(shellWords(text, { asDocker: true })).toEqual({ words })
   })
 
-  it.each(['"a', "'a", 'a\\'])('%s is not whole', (text) => {
+  it.each(['"a', "'a", 'a\\'])('%s is rejected as incomplete', (text) => {
     expect(shellWords(text, { asDocker: true })).toHaveProperty('problem')
   })
 })
 
-describe('amounts', () => {
+describe('durations and sizes', () => {
   it.each([
     ['1h2m3.5s', 3_723_500_000_000],
     ['.5s', 500_000_000],
@@ -149,7 +146,7 @@ describe('amounts', () => {
 })
 
 describe('paths', () => {
-  it('are taken from a folder, and cleaned', () => {
+  it('are resolved against a folder and normalized', () => {
     expect(inFolder('deploy', './a/../b.env')).toBe('deploy/b.env')
     expect(inFolder('deploy', '../b.env')).toBe('b.env')
     expect(inFolder('.', '../b.env')).toBe('../b.env')

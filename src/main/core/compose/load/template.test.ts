@@ -5,7 +5,7 @@ const values: Readonly<Record<string, string>> = { A: '1', E: '' }
 const filled = (text: string): string => substitute(text, (name) => values[name]).text
 const faults = (text: string) => substitute(text, (name) => values[name]).faults.map((each) => each.kind)
 
-describe('variables in a text', () => {
+describe('substitute', () => {
   it.each([
     ['$A', '1'],
     ['${A}b', '1b'],
@@ -18,7 +18,7 @@ describe('variables in a text', () => {
     ['${A?e}', '1'],
     ['${E?e}', ''],
     ['$$A $$$$', '$A $$'],
-    // As docker stack config prints them, odd as some are
+    // These match the output of docker stack config, including its quirks.
     ['$A-foo', '1'],
     ['$U-foo bar} z', 'foo bar} z'],
     ['${U:-${A}}', '${A}'],
@@ -33,7 +33,7 @@ describe('variables in a text', () => {
     expect(filled(text)).toBe(expected)
   })
 
-  it.each(['$1', '${}', '${A:b}', '${A', '$', '$(date)', '${1A}'])('%s is none', (text) => {
+  it.each(['$1', '${}', '${A:b}', '${A', '$', '$(date)', '${1A}'])('%s is invalid', (text) => {
     expect(faults(text)).toEqual(['invalid'])
   })
 
@@ -43,11 +43,11 @@ describe('variables in a text', () => {
     ['${a b} c', '${a b}'],
     ['${a\nb', '${a'],
     ['5 $ or more', '$'],
-  ])('what is none is named as it stands there, and no more: %j', (text, near) => {
+  ])('quotes only the invalid reference: %j', (text, near) => {
     expect(substitute(text, () => undefined).faults).toMatchObject([{ kind: 'invalid', near }])
   })
 
-  it('that are needed are missed by name, with the reason given', () => {
+  it('reports a missing required variable with its message', () => {
     expect(substitute('a ${E:?tell it}', (name) => values[name]).faults).toEqual([
       { kind: 'missing', at: 2, name: 'E', reason: 'tell it', empty: true },
     ])
@@ -60,11 +60,11 @@ describe('variables in a text', () => {
     ['${U:?e}$U', 7],
     ['$? $$x', -1],
     ['$? ${A:+x}', -1],
-  ])('in %s are settled at %i: the CLI forgets what is wrong before its last good one', (text, at) => {
+  ])('finds the last valid variable in %s at offset %i', (text, at) => {
     expect(substitute(text, (name) => values[name]).settledAt).toBe(at)
   })
 
-  it('in forms that only Compose knows, or inside a default, are pointed out', () => {
+  it('reports Compose-only syntax and nested variables', () => {
     expect(faults('${A+c}')).toEqual(['foreign'])
     expect(faults('${U:-$A}')).toEqual(['nested'])
   })

@@ -1,11 +1,11 @@
-// Variables in a text: $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e}, $$, by the CLI's own rules; ${A:+c} and ${A+c} beside
-// them, which only Compose knows.
+// Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ with the CLI's rules. Also supports ${A:+c} and
+// ${A+c}, which only Compose accepts.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Lookup } from './variables.ts'
 
 export interface VariableUse {
   readonly name: string
-  /** What stands in where it has no value; null where nothing does. */
+  /** The default value, or null if there is none. */
   readonly fallback: string | null
   readonly required: boolean
 }
@@ -13,13 +13,13 @@ export interface VariableUse {
 export interface Substituted {
   readonly text: string
   readonly uses: readonly VariableUse[]
-  /** In the order in which they stand. */
+  /** In order of appearance. */
   readonly faults: readonly TemplateFault[]
-  /** Where the last variable stands that could be filled in: the CLI forgets what is wrong before it. -1 without one. */
+  /** The offset of the last valid variable, or -1. The CLI ignores errors before it. */
   readonly settledAt: number
 }
 
-/** `foreign`: the CLI refuses it, Compose does not; `nested`: the CLI does not look inside a default. */
+/** `foreign`: Compose accepts the syntax but the CLI does not. `nested`: the CLI does not expand defaults. */
 export type TemplateFault =
   | { readonly kind: 'invalid'; readonly at: number; readonly near: string }
   | {
@@ -65,24 +65,24 @@ export function substitute(text: string, lookup: Lookup): Substituted {
   return { text: out, uses, faults, settledAt }
 }
 
-/** What is written there, for a sentence about it. */
+/** The text to quote in an error message. */
 const wordAt = (text: string, at: number): string =>
   /^\$(?:\{[^}\n]*\}?|\S*)/.exec(text.slice(at, at + 24))?.[0] ?? '$'
 
 interface Filled {
   readonly text: string
   readonly use: VariableUse
-  /** Why it is refused; null where it is not. */
+  /** The error message for a missing required variable, otherwise null. */
   readonly reason: string | null
   readonly empty: boolean
   readonly foreign: boolean
 }
 
-/** In this order, wherever in the text the sign is: `${A?x:-y}` is a default of the variable `A?x` for the CLI, too. */
+/** Matched in this order, regardless of position. Like the CLI, this reads `${A?x:-y}` as a default for `A?x`. */
 const forms = [':-', '-', ':?', '?', ':+', '+'] as const
 
 function fill(inside: string, lookup: Lookup): Filled {
-  // What follows + may hold - and ?, and is no default
+  // The text after + may contain - and ?, which are not operators there.
   const alternative = /^[_a-zA-Z0-9]+:?\+/.test(inside)
   const form = forms.find((each) => each.endsWith('+') === alternative && inside.includes(each))
   const cut = form === undefined ? inside.length : inside.indexOf(form)

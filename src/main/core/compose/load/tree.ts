@@ -1,14 +1,14 @@
-// A YAML file as plain data that still knows where each part stands. Anchors and merge keys are resolved; the same part may
-// be reached by several ways, so a tree is never changed.
+// A YAML file as plain data with source positions. Anchors and merge keys are resolved, so nodes can be shared
+// and a tree must never be mutated.
 import { LineCounter } from 'yaml'
 import type { ComposePlace } from '../../../../shared/model/stack.ts'
 
-/** One file's text, from which places are told. */
+/** Converts offsets in a file's text to lines and columns. */
 export class SourceText {
   readonly file: string
   readonly text: string
   readonly lines = new LineCounter()
-  /** Characters that were taken off before the text, such as a byte order mark; none is counted as a column. */
+  /** `text` must not include a byte order mark, which would count as a column. */
   constructor(file: string, text: string) {
     this.file = file
     this.text = text
@@ -38,13 +38,13 @@ export type Value = string | number | boolean | null
 
 export interface Leaf {
   readonly kind: 'leaf'
-  /** A number that is too large to be exact is a float, as it is for the CLI. */
+  /** As in the CLI, an integer that is too large becomes a float. */
   readonly value: Value
-  /** As the CLI writes it where a text is wanted: `0440` is `288`, `1.0` is `1`. */
+  /** The value as the CLI converts it to a string: `0440` is `288`, and `1.0` is `1`. */
   readonly shown: string
-  /** `time`: a date in no quotes, which is no text for the CLI. `unknown`: what is wrong with it has been said, so that it is not looked at any further. */
+  /** `time`: an unquoted date, which the CLI does not treat as a string. `unknown`: invalid and already reported. */
   readonly type: 'text' | 'whole' | 'float' | 'flag' | 'nothing' | 'time' | 'unknown'
-  /** Of `yes`, `off` and the like without quotes: text, which docker CLIs before 28 read as true or false. */
+  /** Set for unquoted `yes`, `off` and similar strings, which Docker CLIs before 28 read as booleans. */
   readonly onceFlag?: boolean
   readonly span: Span
 }

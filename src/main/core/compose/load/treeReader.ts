@@ -1,4 +1,4 @@
-// Turns the nodes of a parsed YAML document into a tree; anchors, aliases and merge keys are resolved on the way.
+// Converts a parsed YAML document to a tree and resolves anchors, aliases and merge keys.
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from 'yaml'
 import type { Problems } from './problems.ts'
 import { fitsTag, isTagOfText, plainLeaf } from './scalars.ts'
@@ -12,13 +12,13 @@ import {
   type Tree,
 } from './tree.ts'
 
-/** Parts that aliases may stand for, counted as often as they are used. */
+/** Guards against alias bombs. A node counts once for every use. */
 const mostParts = 200_000
 
-/** One a document: aliases stand for what was read before them. */
+/** Use one reader per document, because it tracks the anchors seen so far. */
 export class TreeReader {
   readonly #source: SourceText
-  /** By name, as far as read: a later one of the same name takes its place. */
+  /** A later anchor replaces an earlier one with the same name. */
   readonly #anchors = new Map<string, Node>()
   readonly #problems: Problems
   readonly #done = new Map<Node, { readonly tree: Tree; readonly parts: number }>()
@@ -52,7 +52,7 @@ export class TreeReader {
         [],
         span,
         `There is no anchor &${node.source} above this alias.`,
-        'Name one that stands above it. An anchor ends with its file: what another file defines has to be written out.',
+        'Define the anchor before you use it. Anchors do not work across files, so copy the content if it is in another file.',
       )
       return unknown(span)
     }
@@ -62,7 +62,7 @@ export class TreeReader {
         [],
         span,
         `The anchor &${node.source} contains itself.`,
-        'An alias cannot stand inside its own anchor.',
+        'An alias cannot be used inside its own anchor.',
       )
       return unknown(span)
     }
@@ -75,8 +75,8 @@ export class TreeReader {
           'tooManyAliases',
           [],
           span,
-          'The aliases stand for far more than the file holds.',
-          'Anchors that use each other many times over grow beyond measure; write less of it.',
+          'The YAML aliases expand to too much data.',
+          'Nested aliases grow exponentially. Use fewer of them.',
         )
       }
       this.#tooMuch = true
@@ -105,7 +105,7 @@ export class TreeReader {
     }
     const leaf = plainLeaf(tag === null ? text : (node.source ?? text), tag, span)
     if (tag !== null && !fitsTag(leaf, tag)) {
-      this.#problems.error('tag', [], span, `“${text}” is no !!${tag}.`, 'Leave the tag out.')
+      this.#problems.error('tag', [], span, `“${text}” is not a valid !!${tag}.`, 'Remove the tag.')
       return unknown(span)
     }
     if (typeof leaf.value === 'number' && !Number.isFinite(leaf.value)) {
@@ -113,14 +113,14 @@ export class TreeReader {
         'number',
         [],
         span,
-        `${text} is no number that can be used here.`,
-        'Put it into quotes if it is text.',
+        `${text} is not a finite number.`,
+        'Put it in quotes if it is text.',
       )
     }
     return leaf
   }
 
-  /** Whether a | or > block ends with the file, in a line without an end: the CLI adds none, and the parser does. */
+  /** Whether a | or > block ends the file without a newline. The parser adds one, but the CLI does not. */
   #endsUnbroken({ type, range }: Scalar): boolean {
     const { text } = this.#source
     const block = type === Scalar.BLOCK_LITERAL || type === Scalar.BLOCK_FOLDED
@@ -155,7 +155,7 @@ export class TreeReader {
   }
 
   #duplicate(name: string, span: Span): void {
-    this.#problems.error('duplicateKey', [], span, `The key ${name} is here twice.`, 'Keep one of them.')
+    this.#problems.error('duplicateKey', [], span, `The key ${name} is defined twice.`, 'Keep one of them.')
   }
 
   #keyOf(key: unknown, span: Span): string | null {
@@ -166,8 +166,8 @@ export class TreeReader {
       'key',
       [],
       span,
-      shown === '' ? 'A key must be text.' : `The key ${shown} is no text.`,
-      'Put it into quotes.',
+      shown === '' ? 'A key must be a string.' : `The key ${shown} is not a string.`,
+      'Put it in quotes.',
     )
     return null
   }
@@ -181,7 +181,7 @@ export class TreeReader {
         [],
         span,
         '<< takes a mapping, or a list of mappings.',
-        'Give it an alias of a mapping, such as <<: *name.',
+        'Use an alias of a mapping, such as <<: *name.',
       )
     }
     return maps
@@ -195,7 +195,7 @@ export class TreeReader {
 
 const nothing = (span: Span): Leaf => ({ kind: 'leaf', value: null, shown: '', type: 'nothing', span })
 
-/** What cannot be read, and was said to be so. */
+/** A placeholder for a value whose error has already been reported. */
 const unknown = (span: Span): Leaf => ({ ...nothing(span), type: 'unknown' })
 
 const isNode = (value: unknown): value is Node =>

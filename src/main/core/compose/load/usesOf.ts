@@ -1,4 +1,4 @@
-// What a service uses, in its long form: ports, mounts, networks, secrets and configs.
+// Reads a service's ports, mounts, networks, secrets and configs into the long syntax.
 import { isIP } from 'node:net'
 import type {
   ComposePort,
@@ -29,8 +29,8 @@ export function portsOf(
         'port',
         here,
         item.span,
-        `${item.shown} is no port.`,
-        'Write it as a whole number, or in quotes.',
+        `${item.shown} is not a valid port.`,
+        'Use a whole number or a quoted string.',
       )
       return []
     }
@@ -40,8 +40,8 @@ export function portsOf(
         'port',
         here,
         item.span,
-        `The port “${item.shown}” cannot be read: ${parsed.fault}.`,
-        'Write it as "80", "8080:80", "8080-8082:80-82" or "53:53/udp".',
+        `The port “${item.shown}” is not valid: ${parsed.fault}.`,
+        'Use a format such as "80", "8080:80", "8080-8082:80-82" or "53:53/udp".',
       )
       return []
     }
@@ -51,14 +51,14 @@ export function portsOf(
         here,
         item.span,
         `The address ${parsed.address} is ignored: Swarm publishes on all addresses of a node.`,
-        'Leave it out, and guard the port with a firewall.',
+        'Remove the address, and restrict access to the port with a firewall.',
       )
     }
     return parsed.ports
   })
 }
 
-/** The CLI leaves the mode and protocol empty where the long form does; the engine fills them in. */
+/** The CLI sends an unset mode and protocol as empty, and Docker applies the defaults. */
 function longPort(reading: Reading, tree: Tree, path: Path): ComposePort {
   return {
     mode: textOf(at(tree, 'mode')) ?? '',
@@ -96,8 +96,8 @@ function shortMount(reading: Reading, tree: Tree, path: Path): ComposeMount | nu
     'mount',
     path,
     tree.span,
-    `The mount “${spec}” cannot be read: ${parsed.fault}.`,
-    'Write it as source:target or source:target:ro.',
+    `The mount “${spec}” is not valid: ${parsed.fault}.`,
+    'Use source:target or source:target:ro.',
   )
   return null
 }
@@ -132,7 +132,7 @@ function longMount(reading: Reading, tree: Tree, path: Path): ComposeMount {
   }
 }
 
-/** A bind's source is made absolute, from the home or the stack file's folder. */
+/** Makes a bind source absolute, based on the home folder or the stack file's folder. */
 function inPlace(
   reading: Reading,
   { files, lookup }: MountContext,
@@ -147,8 +147,8 @@ function inPlace(
       'mount',
       path,
       tree.span,
-      'A mount of the type bind has no source.',
-      'Name the folder of the node with source.',
+      'The bind mount has no source.',
+      'Set source to a path on the node.',
     )
     return mount
   }
@@ -159,8 +159,8 @@ function inPlace(
       'home',
       path,
       tree.span,
-      `${source} starts in a home folder, and the variable HOME has no value.`,
-      'Write the path from / on, or give HOME a value.',
+      `${source} refers to a home folder, but the variable HOME is not set.`,
+      'Use an absolute path, or set HOME.',
     )
   }
   if (isAbsolute(expanded)) return { ...mount, source: expanded }
@@ -168,7 +168,7 @@ function inPlace(
     'relativeBind',
     path,
     tree.span,
-    `${source} lies beside this file, and not on the nodes.`,
+    `${source} is relative to this file and is not copied to the nodes.`,
     'Use a config for files, a volume on NFS or CIFS for folders, or a path that every node has.',
   )
   return { ...mount, source: files.absolute(expanded) }
@@ -208,7 +208,7 @@ const networkUseOf = (tree: Tree): ComposeNetworkUse => ({
   ...given('ipv6_address', textOf(at(tree, 'ipv6_address'))),
 })
 
-// Ports in the short form: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
+// Short port syntax: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
 
 export type ParsedPorts =
   { readonly ports: readonly ComposePort[]; readonly address: string | null } | { readonly fault: string }
@@ -218,23 +218,23 @@ interface Range {
   readonly to: number
 }
 
-/** Ports sorted as the CLI sorts them: by their text. `address` is one of a node, which Swarm ignores; null for all of them. */
+/** Sorts ports as strings, like the CLI. `address` is the host IP, which Swarm ignores, or null for all IPs. */
 export function parsePorts(text: string): ParsedPorts {
   const [front = '', written = ''] = text.split('/')
   const protocol = written === '' ? 'tcp' : written.toLowerCase()
   const parts = split(front)
-  if (parts === null) return { fault: 'its IPv6 address does not stand in brackets' }
+  if (parts === null) return { fault: 'an IPv6 address must be in brackets' }
   const { address, published, target } = parts
-  if (target === '') return { fault: 'it names no port of the container' }
+  if (target === '') return { fault: 'the container port is missing' }
   const inside = range(target)
-  if (inside === null) return { fault: `${target} is no port from 0 to 65535` }
+  if (inside === null) return { fault: `${target} is not a port from 0 to 65535` }
   const outside = published === '' ? null : range(published)
-  if (published !== '' && outside === null) return { fault: `${published} is no port from 0 to 65535` }
-  if (!['tcp', 'udp', 'sctp'].includes(protocol)) return { fault: `there is no protocol ${protocol}` }
-  if (address !== '' && !isAddress(address)) return { fault: `${address} is no address` }
+  if (published !== '' && outside === null) return { fault: `${published} is not a port from 0 to 65535` }
+  if (!['tcp', 'udp', 'sctp'].includes(protocol)) return { fault: `${protocol} is not a supported protocol` }
+  if (address !== '' && !isAddress(address)) return { fault: `${address} is not a valid IP address` }
   const count = inside.to - inside.from
   if (outside !== null && outside.to - outside.from !== count && count !== 0) {
-    return { fault: 'its two ranges are of different lengths' }
+    return { fault: 'the two ranges have different lengths' }
   }
   return { ports: spread(inside, outside, protocol), address: /^[0.:]*$/.test(address) ? null : address }
 }

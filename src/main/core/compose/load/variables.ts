@@ -1,4 +1,4 @@
-// The variables that files are filled in with: those given, and those of `.env`; given ones win.
+// The variables used for interpolation. Explicitly set variables override those in `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposePlace, StackCheck } from '../../../../shared/model/stack.ts'
 import { doubled, statementAt, type Find } from './envStatement.ts'
@@ -9,7 +9,7 @@ export type Lookup = (name: string) => string | undefined
 
 type Listed = StackCheck['variables'][number]
 
-/** Looks variables up and remembers who asked. */
+/** Looks up variables and records where they are used. */
 export class Variables {
   readonly #given: Readonly<Record<string, string>>
   readonly #fromFile: ReadonlyMap<string, string>
@@ -26,14 +26,14 @@ export class Variables {
     return Object.hasOwn(this.#given, name) ? this.#given[name] : this.#fromFile.get(name)
   }
 
-  /** Of those given alone. What `.env` has of the name is not asked for. */
+  /** Ignores `.env`. A name that only `.env` defines is not recorded as referenced. */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#given, name)
     if (isGiven || !this.#fromFile.has(name)) this.#asked.add(name)
     return isGiven ? this.#given[name] : undefined
   }
 
-  /** Names of all that were looked up, whether they have a value or not. */
+  /** All names that were looked up, whether or not they are set. */
   get asked(): ReadonlySet<string> {
     return this.#asked
   }
@@ -61,7 +61,7 @@ export class Variables {
   }
 }
 
-/** `.env` as Compose reads it; what is given wins over what the file has set before. */
+/** Parses `.env` as Compose does. In references, explicitly set variables override earlier lines. */
 export function readEnvFile(
   source: SourceText,
   given: Readonly<Record<string, string>>,
@@ -87,14 +87,14 @@ export function readEnvFile(
         name,
         value.replaceAll('$$', () => '$'),
       )
-      // Neither the value nor what follows the sign is told: it may be part of a password.
+      // Do not include the value or the referenced name, because either may be part of a password.
       if (hasUnknown) {
         problems.warning(
           'envSign',
           [],
           place,
-          `The value of ${name} names a variable that has no value; nothing is filled in.`,
-          'Write $$ for a dollar sign, or put the value into single quotes.',
+          `The value of ${name} refers to an unset variable, which is replaced with an empty string.`,
+          'Use $$ for a dollar sign, or put the value in single quotes.',
         )
       }
     } else if (isOpen) {
@@ -102,16 +102,16 @@ export function readEnvFile(
         'envLine',
         [],
         place,
-        'The quotes of this value are not closed, or another one stands inside of them.',
-        'Close them, and write a backslash before a quote that is part of the value.',
+        'This value has an unclosed or unescaped quote.',
+        'Close the quotes, and escape any quote inside the value with a backslash.',
       )
     } else if (name === null && !/^\s*(?:#|$)/.test(written)) {
       problems.error(
         'envLine',
         [],
         place,
-        'This line is no KEY=value.',
-        'Write the name, =, and the value; quote a value with blanks.',
+        'This line is not in KEY=value format.',
+        'Add a name, = and a value. Quote values that contain spaces.',
       )
     }
   }

@@ -1,18 +1,18 @@
-// Which version of the format a file says it is of.
+// Reads and validates a file's format version.
 import type { ComposePlace } from '../../../../shared/model/stack.ts'
 import { newestMinor } from '../../../../shared/compose/composeKeys.ts'
 import type { Problems } from './problems.ts'
 import { at, type MapTree, placeOf } from './tree.ts'
 
 export interface FormatVersion {
-  /** As written; empty where none is. */
+  /** Empty if the file has no version. */
   readonly written: string
-  /** Of 3.x; null where it is of no version that Swarm takes. */
+  /** The x in 3.x, or null if Swarm does not support the version. */
   readonly minor: number | null
   readonly place: ComposePlace | null
 }
 
-/** Says what is wrong with it, too. A version that is no text is told when the keys are checked. */
+/** Reports an unsupported version. A version that is not a string is reported later, by `validateTree`. */
 export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
   const found = at(tree, 'version')
   const written = found?.kind === 'leaf' ? found.shown : ''
@@ -26,15 +26,15 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
     ['version'],
     found?.span ?? null,
     old
-      ? `Version ${written} is for one machine; Swarm takes 3.0 to 3.${newestMinor}.`
-      : `There is no version ${written} of the format that Swarm takes.`,
+      ? `Version ${written} is only for Docker Compose. Swarm supports 3.0 to 3.${newestMinor}.`
+      : `Swarm does not support file format version ${written}.`,
     old
-      ? 'Adapt the file to Swarm, or write version: "3.8".'
-      : `Write version: "3.8", or anything from 3.0 to 3.${newestMinor}.`,
+      ? 'Adapt the file to Swarm, or set version: "3.8".'
+      : `Use version: "3.8", or anything from 3.0 to 3.${newestMinor}.`,
   )
   return { written, minor: null, place }
 }
 
-/** As the CLI compares and prints them. */
+/** The version as the CLI compares and prints it. */
 export const normalVersion = (written: string): string =>
   written === '' || written === '3' ? `3.${newestMinor}` : written

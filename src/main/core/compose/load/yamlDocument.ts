@@ -1,19 +1,18 @@
-// The first document of a YAML text, parsed with the few liberties that the CLI's parser takes.
+// Parses the first document in a YAML text and reproduces the quirks of the CLI's parser.
 import { Composer, CST, type Document, Lexer, LineCounter, Parser, visit, type YAMLParseError } from 'yaml'
 
 export interface YamlDocument {
   readonly document: Document
-  /** Where each line begins. */
   readonly lines: LineCounter
-  /** Where it ends, with the comments after it. */
+  /** The end offset of the document, including trailing comments. */
   readonly endsAt: number
-  /** Where a second document begins; null where none does. */
+  /** The start offset of a second document, if there is one. */
   readonly nextAt: number | null
 }
 
-/** With `nulls`, what stands for nothing is null and not its text. Throws where it is nested too deeply. */
+/** With `nulls`, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
 export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument {
-  // Failsafe: scalars stay the text that they are, since what they mean is told by Go's rules
+  // The failsafe schema keeps scalars as strings, so that they can be resolved with Go's rules later.
   const composer = new Composer({
     schema: 'failsafe',
     uniqueKeys: false,
@@ -23,7 +22,7 @@ export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument
   const lines = new LineCounter()
   const documents = composer.compose(tokens(text, lines), true, text.length)
   const first = documents.next()
-  // One always comes, as asked for
+  // Unreachable, because `compose` is called with forceDoc.
   if (first.done === true) throw new Error('The YAML parser gave no document.')
   const second = documents.next()
   const document = first.value
@@ -43,21 +42,21 @@ export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument
   }
 }
 
-/** A comment right after a quote or bracket, as in "x"#y: read as one all the same. */
+/** The CLI accepts a comment directly after a quote or bracket, as in "x"#y. */
 const isGluedComment = ({ code, message }: YAMLParseError): boolean =>
   code === 'MISSING_CHAR' && message.startsWith('Comments must be separated')
 
 function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine)
-  // Fed lexeme by lexeme, it does not tell where the first line begins.
+  // When fed individual lexemes, the parser does not report the start of the first line.
   lines.addNewLine(0)
   for (const lexeme of lexemes(text)) yield* parser.next(lexeme)
   yield* parser.end()
 }
 
 /**
- * In `[tar, -, -]` a dash is text, and in `[a:, b]` the colon belongs to it, since no blank follows. The parser would take them
- * for an item of a list by indentation, and for a key.
+ * For the CLI, the dashes in `[tar, -, -]` and the colon in `[a:, b]` are text, because no space follows them.
+ * The `yaml` parser would read them as a block list item and a key.
  */
 function* lexemes(text: string): Generator<string> {
   const all = [...new Lexer().lex(text)]
@@ -81,16 +80,16 @@ function* lexemes(text: string): Generator<string> {
   }
 }
 
-/** How many lexemes a sign in brackets takes up that is text; 0 where it is none. */
+/** The number of lexemes that a literal dash or colon in a flow collection spans, or 0 if it is not literal. */
 function lengthAsText(all: readonly string[], at: number): number {
-  // Before a comma the lexer finds an empty text after it
+  // Before a comma, the lexer emits an extra empty scalar.
   if (all[at + 1] === CST.SCALAR && all[at + 2] === '') return 3
   return /^[[\]{}]/.test(all[at + 1] ?? '') ? 1 : 0
 }
 
-/** No text that is read has this character, and as a pair it is as long as what it stands for. */
+/** A placeholder for \'. Valid input never contains U+0001, and the equal length keeps offsets correct. */
 const escapedQuote = "\u0001'"
 
-/** In double quotes the CLI's parser knows \' and no \/; the one here has it the other way round. */
+/** In double quotes, the CLI accepts \' and rejects \/. The `yaml` parser does the opposite. */
 const withGoEscapes = (quoted: string): string =>
   quoted.replace(/\\(.)/gs, (pair, sign) => (sign === "'" ? escapedQuote : sign === '/' ? "\\'" : pair))

@@ -1,14 +1,13 @@
-// Keys that Docker Compose knows for one machine and that a stack file of Swarm refuses, with what to do instead.
+// Hints for Compose keys that are not allowed in a stack file.
 
-/** By the place they stand at: `` for the top of the file, `service`, `deploy` and so on for what the table calls so. */
 const top: Readonly<Record<string, string>> = {
-  name: 'Leave it out: the stack’s name is given when it is deployed.',
-  include: 'Name all files to be merged instead.',
-  models: 'Swarm runs no models; leave it out.',
+  name: 'Remove it. The stack’s name is set when you deploy.',
+  include: 'List all files to merge instead.',
+  models: 'Remove it. Swarm does not support models.',
 }
 
-const limits = 'Write it under deploy.resources instead.'
-const notInSwarm = 'Swarm has nothing like it; leave it out.'
+const limits = 'Use deploy.resources instead.'
+const notInSwarm = 'Remove it. Swarm has no equivalent.'
 
 const service: Readonly<Record<string, string>> = {
   annotations: notInSwarm,
@@ -22,43 +21,43 @@ const service: Readonly<Record<string, string>> = {
   cpu_rt_period: limits,
   cpu_rt_runtime: limits,
   cpu_shares: limits,
-  cpus: 'Write deploy.resources.limits.cpus instead.',
-  cpuset: 'Swarm pins no cores; leave it out, or write deploy.resources.',
+  cpus: 'Use deploy.resources.limits.cpus instead.',
+  cpuset: 'Swarm cannot pin CPU cores. Remove it, or use deploy.resources.',
   develop: notInSwarm,
   device_cgroup_rules: notInSwarm,
   dns_opt: notInSwarm,
-  extends: 'Swarm knows no extends: use anchors (&name, <<: *name), or merge several files.',
+  extends: 'Use anchors (&name, <<: *name) or merge several files instead.',
   group_add: notInSwarm,
-  gpus: 'Write deploy.resources.reservations.generic_resources instead.',
-  label_file: 'Write the labels into the file.',
-  log_driver: 'Write logging.driver instead.',
-  log_opt: 'Write logging.options instead.',
-  mem_limit: 'Write deploy.resources.limits.memory instead.',
-  mem_reservation: 'Write deploy.resources.reservations.memory instead.',
+  gpus: 'Use deploy.resources.reservations.generic_resources instead.',
+  label_file: 'Move the labels into the stack file.',
+  log_driver: 'Use logging.driver instead.',
+  log_opt: 'Use logging.options instead.',
+  mem_limit: 'Use deploy.resources.limits.memory instead.',
+  mem_reservation: 'Use deploy.resources.reservations.memory instead.',
   mem_swappiness: notInSwarm,
-  memswap_limit: 'Swarm limits no swap; write deploy.resources.limits.memory.',
+  memswap_limit: 'Swarm cannot limit swap. Use deploy.resources.limits.memory.',
   models: notInSwarm,
-  net: 'Write networks instead.',
+  net: 'Use networks instead.',
   oom_kill_disable: notInSwarm,
-  pids_limit: 'Write deploy.resources.limits.pids instead.',
-  platform: 'Write a constraint such as node.platform.arch == x86_64 under deploy.placement.',
+  pids_limit: 'Use deploy.resources.limits.pids instead.',
+  platform: 'Use a constraint such as node.platform.arch == x86_64 under deploy.placement.',
   post_start: notInSwarm,
   pre_stop: notInSwarm,
-  profiles: 'Swarm knows no profiles: choose which services go in when adapting the file.',
+  profiles: 'Adapt the file to Swarm and choose which profiles to include.',
   provider: notInSwarm,
-  pull_policy: 'Swarm pulls what a node does not have; leave it out.',
+  pull_policy: 'Remove it. Nodes pull missing images automatically.',
   runtime: notInSwarm,
-  scale: 'Write deploy.replicas instead.',
+  scale: 'Use deploy.replicas instead.',
   storage_opt: notInSwarm,
   use_api_socket: 'Mount /var/run/docker.sock and constrain the service to managers.',
   uts: notInSwarm,
-  volume_driver: 'Name the driver at the volume under volumes at the top of the file.',
-  volumes_from: 'Name the volume under volumes and mount it in each service.',
+  volume_driver: 'Set the driver on the volume in the top-level volumes section.',
+  volumes_from: 'Declare the volume under volumes and mount it in each service.',
 }
 
 const others: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  deploy: { pids: 'Write it under deploy.resources.limits.' },
-  reservations: { devices: 'Write generic_resources instead; Swarm passes no devices.' },
+  deploy: { pids: 'Move it under deploy.resources.limits.' },
+  reservations: { devices: 'Use generic_resources instead. Swarm cannot pass devices to tasks.' },
   ipam: { options: notInSwarm },
   'ipam.config': { gateway: notInSwarm, ip_range: notInSwarm, aux_addresses: notInSwarm },
   networks: { enable_ipv6: 'Give the network an IPv6 subnet under ipam.config.', enable_ipv4: notInSwarm },
@@ -71,31 +70,31 @@ const others: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     interface_name: notInSwarm,
   },
   port: {
-    host_ip: 'Swarm publishes on all addresses of a node; leave it out.',
+    host_ip: 'Remove it. Swarm publishes ports on all addresses of a node.',
     name: notInSwarm,
     app_protocol: notInSwarm,
   },
   object: {
-    environment: 'Write file or external: true instead.',
-    content: 'Write the content into a file and name it with file.',
+    environment: 'Use file or external: true instead.',
+    content: 'Move the content to a file and set file to its path.',
   },
 }
 
-/** What to do about a key of Compose that Swarm refuses at `path`; null where Compose does not know it there either. */
+/** Returns null if the key is not valid at `path` in Compose either. */
 export function composeOnly(path: readonly (string | number)[], key: string): string | null {
   return of(placeName(path), key)
 }
 
-/** What to do about a value of a kind that Compose takes at `path` and Swarm does not; null where Compose does not either. */
+/** A hint for a value type that only Compose accepts at `path`. Returns null for other types. */
 export function composeOnlyForm(
   path: readonly (string | number)[],
   kind: 'leaf' | 'list' | 'map',
 ): string | null {
   if (path[0] !== 'services' || kind !== 'map') return null
   if (path[2] === 'depends_on' && path.length === 3)
-    return 'Write a list of names; Swarm waits for no service, whatever its condition.'
-  if (path[2] === 'env_file') return 'Write the paths of the files only.'
-  if (path[2] === 'devices') return 'Swarm gives services no devices; leave it out.'
+    return 'Use a list of names. Swarm does not wait for dependencies, regardless of the condition.'
+  if (path[2] === 'env_file') return 'List only the file paths.'
+  if (path[2] === 'devices') return 'Remove it. Swarm cannot pass devices to tasks.'
   return null
 }
 

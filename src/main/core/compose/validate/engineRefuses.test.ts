@@ -1,9 +1,9 @@
-// Files that the docker CLI deploys and an engine then refuses, as Engine 20.10 and 28.5 answered to each of them.
+// Files that the Docker CLI accepts but the daemon rejects, as observed on Engine 20.10 and 28.5.
 import { describe, expect, it } from 'vitest'
 import { outcomeOf, textSource } from '../../../../testing/compose/corpus/corpusSource.ts'
 import { loadStack } from '../loadStack.ts'
 
-/** What is told of a service with these keys, with its line: the first of them stands on line 5. */
+/** Returns the problems for a service with these keys, which start on line 5. */
 function told(keys: string, more = '', name = 'web'): readonly string[] {
   const text = `version: "3.13"\nservices:\n  ${name}:\n    image: app:1\n    ${keys}\n${more}`
   const { file, problems } = loadStack({
@@ -18,40 +18,40 @@ function told(keys: string, more = '', name = 'web'): readonly string[] {
     .map(({ severity, place, message }) => `${severity} ${place?.line}: ${message}`)
 }
 
-describe('a service that every engine refuses', () => {
+describe('a service that the daemon rejects', () => {
   it.each([
     ['deploy: {restart_policy: {condition: unless-stopped}}', 'condition cannot be unless-stopped.'],
     ['deploy: {update_config: {failure_action: stop}}', 'failure_action cannot be stop.'],
     ['deploy: {endpoint_mode: dns}', 'endpoint_mode cannot be dns.'],
-    ['deploy: {mode: replicated-job, update_config: {delay: 1s}}', 'a job has no update_config.'],
-    ['deploy: {update_config: {max_failure_ratio: 25}}', 'max_failure_ratio is a share of its tasks.'],
-    ['deploy: {resources: {limits: {cpus: "0.0005"}}}', '0.0005 is too little of a CPU.'],
-    ['deploy: {resources: {limits: {memory: "512"}}}', '512 bytes are too little memory.'],
+    ['deploy: {mode: replicated-job, update_config: {delay: 1s}}', 'a job cannot have update_config.'],
+    ['deploy: {update_config: {max_failure_ratio: 25}}', 'max_failure_ratio must be between 0 and 1.'],
+    ['deploy: {resources: {limits: {cpus: "0.0005"}}}', '0.0005 CPUs is below the minimum.'],
+    ['deploy: {resources: {limits: {memory: "512"}}}', '512 bytes of memory is below the minimum.'],
     ['volumes: ["/a:/data", "/b:/data"]', 'it mounts /data twice.'],
-    ['environment: ["NODE={{.Node.HOSTNAME}}"]', 'it has nothing to fill in for {{.Node.HOSTNAME}}.'],
-    ['hostname: "{{.Name}}"', 'it has nothing to fill in for {{.Name}}.'],
+    ['environment: ["NODE={{.Node.HOSTNAME}}"]', '{{.Node.HOSTNAME}} is not a valid placeholder.'],
+    ['hostname: "{{.Name}}"', '{{.Name}} is not a valid placeholder.'],
     [
       'deploy: {endpoint_mode: dnsrr}\n    ports: ["80:80"]',
-      'with dnsrr it can only publish ports of its nodes.',
+      'with dnsrr, ports can be published only in host mode.',
     ],
-  ])('is warned of at its place: %s', (keys, clause) => {
-    expect(told(keys)).toEqual([`warning 5: The swarm refuses web: ${clause}`])
+  ])('gets a warning at the right position: %s', (keys, clause) => {
+    expect(told(keys)).toEqual([`warning 5: Swarm will reject web: ${clause}`])
   })
 
-  it('is warned of where its image is an id, which goes to the engine as it is', () => {
+  it('gets a warning if its image is an ID, which is sent unchanged', () => {
     const id = '0a'.repeat(32)
     const source = textSource({ 's.yml': `services:\n  web:\n    image: "${id}"\n` }, 's.yml')
     expect(loadStack(source).problems.map(({ message }) => message)).toEqual([
-      'The swarm refuses web: 64 hexadecimal digits are the id of an image, not its name.',
+      'Swarm will reject web: the image is an ID (64 hexadecimal digits) instead of a name.',
     ])
     expect(outcomeOf(source, '1.51').requests.at(-1)?.body).toMatchObject({
       TaskTemplate: { ContainerSpec: { Image: id } },
     })
   })
 
-  it.each(['front.web', 'web-'])('is warned of for its name: %s', (name) => {
+  it.each(['front.web', 'web-'])('gets a warning for an invalid name: %s', (name) => {
     expect(told('tty: true', '', name)).toEqual([
-      `warning 4: The swarm refuses the name ${name}, since services are found by it in DNS.`,
+      `warning 4: Swarm will reject the name ${name} because it is not a valid DNS name.`,
     ])
   })
 })
@@ -61,40 +61,40 @@ describe('a constraint', () => {
     told(`deploy: {placement: {constraints: ["${text}"]}}`.replaceAll('\n', ' '))
 
   it.each(['node=foo', 'node.hostname ==', "node.labels.disk == 'ssd'", 'node.role == manager, worker'])(
-    'that the swarm cannot read is warned of: %s',
+    'gets a warning if it is invalid: %s',
     (text) => {
-      expect(of(text)).toEqual([`warning 5: “${text}” is no constraint that the swarm knows.`])
+      expect(of(text)).toEqual([`warning 5: “${text}” is not a valid placement constraint.`])
     },
   )
 
   it.each(['node.role!=manager', 'NODE.ROLE == Manager', 'node.ip == 10.0.0.0/8', 'engine.labels.a.b==c d'])(
-    'that it can read is not: %s',
+    'gets no warning if it is valid: %s',
     (text) => {
       expect(of(text)).toEqual([])
     },
   )
 })
 
-describe('a network of one machine', () => {
-  it('is warned of where a service is on it, be it as the default one', () => {
+describe('a single-host network', () => {
+  it('gets a warning if a service uses it, including as the default network', () => {
     expect(told('networks: [front]', 'networks:\n  front: {driver: bridge}\n')).toEqual([
-      'warning 7: The network front is on one machine only, as its driver is bridge: the swarm refuses services on it.',
+      'warning 7: The network front uses the single-host bridge driver, so Swarm will reject services that use it.',
     ])
     expect(told('tty: true', 'networks:\n  default: {driver: bridge}\n')).toHaveLength(1)
   })
 
-  it('is not where no service is on it', () => {
+  it('gets no warning if it is unused', () => {
     expect(told('networks: [back]', 'networks:\n  front: {driver: bridge}\n  back:\n')).toEqual([])
   })
 })
 
-it('a mount at no absolute path is warned of, as no task starts with it', () => {
+it('warns about a relative mount target, which prevents tasks from starting', () => {
   expect(told('volumes: ["/run/docker.sock:run/docker.sock"]')).toEqual([
-    'warning 5: No task of web can start: “run/docker.sock” is no absolute path to mount at.',
+    'warning 5: No task of web can start: the mount target “run/docker.sock” is not an absolute path.',
   ])
 })
 
-it('nothing is said of what engines take', () => {
+it('does not warn about valid settings', () => {
   expect(
     told(
       'hostname: "{{.Node.Hostname}}-{{.Task.Slot}}"\n    environment: {A: "{{ .Service.Labels.x }}"}\n    ports: [{target: 80, published: 80, mode: host}]\n    deploy: {endpoint_mode: dnsrr, rollback_config: {failure_action: rollback}, restart_policy: {condition: any}}',

@@ -1,5 +1,5 @@
-// What the docker CLI passes on and every engine then refuses, when half of the stack is made. Each was tried with Engine 20.10
-// and 28.5. Only warnings: it is a stack file, and `docker stack deploy` says nothing of it either.
+// Finds settings that the CLI accepts but the daemon rejects halfway through a deploy (verified on Engine 20.10
+// and 28.5). These are only warnings, because the file is valid and `docker stack deploy` does not check them.
 import { orWords } from '../../../../shared/compose/shape.ts'
 import { constraint } from '../../../../shared/model/serviceSpec.ts'
 import { isImageId } from '../../docker/imageReference.ts'
@@ -9,10 +9,10 @@ import { isAbsolute } from '../load/mountSpec.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
-/** Where in the service or network, what is wrong, and what to do. */
+/** The path is relative to the service or network. */
 type Refused = readonly [path: Path, message: string, hint: string]
 
-/** @param spanAt where a path stands, or the nearest above it that can be told */
+/** @param spanAt returns the position of a path or its closest ancestor */
 export function warnOfRefused(
   file: ComposeFile,
   spanAt: (path: Path) => Span | null,
@@ -44,8 +44,8 @@ export function warnOfRefused(
       [
         [
           ['driver'],
-          `The network ${name} is on one machine only, as its driver is ${driver}: the swarm refuses services on it.`,
-          'Write overlay, or leave the driver out.',
+          `The network ${name} uses the single-host ${driver} driver, so Swarm will reject services that use it.`,
+          'Set driver to overlay, or remove it.',
         ],
       ],
     )
@@ -54,7 +54,7 @@ export function warnOfRefused(
 
 const localDrivers = ['bridge', 'macvlan', 'ipvlan']
 
-/** A service that names no network is on the default one. */
+/** A service that lists no networks uses the default network. */
 const isOn =
   (network: string) =>
   ({ networks = {} }: ComposeService): boolean =>
@@ -64,18 +64,18 @@ function* ofName({ name }: ComposeService): Generator<Refused> {
   if (/^[\w-]*[a-z\d]$/i.test(name)) return
   yield [
     [],
-    `The swarm refuses the name ${name}, since services are found by it in DNS.`,
-    'Use letters, digits, - and _, and a letter or digit at its end.',
+    `Swarm will reject the name ${name} because it is not a valid DNS name.`,
+    'Use only letters, digits, - and _, and end with a letter or digit.',
   ]
 }
 
-/** Seen in the sources of swarmkit only (validateImage). */
+/** Based on validateImage in the SwarmKit source. Not verified against a daemon. */
 function* ofImage({ name, image }: ComposeService): Generator<Refused> {
   if (!isImageId(image)) return
   yield [
     ['image'],
-    `The swarm refuses ${name}: 64 hexadecimal digits are the id of an image, not its name.`,
-    'Write it as in registry/name:tag.',
+    `Swarm will reject ${name}: the image is an ID (64 hexadecimal digits) instead of a name.`,
+    'Use the format registry/name:tag.',
   ]
 }
 
@@ -92,22 +92,22 @@ function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator
     if (word === '' || known.some((each) => each === word)) continue
     yield [
       ['deploy', ...path],
-      `The swarm refuses ${name}: ${path.at(-1) ?? ''} cannot be ${word}.`,
-      `Write ${orWords(known)}.`,
+      `Swarm will reject ${name}: ${path.at(-1) ?? ''} cannot be ${word}.`,
+      `Use ${orWords(known)}.`,
     ]
   }
   if (deploy.endpoint_mode === 'dnsrr' && ports.some(({ mode }) => mode !== 'host')) {
     yield [
       ['deploy', 'endpoint_mode'],
-      `The swarm refuses ${name}: with dnsrr it can only publish ports of its nodes.`,
-      'Write the ports in the long form with mode: host, or leave endpoint_mode out.',
+      `Swarm will reject ${name}: with dnsrr, ports can be published only in host mode.`,
+      'Use the long port syntax with mode: host, or remove endpoint_mode.',
     ]
   }
   if (update !== undefined && deploy.mode?.endsWith('-job') === true) {
     yield [
       ['deploy', 'update_config'],
-      `The swarm refuses ${name}: a job has no update_config.`,
-      'Leave it out.',
+      `Swarm will reject ${name}: a job cannot have update_config.`,
+      'Remove update_config.',
     ]
   }
   for (const key of ['update_config', 'rollback_config'] as const) {
@@ -115,8 +115,8 @@ function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator
     if (ratio >= 0 && ratio <= 1) continue
     yield [
       ['deploy', key, 'max_failure_ratio'],
-      `The swarm refuses ${name}: max_failure_ratio is a share of its tasks.`,
-      'Write a number from 0 to 1.',
+      `Swarm will reject ${name}: max_failure_ratio must be between 0 and 1.`,
+      'Use a number from 0 to 1.',
     ]
   }
   for (const key of ['limits', 'reservations'] as const) {
@@ -125,15 +125,15 @@ function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator
     if (typeof nano === 'number' && nano !== 0 && nano < 1e6) {
       yield [
         ['deploy', 'resources', key, 'cpus'],
-        `The swarm refuses ${name}: ${cpus} is too little of a CPU.`,
-        'Write 0.001 or more.',
+        `Swarm will reject ${name}: ${cpus} CPUs is below the minimum.`,
+        'Use 0.001 or more.',
       ]
     }
     if (memory !== 0 && memory < 4 * 2 ** 20) {
       yield [
         ['deploy', 'resources', key, 'memory'],
-        `The swarm refuses ${name}: ${memory} bytes are too little memory.`,
-        'Write 4M or more; a number without a unit counts bytes.',
+        `Swarm will reject ${name}: ${memory} bytes of memory is below the minimum.`,
+        'Use 4M or more. A number without a unit is in bytes.',
       ]
     }
   }
@@ -141,8 +141,8 @@ function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator
     if (constraint.safeParse(text).success) continue
     yield [
       ['deploy', 'placement', 'constraints', index],
-      `“${text}” is no constraint that the swarm knows.`,
-      'Write one as in node.labels.disk == ssd, without quotes around the value.',
+      `“${text}” is not a valid placement constraint.`,
+      'Use a format such as node.labels.disk == ssd, without quotes around the value.',
     ]
   }
 }
@@ -151,19 +151,19 @@ function* ofMounts({ name, volumes = [] }: ComposeService): Generator<Refused> {
   const targets = new Set<string>()
   for (const [index, { type, target = '' }] of volumes.entries()) {
     if (targets.has(target)) {
-      yield [['volumes', index], `The swarm refuses ${name}: it mounts ${target} twice.`, 'Keep one of them.']
+      yield [['volumes', index], `Swarm will reject ${name}: it mounts ${target} twice.`, 'Keep one of them.']
     } else if (type !== 'npipe' && !isAbsolute(target)) {
       yield [
         ['volumes', index],
-        `No task of ${name} can start: “${target}” is no absolute path to mount at.`,
-        'Begin it with /, as in /var/lib/data.',
+        `No task of ${name} can start: the mount target “${target}” is not an absolute path.`,
+        'Start the path with /, as in /var/lib/data.',
       ]
     }
     targets.add(target)
   }
 }
 
-/** `{{.Node.Hostname}}` and its like, which the engine fills in for each task. */
+/** Checks placeholders such as `{{.Node.Hostname}}`, which Docker expands for each task. */
 function* ofTemplates({ name, hostname = '', environment = {} }: ComposeService): Generator<Refused> {
   const texts = [
     [['hostname'], hostname],
@@ -174,8 +174,8 @@ function* ofTemplates({ name, hostname = '', environment = {} }: ComposeService)
       if (templateFields.test(field)) continue
       yield [
         path,
-        `The swarm refuses ${name}: it has nothing to fill in for ${written}.`,
-        'It knows .Service.Name, .Node.Hostname, .Node.ID, .Task.Name, .Task.Slot and a few more.',
+        `Swarm will reject ${name}: ${written} is not a valid placeholder.`,
+        'Valid placeholders include .Service.Name, .Node.Hostname, .Node.ID, .Task.Name and .Task.Slot.',
       ]
     }
   }

@@ -1,10 +1,10 @@
-// Whether a part fits what its place wants, and the words for where it does not.
+// Checks a node's type against the schema and builds the messages for mismatches.
 import { orWords, type ScalarShape, type Shape, typeWords } from '../../../../shared/compose/shape.ts'
 import { assertNever } from '../../../../shared/errors.ts'
 import { type Path, pathInWords } from '../load/problems.ts'
 import type { Leaf, Tree } from '../load/tree.ts'
 
-/** Whether a part is of the kind that a shape wants; what is inside is looked at later. */
+/** A shallow check. Children are validated separately. */
 export function fits(tree: Tree, shape: Shape): boolean {
   switch (shape.kind) {
     case 'list':
@@ -27,7 +27,7 @@ function leafFits(
 ): boolean {
   switch (wanted) {
     case 'text':
-      // A date in no quotes becomes text only where a number would, too
+      // An unquoted date is converted to a string only for keys that also accept numbers.
       return type === 'text' || (type === 'time' && types.includes('number'))
     case 'number':
       return type === 'whole' || type === 'float'
@@ -46,12 +46,12 @@ export const leafInWords = ({ type, shown }: Leaf): string =>
     : type === 'flag'
       ? shown
       : type === 'text'
-        ? `the text “${short(shown)}”`
+        ? `the string “${short(shown)}”`
         : type === 'time'
           ? 'a date'
           : `the number ${shown}`
 
-/** `ports[0]` of `services.web.ports[0]`. */
+/** `services.web.ports[0]` → `ports[0]` */
 export function nameOf(path: Path): string {
   const at = path.findLastIndex((part) => typeof part === 'string')
   return at === -1 ? 'The file' : pathInWords(path.slice(at))
@@ -67,41 +67,39 @@ export function hintFor(tree: Tree, shape: Shape, path: Path): string {
         ? shape.of.flatMap((each) => (each.kind === 'scalar' ? each.types : []))
         : []
   if (tree.kind === 'leaf') {
-    if (isDuration(shape))
-      return `Write it with a unit, in quotes or not, such as ${tree.shown === '' ? '10' : tree.shown}s.`
+    if (isDuration(shape)) return `Add a unit, such as ${tree.shown === '' ? '10' : tree.shown}s.`
     if (
       types.includes('text') &&
       (tree.type === 'whole' || tree.type === 'float' || tree.type === 'flag' || tree.type === 'time')
     ) {
-      return `Put it into quotes: "${tree.span.source.text.slice(tree.span.from, tree.span.to).slice(0, 60)}".`
+      return `Put it in quotes: "${tree.span.source.text.slice(tree.span.from, tree.span.to).slice(0, 60)}".`
     }
-    if (types.includes('flag') && tree.type === 'text') return 'Write true or false without quotes.'
+    if (types.includes('flag') && tree.type === 'text') return 'Use true or false without quotes.'
     if ((types.includes('whole') || types.includes('number')) && tree.type === 'text')
-      return 'Write the number without quotes.'
+      return 'Remove the quotes around the number.'
     if (tree.type === 'nothing')
       return path.length === 1 || path.length === 2
-        ? 'Indent what belongs to it by two spaces, or remove the key.'
+        ? 'Indent its content by two spaces, or remove the key.'
         : 'Give it a value, or remove the key.'
     if (fits({ kind: 'list', items: [], span: tree.span }, shape))
-      return 'Begin each entry on a line of its own with a dash.'
+      return 'Put each entry on its own line, starting with a dash.'
   }
   if (tree.kind === 'list' && fits({ kind: 'map', entries: new Map(), span: tree.span }, shape))
-    return 'Write key: value lines without dashes.'
+    return 'Use key: value lines without dashes.'
   if (tree.kind === 'map' && fits({ kind: 'list', items: [], span: tree.span }, shape))
     return 'Begin each entry with a dash.'
-  if (types.length > 0) return `Write ${orWords(types.map((type) => typeWords[type]))}.`
-  return 'Write key: value lines below it, indented by two spaces.'
+  if (types.length > 0) return `Use ${orWords(types.map((type) => typeWords[type]))}.`
+  return 'Add key: value lines below it, indented by two spaces.'
 }
 
 const isDuration = (shape: Shape): boolean => shape.kind === 'scalar' && shape.format === 'duration'
 
-/** Where a key that does not belong here does. */
 export function elsewhere(key: string): string | null {
   const top = ['services', 'networks', 'volumes', 'secrets', 'configs', 'version']
   const inService = ['image', 'ports', 'environment', 'deploy', 'command', 'healthcheck', 'labels']
   const inDeploy = ['replicas', 'placement', 'resources', 'update_config', 'restart_policy', 'mode']
-  if (top.includes(key)) return 'It stands at the top of a file; check the indentation.'
-  if (inService.includes(key)) return 'It stands in a service; check the indentation.'
-  if (inDeploy.includes(key)) return 'It stands under deploy of a service.'
+  if (top.includes(key)) return 'This key belongs at the top level of the file. Check the indentation.'
+  if (inService.includes(key)) return 'This key belongs in a service. Check the indentation.'
+  if (inDeploy.includes(key)) return 'This key belongs in a service’s deploy section.'
   return null
 }

@@ -1,9 +1,9 @@
-// Ports that are lost where files are merged: one is kept for each published number, as `docker stack deploy` does.
+// Like `docker stack deploy`, merging keeps one entry per published port. This warns about the dropped entries.
 import type { ComposeFile, ComposePort } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
-/** @param files what `merged` was made of */
+/** @param files the files before merging */
 export function warnOfLostPorts(
   files: readonly ComposeFile[],
   merged: ComposeFile,
@@ -20,8 +20,8 @@ export function warnOfLostPorts(
         'portLost',
         path,
         spanAt(path),
-        `The port ${lost} of ${name} is left out: of ports with one published number, or with none, merging keeps the last.`,
-        'docker stack deploy leaves it out, too. Put the service into one file to keep them all.',
+        `The port ${lost} of ${name} is dropped. Merging keeps only the last entry for each published port, and the last entry without one.`,
+        'docker stack deploy drops it too. Define the service in a single file to keep all its ports.',
       )
     }
   }

@@ -1,10 +1,10 @@
-// What services refer to must be there: networks, volumes, secrets and configs; and a port is published once.
+// Checks that referenced networks, volumes, secrets and configs are declared, and that published ports are unique.
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 import { nearest } from './suggest.ts'
 
-/** @param spanAt where a path stands; null where it cannot be told */
+/** @param spanAt returns the position of a path, or null if it is unknown */
 export function checkReferences(
   file: ComposeFile,
   spanAt: (path: Path) => Span | null,
@@ -27,8 +27,8 @@ export function checkReferences(
         spanAt(path),
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
-          ? 'Adapt the file: the image is built on a node and pushed to a registry.'
-          : 'Name one with image; Swarm builds none.',
+          ? 'Adapt the file to build the image on a node and push it to a registry.'
+          : 'Set image. Swarm does not build images.',
       )
     }
     const networks = Object.keys(file.networks)
@@ -74,14 +74,14 @@ function checkPorts(
       if (other !== undefined) {
         const who =
           other === service.name
-            ? `${service.name} publishes port ${key} twice, which the swarm refuses.`
-            : `${service.name} and ${other} both publish port ${key}, which the swarm refuses.`
+            ? `${service.name} publishes port ${key} twice, which Swarm will reject.`
+            : `${service.name} and ${other} both publish port ${key}, which Swarm will reject.`
         problems.warning(
           'duplicatePort',
           path,
           spanAt(path),
           who,
-          'A port of the swarm leads to one service only; choose another one.',
+          'A published port can route to only one service. Choose a different port.',
         )
       }
       taken.set(key, service.name)

@@ -1,6 +1,6 @@
-// Did you mean: the known word that is nearest to a mistyped one.
+// Finds "Did you mean" suggestions for typos.
 
-/** Null where none is near. */
+/** Returns null if no known word is close enough. */
 export function nearest(word: string, known: readonly string[]): string | null {
   const flat = (text: string): string => text.toLowerCase().replaceAll(/[-_\s]/g, '')
   if (word.length > 60) return null
@@ -17,7 +17,7 @@ export function nearest(word: string, known: readonly string[]): string | null {
   return best
 }
 
-/** Letters to add, remove, change or swap. */
+/** Counts insertions, deletions, substitutions and transpositions. */
 function editDistance(a: string, b: string): number {
   const width = b.length + 1
   const rows: number[][] = [Array.from({ length: width }, (_, index) => index)]

@@ -1,4 +1,4 @@
-// Holds a tree against the key table of one version of the format; says everything that is wrong, at its place.
+// Validates a tree against the schema for one format version and reports every problem with its position.
 import { composeShape } from '../../../../shared/compose/composeKeys.ts'
 import {
   type ListShape,
@@ -16,13 +16,12 @@ import { elsewhere, fits, hintFor, leafInWords, nameOf, short } from './fitting.
 import { composeOnly, composeOnlyForm } from './composeOnly.ts'
 import { nearest } from './suggest.ts'
 
-/** What checking found beyond problems. */
 export interface Validated {
-  /** Keys that Compose knows and Swarm refuses. */
+  /** The number of keys that Compose accepts but Swarm rejects. */
   readonly foreign: number
 }
 
-/** @param minor of the version 3.x */
+/** @param minor the x in version 3.x */
 export function validateTree(tree: MapTree, minor: number, problems: Problems): Validated {
   const checker = new Checker(minor, problems)
   checker.check(tree, composeShape, [])
@@ -74,7 +73,7 @@ class Checker {
         'notForSwarm',
         path,
         tree.span,
-        `This form of ${nameOf(path)} is for one machine; Swarm refuses it.`,
+        `This form of ${nameOf(path)} is only for Docker Compose. Swarm does not support it.`,
         form,
       )
       return
@@ -84,7 +83,7 @@ class Checker {
       'type',
       path,
       tree.span,
-      `${nameOf(path)} must be ${shapeInWords(shape)}, and is ${found}.`,
+      `${nameOf(path)} must be ${shapeInWords(shape)}, but is ${found}.`,
       hintFor(tree, shape, path),
     )
   }
@@ -97,8 +96,8 @@ class Checker {
         'onceFlag',
         path,
         tree.span,
-        `${nameOf(path)} is read as ${tree.onceFlag}. Docker command lines from 28 on refuse ${tree.shown}.`,
-        `Write ${tree.onceFlag}.`,
+        `${nameOf(path)} is read as ${tree.onceFlag}, but Docker CLI 28 and later reject ${tree.shown}.`,
+        `Use ${tree.onceFlag}.`,
       )
     }
     if (tree.type === 'time') {
@@ -106,8 +105,8 @@ class Checker {
         'date',
         path,
         tree.span,
-        `${nameOf(path)} is read as a date, and gets a time of day behind it, as by docker command lines from 28 on.`,
-        'Put it into quotes.',
+        `${nameOf(path)} is read as a date and expanded to a full timestamp, as in Docker CLI 28 and later.`,
+        'Put it in quotes.',
       )
     }
     if (shape.format === 'duration' && typeof value === 'string' && goDuration(value) === null) {
@@ -115,8 +114,8 @@ class Checker {
         'duration',
         path,
         tree.span,
-        `${nameOf(path)} is no duration: “${short(value)}”.`,
-        'Write numbers with units, such as 30s, 1m30s or 500ms.',
+        `${nameOf(path)} is not a valid duration: “${short(value)}”.`,
+        'Use numbers with units, such as 30s, 1m30s or 500ms.',
       )
     }
     if (shape.values !== undefined && typeof value === 'string' && !shape.values.includes(value)) {
@@ -125,12 +124,12 @@ class Checker {
         'value',
         path,
         tree.span,
-        `${nameOf(path)} is ${orWords(shape.values)}, not “${short(value)}”.`,
+        `${nameOf(path)} must be ${orWords(shape.values)}, not “${short(value)}”.`,
         near === null ? '' : `Did you mean ${near}?`,
       )
     }
     if (shape.min !== undefined && typeof value === 'number' && value < shape.min) {
-      this.#problems.error('range', path, tree.span, `${nameOf(path)} is at least ${shape.min}.`)
+      this.#problems.error('range', path, tree.span, `${nameOf(path)} must be at least ${shape.min}.`)
     }
   }
 
@@ -157,7 +156,13 @@ class Checker {
     for (const entry of tree.entries.values()) this.#entry(entry, shape, path)
     for (const name of shape.required ?? []) {
       if (!tree.entries.has(name)) {
-        this.#problems.error('missing', path, tree.span, `${nameOf(path)} lacks ${name}.`, `Add ${name}.`)
+        this.#problems.error(
+          'missing',
+          path,
+          tree.span,
+          `${nameOf(path)} is missing the required key ${name}.`,
+          `Add ${name}.`,
+        )
       }
     }
   }
@@ -183,8 +188,8 @@ class Checker {
       'versionTooOld',
       path,
       keySpan,
-      `${key} is known from version 3.${since} on; the file says 3.${this.#minor}.`,
-      `Write version: "3.${since}" at the top, or newer.`,
+      `${key} requires version 3.${since} or later, but the file uses 3.${this.#minor}.`,
+      `Set version to "3.${since}" or later at the top of the file.`,
     )
   }
 
@@ -193,8 +198,8 @@ class Checker {
       'versionTooOld',
       path,
       tree.span,
-      `${what} is known from version 3.${since} on; the file says 3.${this.#minor}.`,
-      `Write version: "3.${since}" at the top, or newer.`,
+      `${what} requires version 3.${since} or later, but the file uses 3.${this.#minor}.`,
+      `Set version to "3.${since}" or later at the top of the file.`,
     )
   }
 
@@ -208,7 +213,7 @@ class Checker {
         'notForSwarm',
         here,
         keySpan,
-        `${key} is for one machine; Swarm refuses it in ${place}.`,
+        `${key} is only for Docker Compose. Swarm does not support it in ${place}.`,
         instead,
       )
       return
@@ -218,8 +223,8 @@ class Checker {
         'name',
         here,
         keySpan,
-        key === '' ? `A name in ${place} is empty.` : `${short(key)} is no name for ${place}.`,
-        'Names hold letters, digits, ., _ and - only.',
+        key === '' ? `A name in ${place} is empty.` : `${short(key)} is not a valid name in ${place}.`,
+        'Names can contain only letters, digits, periods, underscores and hyphens.',
       )
       return
     }
@@ -229,12 +234,12 @@ class Checker {
     )
     const hint =
       elsewhere(key) ??
-      (near === null ? 'Remove it, or name it x-… if it is for your own use.' : `Did you mean ${near}?`)
-    this.#problems.error('unknownKey', here, keySpan, `There is no key ${short(key)} in ${place}.`, hint)
+      (near === null ? 'Remove it, or prefix it with x- if it is a custom key.' : `Did you mean ${near}?`)
+    this.#problems.error('unknownKey', here, keySpan, `Unknown key ${short(key)} in ${place}.`, hint)
   }
 }
 
-/** Equal for parts that mean the same. */
+/** Returns the same string for equivalent nodes. */
 function canonical(tree: Tree): string {
   switch (tree.kind) {
     case 'leaf':

@@ -1,12 +1,12 @@
-// Keys that are read and then not used, each with its reason: nothing is dropped silently.
+// Warns about no-break spaces and about keys that Swarm accepts but ignores.
 import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
 import type { Problems } from '../load/problems.ts'
 import { at, entriesOf, type MapTree } from '../load/tree.ts'
 
-/** In a command it separates no words, and is part of a program's name or argument. */
+/** These characters look like spaces but do not separate the arguments of a command. */
 const noBreakSpace = /[\u00A0\u2007\u202F]/
 
-/** A no-break space looks like a space: it comes along from web pages and chats. In labels and texts it may be meant. */
+/** They are often pasted from web pages. Only commands are checked, since they may be intentional elsewhere. */
 export function warnOfNoBreakSpaces(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const path of [['command'], ['entrypoint'], ['healthcheck', 'test']]) {
@@ -17,8 +17,8 @@ export function warnOfNoBreakSpaces(tree: MapTree, problems: Problems): void {
           'noBreakSpace',
           ['services', name, ...path],
           leaf.span,
-          `There is a no-break space in the ${path.join('.')} of ${name}: it looks like a space, and separates no words.`,
-          'Put a plain space in its place.',
+          `There is a no-break space in the ${path.join('.')} of ${name}. It looks like a space but does not separate arguments.`,
+          'Replace it with a regular space.',
         )
       }
     }
@@ -47,8 +47,8 @@ export function warnOfIgnored(tree: MapTree, problems: Problems): void {
         restart.keySpan,
         policy ? `restart of ${name} is ignored.` : `restart of ${name} becomes a restart policy.`,
         policy
-          ? 'deploy.restart_policy is what counts.'
-          : 'Write deploy.restart_policy instead, which says more.',
+          ? 'deploy.restart_policy takes precedence.'
+          : 'Use deploy.restart_policy instead, which has more options.',
       )
     }
   }

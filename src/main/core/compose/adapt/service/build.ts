@@ -1,5 +1,5 @@
-// `build`: Swarm pulls images and builds none, so the service gets the name of one that is built and pushed before. The file
-// keeps its variables; what is told for the build has them filled in, since an engine knows none.
+// Swarm cannot build images, so `build` is replaced with the name of an image to build and push first.
+// The file keeps its variables, but the reported build settings are interpolated for the Docker API.
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/template.ts'
 import type { Lookup } from '../../load/variables.ts'
@@ -7,7 +7,7 @@ import { fromTop } from '../namedFiles.ts'
 import { filledPath, partsOf, type Scene } from '../scene.ts'
 import { dropKey, hasKey, pairOf, plainOf, setKey, textIn, valueOf, word, type Plain } from '../yamlNodes.ts'
 
-/** Remembers what the service’s image is built from: `build` itself goes. */
+/** Records the build context before `build` is removed. */
 export function noteContext({ node, service, stack }: Scene): void {
   if (!hasKey(node, 'build')) return
   const { context } = recordOf(plainOf(valueOf(node, 'build')))
@@ -21,7 +21,7 @@ export function noteContext({ node, service, stack }: Scene): void {
 export function build(scene: Scene): void {
   const { node, stack, service } = scene
   if (!hasKey(node, 'build')) return
-  // Another of the merged files may name it; the last one that does wins.
+  // The image may be set in another file. The last file that sets it wins.
   const naming = partsOf(scene).findLast((part) => (textIn(part.node, 'image') ?? '') !== '')
   const image = naming === undefined ? null : textIn(naming.node, 'image')
   const building = partsOf(scene).filter((part) => hasKey(part.node, 'build'))
@@ -32,8 +32,8 @@ export function build(scene: Scene): void {
     key: 'build',
     effect: 'changed',
     title: (choice) => `build becomes the image ${choice.text ?? proposed}`,
-    reason: 'Swarm builds nothing: every node pulls the image from a registry.',
-    hint: `Name it with the registry that all nodes reach, as in registry.example.com/shop/web:1.0; then build it and push it there.${leftOut(given)}`,
+    reason: 'Swarm does not build images. Each node pulls the image from a registry.',
+    hint: `Include a registry that all nodes can reach, such as registry.example.com/shop/web:1.0. Then build and push the image.${leftOut(given)}`,
     switchable: image !== null && typeof given === 'string',
     text: proposed,
     build: (choice) => buildOf(given, named(choice.text), stack.lookup),
@@ -47,7 +47,7 @@ export function build(scene: Scene): void {
   const name = named(text)
   const pair = pairOf(node, 'build')
   if (naming === undefined && pair !== undefined) {
-    // In its place, so that the service still begins with what it runs.
+    // Replace the key in place, so that the image stays at the top of the service.
     pair.key = word('image')
     pair.value = word(name)
   } else {
@@ -58,7 +58,7 @@ export function build(scene: Scene): void {
   }
 }
 
-/** What later files say of the build wins, and adds to the arguments. */
+/** Later files override build settings and add to the arguments. */
 function mergedBuild(base: Plain, over: Plain): Plain {
   const [before, after] = [recordOf(base), recordOf(over)]
   return { ...before, ...after, args: [...argList(before['args']), ...argList(after['args'])] }
@@ -73,14 +73,14 @@ function argList(args: Plain = null): readonly Plain[] {
   return Object.entries(args).map(([key, value]) => (typeof value === 'string' ? `${key}=${value}` : key))
 }
 
-/** Keys of `build` that building from here knows. */
+/** The `build` keys that Swarmdeck supports. */
 const known = new Set(['context', 'dockerfile', 'dockerfile_inline', 'target', 'args'])
 
 function leftOut(given: Plain): string {
   const others = Object.keys(recordOf(given)).filter((key) => !known.has(key) && !key.startsWith('x-'))
   return others.length === 0
     ? ''
-    : ` A build from here leaves out ${others.join(', ')}: where that matters, run docker compose build on a machine with these files, and push the image from there.`
+    : ` Building in Swarmdeck ignores ${others.join(', ')}. If you need these options, run docker compose build on a computer that has these files, and push the image from there.`
 }
 
 function buildOf(given: Plain, image: string, lookup: Lookup): Adaptation['build'] {
@@ -94,7 +94,7 @@ function buildOf(given: Plain, image: string, lookup: Lookup): Adaptation['build
   return {
     image: filled(image),
     context: text('context') ?? '.',
-    // By a name of its own, as the folder may have a Dockerfile, too.
+    // Use a distinct name, because the folder may also contain a Dockerfile.
     dockerfile: inline === null ? (text('dockerfile') ?? 'Dockerfile') : 'Dockerfile.inline',
     ...(inline === null ? {} : { inline }),
     target: text('target'),
@@ -103,8 +103,8 @@ function buildOf(given: Plain, image: string, lookup: Lookup): Adaptation['build
 }
 
 /**
- * Of `KEY: value` and `- KEY=value` alike. One without a value has that of the variable of its name; where there is none it
- * is left out, as Compose does, and the Dockerfile's default holds.
+ * Accepts both `KEY: value` and `- KEY=value`. As in Compose, an argument without a value uses the variable of
+ * the same name. If that is unset, the argument is omitted and the Dockerfile's default applies.
  */
 function argsOf(given: Plain, filled: (text: string) => string, lookup: Lookup): Record<string, string> {
   if (given === null || typeof given === 'string') return {}

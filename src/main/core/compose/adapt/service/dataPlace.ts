@@ -1,5 +1,5 @@
-// Where the data is. On one machine a volume was always there; in a swarm a task that moves finds an empty one, unless it
-// stays on its node or the volume lies on a share.
+// A task that moves to another node finds its local volumes empty. These rules pin such services to one node
+// unless the volume is on a network share.
 import { isMap } from 'yaml'
 import { filledIn, partsOf, type Scene } from '../scene.ts'
 import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
@@ -10,18 +10,18 @@ const id = 'deploy.placement.data'
 
 interface User {
   readonly scene: Scene
-  /** Local to each node. */
+  /** Node-local volumes only. */
   readonly volumes: readonly string[]
 }
 
-/** Services that see the same files, one through another. */
+/** Services that share volumes, directly or transitively. */
 interface Group {
   readonly users: readonly User[]
-  /** Where one of them was put: the others follow. */
+  /** Once one service is pinned, the others default to the same node. */
   place: string | null
 }
 
-/** Keeps services on one node with their local volumes, those that share one on the same. */
+/** Pins services with local volumes to a node. Services that share a volume get the same node. */
 export function pinToData(scenes: readonly Scene[]): void {
   const uses = scenes
     .filter((scene) => partsOf(scene).at(-1) === scene)
@@ -64,7 +64,7 @@ function pin({ scene, volumes }: User, group: Group, index: number): void {
   const told = shared.length > 0 ? shared : volumes
   const what = told.length === 1 ? `the volume ${told[0] ?? ''}` : `the volumes ${told.join(', ')}`
   const nodes = nodesFor(group, stack)
-  // Each group on the next one. What fills a manager's disk stops the cluster: workers, if there are any.
+  // Assign groups round-robin. Prefer workers, because a full disk on a manager can stop the cluster.
   const workers = nodes.filter((name) => !stack.managers.includes(name))
   const usual = workers.length > 0 ? workers : nodes
   const { on, way, text } = scene.tell({
@@ -73,19 +73,21 @@ function pin({ scene, volumes }: User, group: Group, index: number): void {
     effect: 'asked',
     title: (choice) => {
       const place = choice.way ?? choice.text?.trim()
-      return place ? `It runs on ${place} only, where its data is` : 'It needs one node for its data'
+      return place
+        ? `The service is pinned to ${place}, which stores its data`
+        : 'The service needs a fixed node for its data'
     },
     reason:
       others.length === 0
-        ? `Each node has ${what} of its own: a task that moves would start with an empty one.`
-        : `It shares ${what} with ${others.join(', ')}. On different nodes they would not see the same files.`,
+        ? `Each node stores ${what} separately. A task that moves to another node would start without its data.`
+        : `The service shares ${what} with ${others.join(', ')}. On different nodes they would not see the same files.`,
     hint: 'Put the volume on a share instead if the service must be able to move.',
     ...(nodes.length === 0
       ? { text: group.place ?? '', on: group.place !== null || textGiven(scene) }
       : {
           ways: nodes.map((name) => ({ id: name, label: `On ${name}` })),
           way: group.place ?? usual[index % usual.length] ?? '',
-          // Several copies may each want a volume of their own, as a cache.
+          // Multiple replicas may be meant to have separate volumes, for example as caches.
           on: others.length > 0 || isSingle(scene),
         }),
     at: valueOf(node, 'volumes'),
@@ -108,11 +110,11 @@ function isSingle(scene: Scene): boolean {
   return Number(filledIn(scene, replicas.at(-1) ?? '1')) <= 1
 }
 
-/** Without nodes to choose from, its name has to be typed first. */
+/** If no nodes are known, the user has to enter a node name. */
 const textGiven = ({ stack, path }: Scene): boolean =>
   (stack.choices[`${path}.${id}`]?.text ?? '').trim() !== ''
 
-/** A service that says where it runs, or that it runs everywhere, was thought about. */
+/** A node constraint or global mode means that the author has already decided on placement. */
 function isPlaced({ node }: Scene): boolean {
   const deploy = mapIn(node, 'deploy')
   return (
@@ -124,7 +126,6 @@ function isPlaced({ node }: Scene): boolean {
 const constraintsOf = ({ node }: Pick<Scene, 'node'>): readonly string[] =>
   textsOf(valueOf(mapIn(mapIn(node, 'deploy'), 'placement'), 'constraints'))
 
-/** Volumes of the service that adapting has made local to each node. */
 function localVolumes(scene: Scene): readonly string[] {
   const names = partsOf(scene).flatMap(({ node }) =>
     (seqIn(node, 'volumes')?.items ?? []).map((item) =>

@@ -1,4 +1,4 @@
-// `env_file`: a stack reads other forms of it, and the files themselves otherwise than Compose does.
+// Adapts `env_file`. Stacks do not support the long syntax, and they parse env files differently from Compose.
 import { isMap, isSeq } from 'yaml'
 import { doubled, statementAt, type Find } from '../../load/envStatement.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
@@ -24,19 +24,19 @@ export function envFile(scene: Scene): void {
   longForm(scene)
 }
 
-/** At the top of each copy, so that nobody takes it for a file of Compose and reads its quotes away. */
+/** Marks a generated copy, so that it is not parsed with Compose rules again and stripped of its quotes. */
 const head = '# For docker stack deploy: all that follows the = is the value, quotes and # too.\n'
 
 interface Copy {
   readonly item: unknown
-  /** As the service names it, and the same from the top of all files. */
+  /** `original` and `written` are paths as they appear in the service. `path` is relative to the project root. */
   readonly was: string
   readonly written: string
   readonly path: string
   readonly text: string
 }
 
-/** Compose takes quotes and comments off and fills variables in; a stack takes each line as it is. */
+/** Compose strips quotes and comments and interpolates variables. A stack reads each line literally. */
 function values(scene: Scene): void {
   const { node, stack } = scene
   const given = valueOf(node, 'env_file')
@@ -58,7 +58,7 @@ function values(scene: Scene): void {
     if (rewritten.differs) copies.push({ item, was, ...placeOf(scene, was, head + rewritten.text) })
   }
   const longOnes = [...new Set(long)].join(', ')
-  const stays = `${longOnes}: a value of several lines fits no such file and stays as it is.`
+  const stays = `${longOnes}: multiline values are not supported in a stack’s env file and were left unchanged.`
   if (longOnes !== '') noteLong(scene, stays)
   if (copies.length === 0) return
   const open = [...soFar.open].filter(([name]) => !own.has(name))
@@ -66,9 +66,9 @@ function values(scene: Scene): void {
     key: 'env_file',
     as: 'env_file.values',
     effect: 'changed',
-    title: `${copies.map(({ was }) => was).join(', ')} becomes ${copies.map(({ written }) => written).join(', ')}, with the values that Compose reads there`,
-    reason: `A stack takes each line as it is: quotes and comments would become part of the value, and variables would not be filled in.${longOnes === '' ? '' : ` ${stays}`}`,
-    hint: `What changes later has to be changed in the copy, too.${open.length === 0 ? '' : ` ${open.map(([name]) => name).join(', ')} moves to environment, as it takes variables that are given beside the files.`}`,
+    title: `${copies.map(({ was }) => was).join(', ')} becomes ${copies.map(({ written }) => written).join(', ')}, with the values as Compose would read them`,
+    reason: `Swarm reads each line literally. Quotes and comments would become part of the value, and variables would not be substituted.${longOnes === '' ? '' : ` ${stays}`}`,
+    hint: `Make any future changes in the copy too.${open.length === 0 ? '' : ` Values that use stack variables move to environment: ${open.map(([name]) => name).join(', ')}.`}`,
   })
   if (!on) return
   for (const { item, written, path, text } of copies) {
@@ -86,7 +86,7 @@ function values(scene: Scene): void {
 
 const pathOf = (item: unknown): string | null => textOf(isMap(item) ? valueOf(item, 'path') : item)
 
-/** Beside the file, as `db.swarm.env` or `.swarm.env`: by its end everybody knows what it may hold. */
+/** For example `db.swarm.env`, next to the original. The `.env` suffix signals that it may contain secrets. */
 function placeOf(scene: Scene, was: string, text: string): Omit<Copy, 'item' | 'was'> {
   const begin = was.replace(/\.env$/, '')
   for (let count = 1; ; count++) {
@@ -98,7 +98,7 @@ function placeOf(scene: Scene, was: string, text: string): Omit<Copy, 'item' | '
   }
 }
 
-/** What the service says itself, which wins over its files. */
+/** The service's `environment`, which overrides its env files. */
 function environmentOf({ node }: Scene): ReadonlyMap<string, string | null> {
   const given = valueOf(node, 'environment')
   if (isMap(given)) return new Map(given.items.map(({ key, value }) => [keyOf(key), textOf(value)]))
@@ -111,7 +111,7 @@ function environmentOf({ node }: Scene): ReadonlyMap<string, string | null> {
   )
 }
 
-/** What is given beside the files may be a secret, and another one tomorrow: it stays a variable. */
+/** Stack variables may be secret or change later, so they stay as references and are not inlined. */
 function outsideOf({ stack }: Scene, own: ReadonlyMap<string, string | null>): Find {
   const inFile = dotEnvOf(stack.source)
   return (name) => {
@@ -126,13 +126,13 @@ function noteLong(scene: Scene, message: string): void {
     severity: 'warning',
     code: 'adapt.envFileLines',
     message,
-    hint: 'Make it a secret, or write it under environment.',
+    hint: 'Use a secret, or set the value under environment.',
     path: `${scene.path}.env_file`,
     place: scene.file.place(pairOf(scene.node, 'env_file')?.key),
   })
 }
 
-/** The long form of Compose: where it is not required and not there, it goes. */
+/** Converts the long syntax to plain paths and drops optional files that are missing. */
 function longForm(scene: Scene): void {
   const { node, stack } = scene
   const value = valueOf(node, 'env_file')
@@ -150,39 +150,40 @@ function longForm(scene: Scene): void {
   scene.tell({
     key: 'env_file',
     effect: 'changed',
-    title: `env_file becomes a plain list${left.length > 0 ? ` without ${left.join(', ')}, which is not there` : ''}`,
-    reason: 'A stack file names files only. Their variables become those of the service.',
+    title: `env_file becomes a plain list${left.length > 0 ? ` without ${left.join(', ')} (not found)` : ''}`,
+    reason:
+      'Stack files accept only paths in env_file. The variables in those files are added to the service.',
     switchable: false,
   })
   if (kept.length === 0) dropKey(node, 'env_file')
   else setKey(node, 'env_file', list(kept.map(word)))
 }
 
-// A file of env_file as Compose reads it (quotes, comments, `export`, variables), written anew as `docker stack deploy` reads
-// one: everything after the = is the value.
+// Converts an env file from Compose syntax (quotes, comments, `export`, variables) to the syntax of
+// `docker stack deploy`, in which everything after the = is the value.
 
-/** What the files of one service have set so far; of several the later one wins. As texts of a stack file. */
+/** Variables set by a service's env files so far, with `$` escaped as in a stack file. Later files win. */
 interface EnvSoFar {
   readonly values: Map<string, string>
-  /** Those that hold `${NAME}`, which such a file cannot. */
+  /** Values that contain `${NAME}`, which a stack's env file cannot express. */
   readonly open: Map<string, string>
 }
 
 interface Rewritten {
   readonly text: string
-  /** Whether the two readings differ anywhere. */
+  /** Whether Compose and Swarm would read the original differently. */
   readonly differs: boolean
-  /** Names of values of several lines, which such a file cannot hold: they stay as they are. */
+  /** Variables with multiline values. A stack's env file cannot express them, so they are left unchanged. */
   readonly long: readonly string[]
 }
 
-/** @param outside what wins over all that the files have set before */
+/** @param externalLookup takes precedence over values set earlier in the env files */
 function rewriteEnv(text: string, { values, open }: EnvSoFar, outside: Find): Rewritten {
   const lines: string[] = []
   const long: string[] = []
   let differs = false
   for (let at = 0; at < text.length;) {
-    // Whoever writes a dollar sign before a name that nobody knows means the sign, as in the hash of a password.
+    // A dollar sign before an unknown name is probably literal, as in a password hash.
     let hasSigns = false
     const { name, value, end } = statementAt(
       text,
@@ -211,7 +212,7 @@ function rewriteEnv(text: string, { values, open }: EnvSoFar, outside: Find): Re
   }
   return { text: lines.map((line) => `${line}\n`).join(''), differs, long }
 
-  /** Null where it fits no line. */
+  /** Returns null if the value cannot be written as one literal line. */
   function set(name: string, value: string): string | null {
     values.set(name, value)
     open.delete(name)

@@ -1,10 +1,9 @@
-// Keys that a swarm has no use for: each goes with its reason, by the table.
+// Removes the keys that Swarm does not support and reports the reason from keySupport.ts.
 import { dropKey, keyOf } from '../yamlNodes.ts'
 import type { YAMLMap } from 'yaml'
 import type { Fate } from '../keyFates.ts'
 import type { Scene } from '../scene.ts'
 
-/** @param what the thing that loses the key, as in `the service` */
 export function dropGone(
   scene: Scene,
   fates: Readonly<Record<string, Fate>>,
@@ -19,7 +18,8 @@ export function dropGone(
       key: name,
       as: below === '' ? name : `${below}.${name}`,
       effect: fate.effect,
-      title: fate.effect === 'refused' ? `${name} cannot be had in a swarm and goes` : `${name} is dropped`,
+      title:
+        fate.effect === 'refused' ? `${name} is not supported in Swarm and is removed` : `${name} is dropped`,
       reason: fate.reason,
       hint: fate.hint,
       switchable: !fate.refusesFile,

@@ -1,4 +1,4 @@
-// One mount of a service as people write it, in the short form or the long one.
+// Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
 import { filledPath, type Scene } from '../scene.ts'
 import { textIn, textOf } from '../yamlNodes.ts'
@@ -6,18 +6,18 @@ import { textIn, textOf } from '../yamlNodes.ts'
 export interface Mount {
   readonly source: string
   readonly target: string
-  /** `ro`, `z`, …; of the short form. */
+  /** Short syntax options, such as `ro` and `z`. */
   readonly options: readonly string[]
   readonly readOnly: boolean
 }
 
-/** The same with the variables of its source filled in: by this is judged what it binds. */
+/** Like `parseMount`, but interpolates variables in the source. */
 export function meantMount(scene: Scene, item: unknown): Mount | null {
   const mount = mountOf(item)
   return mount === null ? null : { ...mount, source: filledPath(scene, mount.source) }
 }
 
-/** Null for what binds no path of the machine. */
+/** Returns null if the mount has no source, or uses the long syntax and is not a bind mount. */
 export function mountOf(item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')
@@ -31,10 +31,10 @@ export function mountOf(item: unknown): Mount | null {
   return { source, target, options: words, readOnly: words.includes('ro') }
 }
 
-/** A colon inside of `${A:-b}` divides nothing. */
+/** Splits on colons, except inside `${A:-b}`. */
 export const mountParts = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
 
-/** Where a mount of a service stands in its containers. */
+/** The path in the container, without a trailing slash. */
 export function targetOf(item: unknown): string {
   const [source = '', target] = mountParts(textOf(item) ?? '')
   const path = isMap(item) ? (textIn(item, 'target') ?? '') : (target ?? source)

@@ -1,4 +1,4 @@
-// Volumes and bind mounts of a service. What lies beside the Compose file is on one machine only; tasks may run on any.
+// Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
 import { filledIn, type Scene, partsOf } from '../scene.ts'
@@ -35,7 +35,7 @@ export function adaptMounts(scene: Scene): void {
       key: 'use_api_socket',
       effect: 'changed',
       title: 'use_api_socket becomes a mount of docker.sock',
-      reason: 'A stack file has no key for it.',
+      reason: 'Stack files do not support this key.',
       switchable: false,
     })
     if (on) {
@@ -57,9 +57,9 @@ function adaptMount(scene: Scene, item: unknown, index: number): readonly unknow
       key: 'volumes',
       as: `volumes.${index}`,
       effect: 'refused',
-      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} cannot be had in a swarm and goes`,
-      reason: 'Tasks mount volumes, folders of their node, memory and pipes.',
-      hint: 'Put what it brings into the image or into a volume.',
+      title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} is not supported in Swarm and is removed`,
+      reason: 'Swarm supports volumes, bind mounts, tmpfs mounts and named pipes.',
+      hint: 'Put the content in the image or in a volume.',
       switchable: false,
       at: item,
     })
@@ -75,19 +75,19 @@ function adaptMount(scene: Scene, item: unknown, index: number): readonly unknow
   return relativeBind(scene, item, index, mount)
 }
 
-/** A path that leads to the same place wherever the task runs stays; the user should know what it takes. */
+/** Absolute paths are kept, but they must exist on every node that can run the task. */
 function note(scene: Scene, { source }: Mount, item: unknown): void {
   scene.stack.problems.push({
     severity: 'note',
     code: 'adapt.bindOnEveryNode',
-    message: `${scene.service ?? ''} mounts ${source}, which has to be there on every node that it may run on.`,
-    hint: 'Create it on these nodes, place the service on one, or use a volume.',
+    message: `${scene.service ?? ''} mounts ${source}, which must exist on every node that can run the service.`,
+    hint: 'Create the path on those nodes, pin the service to one node, or use a volume.',
     path: `${scene.path}.volumes`,
     place: scene.file.place(item),
   })
 }
 
-/** `size: 64m` is for people; a stack file wants bytes. */
+/** Stack files need the size in bytes and reject `size: 64m`. */
 function memorySize(scene: Scene, item: YAMLMap, index: number): boolean {
   const tmpfs = valueOf(item, 'tmpfs')
   if (!isMap(tmpfs)) return false
@@ -98,8 +98,8 @@ function memorySize(scene: Scene, item: YAMLMap, index: number): boolean {
     key: 'volumes',
     as: `volumes.${index}.tmpfs.size`,
     effect: 'changed',
-    title: `The size ${size} is written in bytes`,
-    reason: 'A stack file takes it only so.',
+    title: `The size ${size} is converted to bytes`,
+    reason: 'Stack files require the tmpfs size in bytes.',
     switchable: false,
     at: valueOf(tmpfs, 'size'),
   })
@@ -107,7 +107,7 @@ function memorySize(scene: Scene, item: YAMLMap, index: number): boolean {
   return true
 }
 
-/** Of version 2: for the named volumes of the service that say no driver themselves. */
+/** `volume_driver` is a version 2 key. It applies to the service's named volumes that have no driver. */
 function volumeDriver(scene: Scene): void {
   const { node } = scene
   const driver = textIn(node, 'volume_driver')
@@ -116,7 +116,7 @@ function volumeDriver(scene: Scene): void {
     key: 'volume_driver',
     effect: 'changed',
     title: `volume_driver ${driver} becomes the driver of its volumes`,
-    reason: 'A volume says its driver itself.',
+    reason: 'In a stack file, the driver is set on each volume.',
     switchable: false,
   })
   dropKey(node, 'volume_driver')
@@ -147,33 +147,33 @@ function engineSocket(scene: Scene): void {
     key: 'deploy',
     as: 'deploy.placement',
     effect: 'changed',
-    title: 'It is placed on managers, as it talks to the engine of its node',
-    reason: 'It mounts docker.sock. Only the engine of a manager knows services and nodes.',
-    hint: 'An agent that is meant to run on every node wants deploy.mode global instead: with it, this is left out.',
+    title: 'The service is placed on managers because it uses the Docker socket',
+    reason: 'It mounts docker.sock, and only managers can provide information about services and nodes.',
+    hint: 'If this is an agent that should run on every node, set deploy.mode to global. The constraint is then omitted.',
     at: item,
   })
   if (on) addConstraint(node, 'node.role == manager')
 }
 
-/** By the last of the merged files that says so. */
+/** The last file that sets the mode wins. */
 function isGlobal(scene: Scene): boolean {
   const modes = partsOf(scene).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'mode') ?? [])
   return filledIn(scene, modes.at(-1) ?? '').startsWith('global')
 }
 
-/** An agent watches the engine of each node: on managers only it would miss the others. */
+/** A global agent monitors Docker on every node, so it must not be restricted to managers. */
 function noteAgent(scene: Scene, item: unknown): void {
   scene.stack.problems.push({
     severity: 'note',
     code: 'adapt.socketOnEveryNode',
-    message: `${scene.service ?? ''} mounts docker.sock and runs on every node, as its mode is global. Only the engines of managers know services and nodes.`,
-    hint: 'Where it asks for these, add the constraint node.role == manager under deploy.placement.',
+    message: `${scene.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
+    hint: 'If the service needs that information, add the constraint node.role == manager under deploy.placement.',
     path: `${scene.path}.volumes`,
     place: scene.file.place(item),
   })
 }
 
-// `tmpfs` and `shm_size`: memory that is mounted. Swarm takes it under volumes only.
+// Swarm ignores `tmpfs` and `shm_size`, so both become tmpfs mounts under `volumes`.
 
 function memoryMounts(scene: Scene): void {
   shmSize(scene)
@@ -188,8 +188,8 @@ function shmSize(scene: Scene): void {
   const { on } = scene.tell({
     key: 'shm_size',
     effect: bytes === null ? 'dropped' : 'changed',
-    title: bytes === null ? 'shm_size is dropped' : `shm_size ${given} becomes memory mounted at /dev/shm`,
-    reason: 'Swarm has no key for it, but mounts memory of that size at the same place.',
+    title: bytes === null ? 'shm_size is dropped' : `shm_size ${given} becomes a tmpfs mount at /dev/shm`,
+    reason: 'Swarm does not support shm_size, but a tmpfs mount of the same size has the same effect.',
   })
   if (!on) return
   dropKey(node, 'shm_size')
@@ -210,9 +210,9 @@ function tmpfs(scene: Scene): void {
     effect: mounts.length === 0 ? 'dropped' : 'changed',
     title:
       mounts.length === 0
-        ? 'tmpfs is dropped: it names no folder'
-        : `tmpfs becomes memory mounted at ${mounts.map(({ target }) => target).join(', ')}`,
-    reason: `Swarm ignores the key, but mounts memory that stands under volumes.${lost.length > 0 ? ` It takes only a size there: ${lost.join(', ')} goes.` : ''}`,
+        ? 'tmpfs is dropped: it has no path'
+        : `tmpfs becomes a tmpfs mount at ${mounts.map(({ target }) => target).join(', ')}`,
+    reason: `Swarm ignores this key but supports tmpfs mounts under volumes.${lost.length > 0 ? ` Only the size can be set. Unsupported options are removed: ${lost.join(', ')}.` : ''}`,
   })
   if (!on) return
   dropKey(node, 'tmpfs')
@@ -221,26 +221,26 @@ function tmpfs(scene: Scene): void {
 
 interface Memory {
   readonly target: string
-  /** Null where it may grow. */
+  /** Null if there is no size limit. */
   readonly bytes: number | null
-  /** Options that a mount of a stack file has no place for. */
+  /** Options that a stack file cannot express. */
   readonly lost: readonly string[]
 }
 
-/** `/run:size=64m,mode=1777` */
+/** Parses a value such as `/run:size=64m,mode=1777`. */
 function memoryOf(scene: Scene, text: string): Memory {
   const [target = '', options = ''] = mountParts(text)
   const given = filledIn(scene, options)
     .split(',')
     .filter((option) => option !== '')
   const bytes = parseBytes(given.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
-  // What holds for all memory that Swarm mounts is not lost.
+  // Swarm applies these options to every tmpfs mount anyway.
   const held = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
   const lost = given.filter((option) => !held.test(option) && !(bytes !== null && option.startsWith('size=')))
   return { target, bytes, lost }
 }
 
-/** Two mounts at one place would be refused: the one that is there stays. */
+/** Docker rejects two mounts with the same target, so an existing mount wins. */
 function addMount(node: YAMLMap, target: string, bytes: number | null): void {
   const mounts = seqIn(node, 'volumes') ?? list([])
   if (mounts.items.map(targetOf).includes(targetOf(word(target)))) return

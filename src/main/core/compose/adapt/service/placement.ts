@@ -1,4 +1,3 @@
-// Where the tasks of a service may run.
 import type { YAMLMap } from 'yaml'
 import { list, quoted, seqIn, setKey, within, word } from '../yamlNodes.ts'
 

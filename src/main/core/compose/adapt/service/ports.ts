@@ -1,18 +1,18 @@
-// Published ports: a swarm publishes on every node and on no address of its own.
+// Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
 import { filledIn, type Scene } from '../scene.ts'
 import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, word } from '../yamlNodes.ts'
 
-const everywhere = { id: 'everywhere', label: 'On every node, on all its addresses' }
-const inside = { id: 'inside', label: 'Not at all: only other services reach it' }
+const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
+const inside = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 
-/** One that separates: none of `${PORT:-80}` or `[::1]`. */
+/** Matches a separating colon, but not those in `${PORT:-80}` or `[::1]`. */
 const colon = /:(?![^{]*\})(?![^[]*\])/
 
-/** What adapting itself writes says no type. */
+/** Scalars created by adaptation rules have no `type`. */
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
-/** @returns what is left of it: itself, changed or not, or nothing */
+/** Returns the adapted port, or an empty list if it is removed. */
 export function adaptPort(scene: Scene, item: unknown, index: number): readonly unknown[] {
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
@@ -28,7 +28,7 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
         as: `ports.${index}.${key}`,
         effect: 'dropped',
         title: `${key} of port ${textIn(item, 'target') ?? ''} is dropped`,
-        reason: 'It is for people and for tools of one machine; a stack file has no place for it.',
+        reason: 'Stack files do not support this key, which is only informational.',
         switchable: false,
         at: pairOf(item, key)?.key,
       })
@@ -42,7 +42,7 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
         as: `ports.${index}.published`,
         effect: 'changed',
         title: `The published port ${text} is written as a number`,
-        reason: 'A stack file takes it only without quotes.',
+        reason: 'Stack files require an unquoted number here.',
         switchable: false,
         at: published,
       })
@@ -53,7 +53,7 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
         as: `ports.${index}.published`,
         effect: 'refused',
         title: `The range ${text} becomes its first port`,
-        reason: 'Compose takes a free one of the range; a service of a swarm has one port on all nodes.',
+        reason: 'Compose picks a free port from the range. A Swarm service uses the same port on all nodes.',
         switchable: false,
         at: published,
       })
@@ -71,7 +71,7 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
   return [item]
 }
 
-/** As it is written, unless one variable holds the address and the port: `${WEB:-127.0.0.1:8080}:80`. */
+/** Keeps variables, unless one holds both the address and the port: `${WEB:-127.0.0.1:8080}:80`. */
 function partsOf(scene: Scene, text: string): readonly string[] {
   const [written, meant] = [text.split(colon), filledIn(scene, text).split(colon)]
   return written.length < 3 && meant.length === 3 ? meant : written
@@ -95,14 +95,14 @@ function bound(
     title: ({ way }) =>
       way === 'inside'
         ? `Port ${target} is no longer published`
-        : `Port ${target} is published on every node instead of on ${address === '' ? 'one machine' : address}`,
+        : `Port ${target} is published on every node instead of on ${address === '' ? 'a single host' : address}`,
     reason: isAll
-      ? 'A swarm publishes on all addresses without being told.'
+      ? 'Swarm always publishes ports on all addresses.'
       : isLoopback
-        ? `Only the machine itself reached it at ${address}. A swarm publishes on every node, for everybody who reaches one.`
-        : 'A swarm publishes on no single address.',
+        ? `On ${address}, the port was reachable only from the host itself. Swarm would expose it to anyone who can reach a node.`
+        : 'Swarm cannot publish a port on a specific address.',
     hint: isLoopback
-      ? 'Services of the same network reach it without publishing; from outside, put a proxy before it.'
+      ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
       : '',
     switchable,
     ways: isAll ? [] : isLoopback ? [inside, everywhere] : [everywhere, inside],

@@ -1,4 +1,4 @@
-// How services reach each other and how they are reached from outside.
+// Adapts a service's networking: network mode, links, aliases and ports.
 import { isMap, isSeq, Scalar, YAMLMap } from 'yaml'
 import { networkUseKeys } from '../keyFates.ts'
 import { filledIn, partsOf, type Scene } from '../scene.ts'
@@ -24,7 +24,7 @@ import {
 import { dropGone } from './gone.ts'
 import { adaptPort } from './ports.ts'
 
-/** Remembers whose network this one shares: `network_mode` itself goes. */
+/** Records `network_mode: service:…` before the key is removed. */
 export function noteSharer({ node, service, stack }: Scene): void {
   const [, holder] = /^service:(.+)$/.exec(textIn(node, 'network_mode') ?? '') ?? []
   if (holder === undefined || service === null) return
@@ -52,7 +52,7 @@ export function adaptReach(scene: Scene): void {
   }
 }
 
-/** Others may point at the address that the service no longer has. */
+/** Other services may still refer to the static address that is being removed. */
 function warnOfAddress({ stack, service, file, path }: Scene, address: string, at: unknown): void {
   const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
   if (texts.join('\n').split(address).length <= 2) return
@@ -65,14 +65,14 @@ function warnOfAddress({ stack, service, file, path }: Scene, address: string, a
   stack.problems.push({
     severity: 'warning',
     code: 'adapt.addressUsed',
-    message: `${service ?? ''} no longer has the address ${address}, which ${places.join(', ')} still ${places.length === 1 ? 'names' : 'name'}.`,
-    hint: `Write ${service ?? 'its name'} there instead.`,
+    message: `${service ?? ''} no longer has the address ${address}, which ${places.join(', ')} still ${places.length === 1 ? 'uses' : 'use'}.`,
+    hint: `Replace the address with ${service ?? 'the service name'}.`,
     path: `${path}.networks`,
     place: file.place(at),
   })
 }
 
-/** Where a text stands in a service, as in `environment.UPSTREAM`. */
+/** Returns the key paths whose values contain `text`, such as `environment.UPSTREAM`. */
 function placesOf(value: Plain, text: string): readonly string[] {
   if (value === null) return []
   if (typeof value === 'string') return value.split(/[^\w.:]+|:(?=\d+$)/).includes(text) ? [''] : []
@@ -100,16 +100,17 @@ function networkMode(scene: Scene): void {
       effect: 'asked',
       title: (choice) =>
         choice.way === 'overlay'
-          ? `network_mode ${mode} goes: it joins the stack’s own network`
-          : `network_mode ${mode} becomes the network ${mode} of its node`,
-      reason: 'A stack names the networks of its services; the node’s own is an external one.',
+          ? `network_mode ${mode} is removed: the service joins the stack’s network`
+          : `network_mode ${mode} becomes the node’s ${mode} network`,
+      reason:
+        'Stacks use networks instead of network_mode. A node’s built-in networks are declared as external.',
       hint:
         mode === 'host'
-          ? 'On the network of its node other services do not find it by name, and its ports are open there without being published.'
+          ? 'On the host network, other services cannot find this service by name, and its ports are open on the node without being published.'
           : '',
       ways: [
-        { id: 'host', label: `The network ${mode} of its node` },
-        { id: 'overlay', label: 'The stack’s own network' },
+        { id: 'host', label: `The node’s ${mode} network` },
+        { id: 'overlay', label: 'The stack’s network' },
       ],
       way: 'host',
     })
@@ -124,8 +125,8 @@ function networkMode(scene: Scene): void {
       const ports = scene.tell({
         key: 'ports',
         effect: 'dropped',
-        title: 'ports go: on the network of its node every port is open there',
-        reason: 'What is on the network of its node publishes none.',
+        title: 'ports is removed: all ports are already open on the host network',
+        reason: 'A service on the host network does not publish ports.',
         switchable: false,
       })
       if (ports.on) dropKey(node, 'ports')
@@ -140,27 +141,27 @@ function networkMode(scene: Scene): void {
     title:
       other === null
         ? `network_mode ${mode} is dropped`
-        : `network_mode ${mode} cannot be had in a swarm and goes`,
+        : `network_mode ${mode} is not supported in Swarm and is removed`,
     reason:
       other === null
-        ? 'Services of a stack are on its overlay network without being told.'
-        : 'Tasks of a swarm do not share a network with another container.',
+        ? 'Services join the stack’s overlay network by default.'
+        : 'Swarm tasks cannot share another container’s network namespace.',
     hint:
       other === null
         ? ''
-        : `It reaches the other as ${other[2] ?? ''} instead of localhost, and publishes its ports itself.`,
+        : `Connect to ${other[2] ?? ''} instead of localhost, and publish ports on this service directly.`,
   })
   if (on) dropKey(node, key)
 }
 
-/** A service whose others share its network to reach the world through it. */
+/** Guesses whether a service is a VPN gateway for the services that share its network. */
 const isVpn = ({ stack }: Scene, name: string): boolean =>
   (stack.services.get(name) ?? []).some(({ node }) => {
     const said = JSON.stringify(['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))))
     return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(said)
   })
 
-/** What was meant for a tunnel must not leave by another way because nobody looked: it stays stopped until that is chosen. */
+/** The service stays stopped until the user opts in, so that traffic never bypasses the VPN unnoticed. */
 function behindVpn(scene: Scene, key: string, vpn: string): void {
   const { node, stack } = scene
   const { on, way } = scene.tell({
@@ -168,10 +169,10 @@ function behindVpn(scene: Scene, key: string, vpn: string): void {
     effect: 'refused',
     title: (choice) =>
       choice.way === 'open'
-        ? `Its traffic no longer goes through ${vpn}: it leaves with the node’s own address`
-        : `It stays stopped, as its traffic can no longer go through ${vpn}`,
-    reason: 'Tasks of a swarm do not share a network with another container.',
-    hint: `To keep the tunnel, run both with Compose on one machine, or use a proxy that ${vpn} offers.`,
+        ? `Traffic no longer goes through ${vpn} and uses the node’s own address`
+        : `The service stays stopped because its traffic can no longer go through ${vpn}`,
+    reason: 'Swarm tasks cannot share another container’s network namespace.',
+    hint: `To keep the tunnel, run both services with Compose on one host, or use a proxy provided by ${vpn}.`,
     switchable: false,
     ways: [
       { id: 'stopped', label: 'Keep it stopped (0 replicas)' },
@@ -183,7 +184,7 @@ function behindVpn(scene: Scene, key: string, vpn: string): void {
   dropKey(node, key)
   if (way !== 'open') setKey(within(node, 'deploy'), 'replicas', word('0'))
   const holder = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
-  // With several behind it, nobody can tell whose port is whose.
+  // If several services share the VPN, it is unclear which port belongs to which service.
   if (holder === undefined || (stack.sharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
   const ports = seqIn(holder.node, 'ports')
   if (ports === null) return
@@ -191,8 +192,8 @@ function behindVpn(scene: Scene, key: string, vpn: string): void {
     key: 'ports',
     as: 'ports.moved',
     effect: 'changed',
-    title: `The ports of ${vpn} move here: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
-    reason: `${vpn} published them for what shared its network.`,
+    title: `The ports of ${vpn} move to this service: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
+    reason: `${vpn} published them on behalf of this service.`,
   })
   if (!moved.on) return
   dropKey(holder.node, 'ports')
@@ -215,9 +216,12 @@ function links(scene: Scene): void {
       title: renamed.length > 0 ? `links becomes network aliases: ${names.join(', ')}` : `${key} is dropped`,
       reason:
         key === 'links'
-          ? 'Services of a network find each other by name.'
-          : 'Containers outside of the stack are found only on a network that both are on.',
-      hint: key === 'links' ? '' : 'Put both on one external attachable network, and use the other’s name.',
+          ? 'Services on the same network can reach each other by name.'
+          : 'Containers outside the stack are reachable only on a shared network.',
+      hint:
+        key === 'links'
+          ? ''
+          : 'Connect both to an external, attachable network and use the container’s name.',
     })
     if (!on) continue
     dropKey(node, key)
@@ -228,7 +232,7 @@ function links(scene: Scene): void {
   }
 }
 
-/** Others may know it by that name, in a variable or a configuration: it stays reachable so. */
+/** Keeps the name as a network alias, because variables or config files may refer to it. */
 function containerName(scene: Scene): void {
   const { node, service } = scene
   if (!hasKey(node, 'container_name')) return
@@ -239,15 +243,15 @@ function containerName(scene: Scene): void {
     key: 'container_name',
     effect: 'changed',
     title: isReachable ? `container_name becomes the network alias ${name}` : 'container_name is dropped',
-    reason: 'Swarm names its tasks itself, as there may be several of a service.',
-    hint: isReachable ? `${service ?? ''} and ${name} both lead to it.` : '',
+    reason: 'Swarm names containers automatically, because a service can have several replicas.',
+    hint: isReachable ? `The service is reachable as both ${service ?? ''} and ${name}.` : '',
   })
   if (!on) return
   dropKey(node, 'container_name')
   if (isReachable) addAlias(scene, name)
 }
 
-/** Or will be, where a later file has its network_mode. */
+/** Also checks `network_mode`, because later files have not been adapted yet. */
 const isOnNodeNetwork = ({ node }: Scene): boolean =>
   networksOf(node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(textIn(node, 'network_mode') ?? '')
@@ -258,7 +262,7 @@ function networksOf(node: YAMLMap): readonly string[] {
   return isSeq(value) ? value.items.map((item) => textOf(item) ?? '') : []
 }
 
-/** On every network that the merged service has; where it has none, this part of it gets the default one. */
+/** Adds the alias on all of the merged service's networks, or on the default network if it has none. */
 function addAlias(scene: Scene, alias: string): void {
   const parts = partsOf(scene)
   const names = new Set(parts.flatMap(({ node }) => networksOf(node)))
@@ -268,7 +272,7 @@ function addAlias(scene: Scene, alias: string): void {
   }
   for (const name of names) {
     const having = parts.filter(({ node }) => networksOf(node).includes(name))
-    // Of several files the last one that says more than the name says the aliases.
+    // The aliases come from the last file that sets options for this network.
     const part = having.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? having.at(-1)
     if (part === undefined) continue
     addAliasOn(part.node, name, alias)

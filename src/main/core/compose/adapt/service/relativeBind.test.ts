@@ -1,4 +1,3 @@
-// What a service mounts from beside the Compose file: its own source code, keys, and files that the program writes.
 import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../../shared/model/stack.ts'
 import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/adaptedFixture.ts'
@@ -17,23 +16,23 @@ const mounting = (keys: string, mount: string, files: Files = {}, choices: Adapt
   }
 }
 
-describe('the source code of a service that is built', () => {
+describe('mounted source code of a service with a build', () => {
   it.each([
     ['build: ./frontend', './frontend:/app'],
     ['build: { context: frontend }', './frontend/src:/app/src:ro'],
     ['build: .', '.:/code'],
     ['build: .', './src:/code/src'],
     ['build: "${PWD}/data"', '$PWD/data:/app'],
-  ])('is left out, as it would hide what later images bring: %s, %s', (build, mount) => {
+  ])('is removed because it would hide the files of future images: %s, %s', (build, mount) => {
     const { told, uses } = mounting(build, mount, { 'frontend/src/a.js': 'a' })
     expect(told).toMatchObject({
       way: 'out',
-      title: expect.stringMatching(/ is left out: it is in the image$/),
+      title: expect.stringMatching(/ is no longer mounted: it is in the image$/),
     })
     expect(uses).toEqual({})
   })
 
-  it('may be mounted all the same', () => {
+  it('can still be mounted by choice', () => {
     const choices = { 'services.web.volumes.0': { way: 'local' } }
     expect(mounting('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
   })
@@ -42,8 +41,8 @@ describe('the source code of a service that is built', () => {
     ['data', './data:/app/data', 'local'],
     ['data', './db:/var/lib/postgresql/data', 'local'],
     ['settings', './nginx.conf:/etc/nginx/nginx.conf:ro', 'configs'],
-    ['what the program writes', './acme.json:/acme.json', 'bind'],
-  ])('is not %s that lies beside it', (_, mount, way) => {
+    ['writable files', './acme.json:/acme.json', 'bind'],
+  ])('does not include %s in the build context', (_, mount, way) => {
     const { told, ways } = mounting('build: .', mount, { 'nginx.conf': 'a', 'acme.json': '{}' })
     expect(told?.way).toBe(way)
     expect(ways).toContain('out')
@@ -54,13 +53,13 @@ describe('the source code of a service that is built', () => {
     ['build: ./web', './website:/app'],
     ['build: .', '../other:/other'],
     ['build: .', '~/.ssh:/ssh'],
-  ])('is nothing from elsewhere: %s, %s', (keys, mount) => {
+  ])('does not include paths outside the build context: %s, %s', (keys, mount) => {
     expect(mounting(keys, mount).ways).not.toContain('out')
   })
 })
 
 describe('a private key', () => {
-  /** As YAML 1.2 reads 0400; stack files are read by 1.1. */
+  /** This test parses 0400 as YAML 1.2 (decimal). Docker uses YAML 1.1 (octal). */
   const mode = 400
   const pem = (what: string): string => `-----BEGIN ${what}-----\nx\n-----END ${what}-----\n`
 
@@ -70,7 +69,7 @@ describe('a private key', () => {
     ['a.p12', 'x'],
     ['a.pfx', 'x'],
     ['id_ed25519', pem('OPENSSH PRIVATE KEY')],
-  ])('becomes a secret at the same path, which only its owner reads: %s', (name, text) => {
+  ])('becomes a secret at the same path, readable only by its owner: %s', (name, text) => {
     const { told, uses, data } = mounting('image: web', `./${name}:/run/${name}`, { [name]: text })
     const source = name.replace('.', '_')
     expect(told?.title).toBe(`./${name} becomes a secret`)
@@ -78,7 +77,7 @@ describe('a private key', () => {
     expect(data.secrets).toEqual({ [source]: { file: `./${name}` } })
   })
 
-  it('belongs to the user that the service names, and certificates beside it are configs', () => {
+  it('is owned by the service’s user, while certificates in the same folder become configs', () => {
     const files = { 'tls/a.pem': pem('CERTIFICATE'), 'tls/a.key': 'x' }
     const { told, uses } = mounting('image: web, user: "${ID:-7}:8"', './tls:/tls:ro', files)
     expect(told?.title).toBe('./tls becomes a config and a secret')
@@ -94,16 +93,19 @@ it.each([
   ['./notes.txt:/notes.txt', 'bind'],
   ['./notes.txt:/notes.txt:ro', 'configs'],
   ['./app.json:/app.json', 'configs'],
-])('a file that the program may write stays one that it can: %s', (mount, way) => {
+])('keeps a file writable if the application may write to it: %s', (mount, way) => {
   const files = { 'acme.json': '{}', 'notes.txt': 'a', 'app.json': '{}' }
   expect(mounting('image: web', mount, files).told?.way).toBe(way)
 })
 
-it.each(['${PWD}/data', '$PWD/data', '${PWD:-.}/data'])('%s lies beside the Compose file', (source) => {
-  expect(mounting('image: web', `${source}:/data`).uses.volumes).toEqual(['data:/data'])
-})
+it.each(['${PWD}/data', '$PWD/data', '${PWD:-.}/data'])(
+  'treats %s as relative to the Compose file',
+  (source) => {
+    expect(mounting('image: web', `${source}:/data`).uses.volumes).toEqual(['data:/data'])
+  },
+)
 
-it('the few files of a folder that programs only read become configs by themselves', () => {
+it('converts a small folder of read-only files to configs by default', () => {
   const source = sourceOf({
     'compose.yml': `services:
   db: {image: web, volumes: ["./checks:/checks", "./own:/config", "./data:/data"]}

@@ -1,4 +1,4 @@
-// A folder or file beside the Compose file, mounted by a service: what it may become where tasks run on any node.
+// Converts bind mounts of project files and folders into mounts that work on any node.
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import type { StackFile } from '../../../../../shared/model/stack.ts'
@@ -11,8 +11,8 @@ import { list, mapping, quoted, seqIn, setKey, textIn, textOf, within, word, dro
 import { meantMount, mountOf, targetOf, type Mount } from './mount.ts'
 
 /**
- * Of several files the last one says what is mounted at a path. What lies beside them may become a config, which takes no
- * mount's place, so the earlier one goes.
+ * When files are merged, the last mount for a target wins. A relative bind mount may become a config, which
+ * does not take part in that merge, so the earlier mount is removed here.
  */
 export function dropCovered(scene: Scene): void {
   const { node } = scene
@@ -29,8 +29,8 @@ export function dropCovered(scene: Scene): void {
       key: 'volumes',
       as: `volumes.${index}.covered`,
       effect: 'dropped',
-      title: `${mountOf(item)?.source ?? 'What is'} at ${targetOf(item)} gives way to what ${over.file.path} mounts there`,
-      reason: 'Of several files the last one says what is mounted at a path.',
+      title: `${mountOf(item)?.source ?? 'The mount'} at ${targetOf(item)} is overridden by ${over.file.path}`,
+      reason: 'If several files define a mount at the same path, the last file wins.',
       switchable: false,
       at: item,
     })
@@ -42,20 +42,20 @@ export function dropCovered(scene: Scene): void {
 
 const isBeside = (scene: Scene, item: unknown): boolean => /^[.~]/.test(meantMount(scene, item)?.source ?? '')
 
-/** Settings by their ends: programs read them, and do not write there. */
+/** Extensions of files that applications usually only read. */
 const settings = /\.(conf|cfg|cnf|ini|ya?ml|json|toml|properties|sh|sql|env|xml|pem|crt|key|p12|pfx)$/
-/** Folders that programs write into. What Swarm brings as configs is read-only. */
+/** Folders that applications write to. They cannot become configs, which are read-only. */
 const data =
   /(^|\/)([^/]*(data|db)|var\/(lib|log|mail|cache)|cache|logs?|uploads?|media|files|storage|state|backups?|letsencrypt|acme|certs?|volumes?|repos(itories)?|www|workspace|root|home)(\/|$)/i
-/** As `/config` of many images: settings that the program writes itself. */
+/** Many images write their own settings to a folder such as `/config`. */
 const ownSettings = /^\/(config|settings|conf)(\/|$)/i
-/** Traefik writes its certificates there. */
+/** Traefik stores its certificates in acme.json. */
 const written = /(^|\/)acme\.json$/
-/** What no image brings, although it may lie in the folder that it is built from. */
+/** Paths that are usually not copied into the image, even if they are in the build context. */
 const besideCode =
   /(^|\/)(etc|conf(ig)?(\.d)?|settings|[^/]*data|var\/lib|logs?|uploads?|media|storage|backups?|certs?|secrets?|acme\.json|[^/]*\.(db|sqlite3?))(\/|$)/i
 
-/** The path as seen from the folder that the service’s image is built from; null for what lies elsewhere. */
+/** Returns the path relative to the service's build context, or null if it is outside. */
 function pathInBuild({ stack, service }: Scene, whole: string): string | null {
   const context = stack.contexts.get(service ?? '')
   if (whole === context) return ''
@@ -63,7 +63,7 @@ function pathInBuild({ stack, service }: Scene, whole: string): string | null {
   return whole.startsWith(`${context}/`) ? whole.slice(`${context}/`.length) : null
 }
 
-/** @param index of the mount in its list @returns what stands in its place, which may be nothing */
+/** Returns the replacement for the mount, or an empty list if it is removed. */
 export function relativeBind(scene: Scene, item: unknown, index: number, mount: Mount): readonly unknown[] {
   const { source, target } = mount
   const path = source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
@@ -83,16 +83,16 @@ export function relativeBind(scene: Scene, item: unknown, index: number, mount: 
   const canBe = canBeKept(scene, inside)
   const kept = keptInWords(inside)
   const ways = [
-    ...(inBuild !== null ? [{ id: 'out', label: 'Leave the mount out: the image has it' }] : []),
+    ...(inBuild !== null ? [{ id: 'out', label: 'Remove the mount (the files are in the image)' }] : []),
     ...(canBe
-      ? [{ id: 'configs', label: `${kept.charAt(0).toUpperCase()}${kept.slice(1)} that every task gets` }]
+      ? [{ id: 'configs', label: `${kept.charAt(0).toUpperCase()}${kept.slice(1)} mounted in every task` }]
       : []),
     {
       id: 'local',
-      label: inside.length > 0 ? 'A volume with these files' : 'A volume on each node, empty at first',
+      label: inside.length > 0 ? 'A volume with these files' : 'An empty volume on each node',
     },
     ...shareWays(scene),
-    { id: 'bind', label: 'A folder that you put on the nodes' },
+    { id: 'bind', label: 'A folder that you create on the nodes' },
   ]
   const byItself = canBe && isRead ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
   const way = isCode ? 'out' : (before?.way ?? byItself)
@@ -106,13 +106,13 @@ export function relativeBind(scene: Scene, item: unknown, index: number, mount: 
     },
     reason: (made) =>
       made.way === 'out'
-        ? 'The image is built from it. In a swarm a mount would hide what every later image brings.'
-        : 'It lies beside the Compose file on one machine; tasks may run on any node.',
+        ? 'The image is built from these files. A mount would hide the updated files in future images.'
+        : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
     hint: (made) => {
       const saved = savedShare(scene, made.way)
       return saved === null
         ? bindHint(made.way, kept)
-        : `Copy there what the service needs. ${passwordHint(saved)}`.trim()
+        : `Copy the files that the service needs to the share. ${passwordHint(saved)}`.trim()
     },
     ways,
     way,
@@ -121,7 +121,7 @@ export function relativeBind(scene: Scene, item: unknown, index: number, mount: 
     at: item,
   })
   if (!choice.on) return [item]
-  // Only for this service is it the source code.
+  // Do not remember this choice: the path is source code for this service only.
   if (choice.way === 'out') return []
   if (before === undefined) scene.stack.mounted.set(path, { way: choice.way, volume: null })
   const given = (choice.text ?? '').trim()
@@ -159,7 +159,7 @@ export function relativeBind(scene: Scene, item: unknown, index: number, mount: 
   return [word(`${name}:${target}${readOnly}`)]
 }
 
-/** The folder of the project shows its Compose files and `.env`, too: nobody means to serve those. */
+/** Excludes Compose and env files if the whole project is mounted, so that they are not served by accident. */
 function filesIn({ stack }: Scene, whole: string): readonly StackFile[] {
   const files = [...stack.files.values()]
   if (whole !== '.') return files.filter(({ path }) => path === whole || path.startsWith(`${whole}/`))
@@ -167,24 +167,24 @@ function filesIn({ stack }: Scene, whole: string): readonly StackFile[] {
 }
 
 function bindTitle(way: string | null, kept: string, text: string | null): string {
-  if (way === 'out') return 'is left out: it is in the image'
+  if (way === 'out') return 'is no longer mounted: it is in the image'
   if (way === 'configs') return `becomes ${kept}`
-  if (way === 'bind') return 'becomes a path of the node'
-  if (way === 'local') return 'becomes a volume of each node'
+  if (way === 'bind') return 'becomes a path on the node'
+  if (way === 'local') return 'becomes a local volume on each node'
   return `becomes ${way === 'nfs' ? 'an NFS' : 'a CIFS'} volume${text ? ` on ${text}` : ''}`
 }
 
 function bindHint(way: string | null, kept: string): string {
   if (way === 'out')
-    return 'Choose another way where the program writes there, or the Dockerfile does not copy it.'
+    return 'Choose another option if the application writes to this path or the Dockerfile does not copy it.'
   if (way === 'configs')
     return kept.includes('secret')
-      ? 'They are read-only, and hold what is in the files now. Only root reads a secret, or the user whose number the service names: for another one write its uid there.'
-      : 'Configs are read-only, and hold what is in the files now.'
-  if (way === 'bind') return 'Enter its whole path, and put it on every node that the service may run on.'
+      ? 'These are read-only copies of the current files. A secret is readable only by root or by the numeric user set on the service. For another user, set uid on the secret.'
+      : 'Configs are read-only copies of the current files.'
+  if (way === 'bind') return 'Enter an absolute path, and create it on every node that can run the service.'
   if (way === 'local')
-    return `Its files are copied there when the stack is first deployed, as far as they are among the files here.`
-  return 'Enter the server and the path, and copy there what the service needs.'
+    return 'Any of its files that were added to the stack are copied to the volume on the first deploy.'
+  return 'Enter the server and path, and copy the files that the service needs to the share.'
 }
 
 const rewritten = (item: unknown, short: string, source: string): unknown => {
@@ -196,13 +196,13 @@ const rewritten = (item: unknown, short: string, source: string): unknown => {
   return word(short)
 }
 
-// Files that a service mounts, as what a swarm keeps and brings to every task: configs, and secrets for private keys.
+// Stores mounted files in the swarm: private keys as secrets, and everything else as configs.
 
-/** What a swarm keeps in one, bytes. */
+/** Swarm's size limits for one config or secret. */
 const mostBytes = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const mostFiles = 20
 
-/** By its content where that says so: a `.pem` may be a certificate, which is for everybody. */
+/** The content takes precedence over the extension, because a `.pem` file may be a public certificate. */
 function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
   const looksSecret = /(\.(key|pem|p12|pfx)|(^|\/)acme\.json)$/i.test(path) && !text.includes('-----BEGIN ')
   return looksSecret || mayBeSecret('', text) ? 'secrets' : 'configs'
@@ -211,7 +211,7 @@ function kindOf({ path, text }: StackFile): 'configs' | 'secrets' {
 const areSecrets = (files: readonly StackFile[]): boolean =>
   files.length > 0 && files.every((file) => kindOf(file) === 'secrets')
 
-/** Whether a swarm takes them. A folder with Compose files in it is the project itself, with what .env says. */
+/** Rejects a folder that contains Compose files: it is the project itself and would expose `.env`. */
 const canBeKept = ({ stack }: Scene, files: readonly StackFile[]): boolean =>
   files.length > 0 &&
   files.length <= mostFiles &&
@@ -220,7 +220,7 @@ const canBeKept = ({ stack }: Scene, files: readonly StackFile[]): boolean =>
     return size > 0 && size <= mostBytes[kindOf(file)] && !stack.compose.includes(file.path)
   })
 
-/** `a config`, `3 configs and a secret` */
+/** For example `a config` or `3 configs and a secret`. */
 function keptInWords(files: readonly StackFile[]): string {
   const secrets = files.filter((file) => kindOf(file) === 'secrets').length
   const counted = (count: number, word: string): readonly string[] =>
@@ -228,7 +228,7 @@ function keptInWords(files: readonly StackFile[]): string {
   return [...counted(files.length - secrets, 'config'), ...counted(secrets, 'secret')].join(' and ')
 }
 
-/** Brings the file to `target` in the service, as it would be mounted there. */
+/** Declares the file as a config or secret and mounts it at `target`. */
 function keepFile(scene: Scene, file: StackFile, target: string): void {
   const { main } = scene.stack
   const kind = kindOf(file)
@@ -253,13 +253,13 @@ function keepFile(scene: Scene, file: StackFile, target: string): void {
   setKey(scene.node, kind, uses)
 }
 
-/** The user that the service runs as, where it names one by numbers: nobody else may read its keys. */
+/** The service's UID and GID, if `user` is numeric. Only this user should be able to read its keys. */
 function ownerOf(scene: Scene): readonly string[] {
   const users = partsOf(scene).flatMap(({ node }) => textIn(node, 'user') ?? [])
   const user = filledIn(scene, users.at(-1) ?? '')
   return /^\d+(:\d+)?$/.test(user) ? user.split(':') : []
 }
 
-/** A config may be read only, unless its mode says that it may be run. */
+/** Scripts need an explicit mode, because configs are not executable by default. */
 const isScript = ({ text, encoding }: StackFile): boolean =>
   Buffer.from(text.slice(0, 4), encoding).toString().startsWith('#!')

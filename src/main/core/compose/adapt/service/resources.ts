@@ -1,4 +1,4 @@
-// Limits of one machine become those of deploy.resources.
+// Moves Compose resource limits to deploy.resources.
 import { isScalar } from 'yaml'
 import type { Scene } from '../scene.ts'
 import {
@@ -37,11 +37,11 @@ function moved(scene: Scene, key: string, part: 'limits' | 'reservations', to: s
     key,
     effect: 'changed',
     title: isNone
-      ? `${key} sets no limit and goes`
+      ? `${key} is removed: it sets no limit`
       : known === null
         ? `${key} ${value} becomes deploy.resources.${part}.${to}`
-        : `${key} goes: deploy.resources.${part}.${to} says ${known} already`,
-    reason: 'Swarm takes limits from deploy.resources only.',
+        : `${key} is removed: deploy.resources.${part}.${to} is already ${known}`,
+    reason: 'Swarm reads limits only from deploy.resources.',
     switchable: false,
   })
   if (!on) return
@@ -50,7 +50,7 @@ function moved(scene: Scene, key: string, part: 'limits' | 'reservations', to: s
   setKey(within(node, 'deploy', 'resources', part), to, to === 'pids' ? word(value) : quoted(value))
 }
 
-/** cpu_quota over cpu_period is what cpus says in one. */
+/** `cpus` equals cpu_quota divided by cpu_period. */
 function quota(scene: Scene): void {
   const { node } = scene
   const key = ['cpu_quota', 'cpu_period'].find((each) => hasKey(node, each))
@@ -66,8 +66,8 @@ function quota(scene: Scene): void {
       cpus === null || known !== null
         ? `${key} is dropped`
         : `cpu_quota becomes deploy.resources.limits.cpus ${cpus}`,
-    reason: 'Swarm takes limits from deploy.resources only.',
-    hint: cpus === null ? 'Write deploy.resources.limits.cpus.' : '',
+    reason: 'Swarm reads limits only from deploy.resources.',
+    hint: cpus === null ? 'Set deploy.resources.limits.cpus.' : '',
     switchable: false,
   })
   dropKey(node, 'cpu_quota')
@@ -84,7 +84,7 @@ const microseconds = (text: string): number => {
 const resource = ({ node }: Scene, part: string, key: string): string | null =>
   textIn(mapIn(node, 'deploy', 'resources', part), key)
 
-/** `cpus: 0.5` is a number to one who reads YAML; a stack file wants a text. */
+/** YAML parses `cpus: 0.5` as a number, but stack files require a string. */
 function asTexts(scene: Scene): void {
   for (const part of ['limits', 'reservations']) {
     const found = mapIn(scene.node, 'deploy', 'resources', part)
@@ -97,8 +97,8 @@ function asTexts(scene: Scene): void {
         key: 'deploy',
         as: `deploy.resources.${part}.${key}`,
         effect: 'changed',
-        title: `${key} ${textOf(value) ?? ''} is written as a text`,
-        reason: 'A stack file takes it only between quotes.',
+        title: `${key} ${textOf(value) ?? ''} is written as a string`,
+        reason: 'Stack files require a quoted string here.',
         switchable: false,
         at: value,
       })
@@ -116,11 +116,11 @@ function devices(scene: Scene): void {
       key: 'deploy',
       as: `deploy.resources.${part}.devices`,
       effect: 'refused',
-      title: `devices in deploy.resources.${part} cannot be had in a swarm and go`,
-      reason: 'Swarm hands out devices as generic resources, which the nodes have to announce.',
+      title: `devices in deploy.resources.${part} is not supported in Swarm and is removed`,
+      reason: 'Swarm assigns devices as generic resources, which the nodes must advertise.',
       hint: isGpu
-        ? 'Announce the GPUs as node-generic-resources in daemon.json of the nodes, and reserve them with generic_resources.'
-        : 'Run it with Compose on the machine that has the device.',
+        ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve them with generic_resources.'
+        : 'Run the service with Compose on the host that has the device.',
       switchable: false,
       at: pairOf(found, 'devices')?.key,
     })

@@ -1,4 +1,4 @@
-// What else a service says: environment, modes of files, log, platform.
+// Adapts the remaining service settings: environment, file modes, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
 import { textAt } from '../namedFiles.ts'
 import { filledIn, type Scene } from '../scene.ts'
@@ -33,7 +33,7 @@ export function adaptSettings(scene: Scene): void {
   platform(scene)
 }
 
-/** `DEBUG: true` is no text, and a stack file wants one. */
+/** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
 function asTexts(scene: Scene, key: 'environment' | 'labels'): void {
   const values = mapIn(scene.node, key)
   if (values === null) return
@@ -46,14 +46,14 @@ function asTexts(scene: Scene, key: 'environment' | 'labels'): void {
     key,
     as: `${key}.booleans`,
     effect: 'changed',
-    title: `${key} holds ${[...new Set(odd.map(({ value }) => textOf(value) ?? ''))].join(', ')} as text`,
-    reason: 'A stack file takes only texts and numbers there.',
+    title: `Booleans in ${key} are quoted: ${[...new Set(odd.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
+    reason: 'Stack files accept only strings and numbers here.',
     switchable: false,
   })
   for (const pair of odd) pair.value = quoted(textOf(pair.value) ?? '')
 }
 
-/** `mode: "0440"`: a stack file wants it without quotes. */
+/** Stack files reject a quoted mode such as `mode: "0440"`. */
 function modes(scene: Scene): void {
   for (const key of ['secrets', 'configs']) {
     for (const item of seqIn(scene.node, key)?.items ?? []) {
@@ -66,7 +66,7 @@ function modes(scene: Scene): void {
         as: `${key}.${textIn(item, 'source') ?? ''}.mode`,
         effect: 'changed',
         title: `The mode ${text} is written as a number`,
-        reason: 'A stack file takes it only without quotes.',
+        reason: 'Stack files require an unquoted number here.',
         switchable: false,
         at: mode,
       })
@@ -84,7 +84,7 @@ function oldLogging(scene: Scene): void {
     key: driver === null ? 'log_opt' : 'log_driver',
     effect: 'changed',
     title: 'log_driver and log_opt become logging',
-    reason: 'They were of the first version of Compose files.',
+    reason: 'These keys are from version 1 of the Compose file format.',
     switchable: false,
   })
   dropKey(node, 'log_driver')
@@ -114,15 +114,13 @@ function platform(scene: Scene): void {
   scene.tell({
     key: 'platform',
     effect: isKnown ? 'changed' : 'dropped',
-    title: isKnown ? `platform ${given} becomes a placement on such nodes` : 'platform is dropped',
-    reason: 'Swarm chooses the node, and with it the platform.',
+    title: isKnown ? `platform ${given} becomes a placement constraint` : 'platform is dropped',
+    reason: 'In Swarm, the platform depends on the node that runs the task.',
     switchable: false,
   })
   dropKey(node, 'platform')
   for (const constraint of constraints) addConstraint(node, constraint)
 }
-
-// Labels: those of a file, and those that a proxy reads.
 
 function adaptLabels(scene: Scene): void {
   labelFile(scene)
@@ -138,7 +136,7 @@ function labelFile(scene: Scene): void {
     key: 'label_file',
     effect: 'changed',
     title: 'label_file becomes labels',
-    reason: 'A stack file has no place for it.',
+    reason: 'Stack files do not support this key.',
     switchable: false,
   })
   dropKey(node, 'label_file')
@@ -148,8 +146,8 @@ function labelFile(scene: Scene): void {
       stack.problems.push({
         severity: 'warning',
         code: 'adapt.labelFileMissing',
-        message: `The file ${path} with labels of ${scene.service ?? ''} is not there; they are left out.`,
-        hint: 'Add it beside the Compose file and adapt again.',
+        message: `The label file ${path} for ${scene.service ?? ''} was not found, so its labels are omitted.`,
+        hint: 'Add it to the stack’s files and adapt again.',
         path: scene.path,
         place: scene.file.place(node),
       })
@@ -169,7 +167,7 @@ function labelFile(scene: Scene): void {
   }
 }
 
-/** In a swarm Traefik and its like read the labels of services, not of containers. */
+/** In Swarm, Traefik and similar tools read service labels instead of container labels. */
 function proxyLabels(scene: Scene): void {
   const { node } = scene
   const labels = valueOf(node, 'labels')
@@ -179,8 +177,8 @@ function proxyLabels(scene: Scene): void {
     key: 'labels',
     effect: 'changed',
     title: 'Labels for the proxy become deploy.labels',
-    reason: 'In a swarm it reads the labels of services, not those of containers.',
-    hint: 'Switch the proxy to its Swarm provider, and tell it the port inside (traefik.http.services.NAME.loadbalancer.server.port).',
+    reason: 'In Swarm, the proxy reads service labels instead of container labels.',
+    hint: 'Switch the proxy to its Swarm provider, and set the container port (traefik.http.services.NAME.loadbalancer.server.port).',
   })
   if (!on) return
   const deploy = within(node, 'deploy')
@@ -199,7 +197,7 @@ function proxyLabels(scene: Scene): void {
   if (labels.items.length === 0) dropKey(node, 'labels')
 }
 
-/** Traefik 3 has a provider of its own for a swarm, Traefik 2 an option of the Docker one. */
+/** Traefik 3 has a separate Swarm provider. Traefik 2 uses an option of the Docker provider. */
 function proxyProvider(scene: Scene): void {
   const { node } = scene
   const [, tag = '3'] =
@@ -224,8 +222,8 @@ function proxyProvider(scene: Scene): void {
     effect: 'changed',
     title: isOld
       ? 'The proxy gets --providers.docker.swarmMode=true'
-      : 'The proxy reads the swarm: its provider docker becomes swarm',
-    reason: 'With the provider for one machine it finds no service of the swarm.',
+      : 'The proxy’s provider changes from docker to swarm',
+    reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,
   })
   if (!on) return
@@ -242,7 +240,7 @@ function proxyProvider(scene: Scene): void {
   }
 }
 
-/** @param label of a mapping or of a list */
+/** @param label a mapping entry or a list item */
 function isProxys(label: unknown): boolean {
   const name = isPair(label) ? textOf(label.key) : textOf(label)?.split('=', 1)[0]
   return /^(traefik|caddy|com\.dnsdock|shepherd|swarmpit|prometheus)([._]|$)/.test(name ?? '')

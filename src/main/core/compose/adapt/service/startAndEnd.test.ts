@@ -1,4 +1,4 @@
-// Services that say nothing of restart: on one machine they stay ended, in a swarm they do not.
+// Without a restart policy, Compose leaves an exited container stopped, but Swarm restarts it.
 import { expect, it } from 'vitest'
 import { adapt, stackOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
@@ -8,7 +8,7 @@ const text = `services:
 `
 const id = 'services.setup.deploy.restart_policy'
 
-it('keep running, and nothing is written, unless the user says that they run once', () => {
+it('adds no restart policy unless the user chooses to run the service once', () => {
   const adapted = adapt(text)
   const asked = adapted.adaptations.filter(({ effect }) => effect === 'asked')
   expect(asked).toMatchObject([{ id, on: false, way: 'keep', ways: [{ id: 'keep' }, { id: 'once' }] }])
@@ -18,7 +18,7 @@ it('keep running, and nothing is written, unless the user says that they run onc
   expect(policies(adapt(text, { [id]: { way: 'once' } }))).toEqual(['on-failure', 'any'])
 })
 
-it('are not asked about in files that fit, nor where they are jobs', () => {
+it('does not ask about restarts for jobs or Swarm-compatible files', () => {
   expect(adapt('services: { web: { image: web } }\n').adaptations).toEqual([])
   const job = 'services: { web: { image: web, init: true, expose: [1], deploy: { mode: replicated-job } } }\n'
   expect(adapt(job).adaptations.map(({ effect }) => effect)).not.toContain('asked')

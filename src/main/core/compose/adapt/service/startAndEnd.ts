@@ -1,4 +1,4 @@
-// When tasks start, how often, and what happens when they end.
+// Adapts start order, restart policy and replica count.
 import { filledIn, partsOf, type Scene } from '../scene.ts'
 import {
   dropKey,
@@ -20,13 +20,12 @@ export function adaptStartAndEnd(scene: Scene): void {
   scale(scene)
 }
 
-/** Remembers which services this one waits for until they have ended well: `depends_on` itself goes. */
+/** Records `service_completed_successfully` dependencies before `depends_on` is removed. */
 export function noteRunOnce({ node, stack }: Scene): void {
   for (const { name, condition } of dependencies(plainOf(valueOf(node, 'depends_on'))))
     if (condition === 'service_completed_successfully') stack.runOnce.add(name)
 }
 
-/** What another service has to be before this one starts: started, healthy, or ended well. */
 function dependencies(value: Plain): readonly { readonly name: string; readonly condition: string }[] {
   if (Array.isArray(value)) {
     return value.flatMap((name) => (typeof name === 'string' ? [{ name, condition: 'service_started' }] : []))
@@ -51,20 +50,20 @@ function dependsOn(scene: Scene): void {
   const hints = [
     ...(healthy.length > 0
       ? [
-          `While ${inWords(healthy)} is not healthy no traffic goes there; let this service try again until it answers.`,
+          `Swarm sends no traffic to ${inWords(healthy)} while unhealthy. Make this service retry until it can connect.`,
         ]
       : []),
     ...(ended.length > 0
-      ? [`Let this service wait for what ${inWords(ended)} has done, or deploy in two steps.`]
+      ? [`Make this service wait for ${inWords(ended)} to finish, or deploy in two steps.`]
       : []),
   ]
   const { on } = scene.tell({
     key: 'depends_on',
     effect: 'dropped',
-    title: `depends_on is dropped: it starts together with ${inWords(names)}`,
+    title: `depends_on is dropped: the service starts at the same time as ${inWords(names)}`,
     reason:
-      'Swarm starts all services at once and restarts what fails; tasks may also move later, when nobody waits for anybody.',
-    hint: hints.join(' ') || 'A task that ends because something is not there yet is started again.',
+      'Swarm starts all services at once and restarts tasks that fail. It also ignores start order when it reschedules tasks.',
+    hint: hints.join(' ') || 'A task that exits because a dependency is not ready is restarted.',
     switchable: Array.isArray(value),
   })
   if (on) dropKey(node, 'depends_on')
@@ -80,12 +79,12 @@ function restart(scene: Scene): void {
     key: 'restart',
     effect: 'changed',
     title: known
-      ? 'restart goes: deploy.restart_policy says it already'
+      ? 'restart is removed: deploy.restart_policy is already set'
       : `restart ${given} becomes the restart policy ${policy.condition}${policy.attempts === null ? '' : `, at most ${policy.attempts} times`}`,
     reason:
       given === 'unless-stopped'
-        ? 'Swarm takes deploy.restart_policy; what is scaled to 0 stays down.'
-        : 'Swarm takes deploy.restart_policy instead.',
+        ? 'Swarm uses deploy.restart_policy instead. A service scaled to 0 stays stopped.'
+        : 'Swarm uses deploy.restart_policy instead.',
   })
   if (!on) return
   dropKey(node, 'restart')
@@ -95,7 +94,7 @@ function restart(scene: Scene): void {
   if (policy.attempts !== null) setKey(to, 'max_attempts', word(policy.attempts))
 }
 
-/** `unless-stopped` and `always` are words of `restart`; the swarm refuses them as a condition. */
+/** `unless-stopped` and `always` are valid for `restart`, but Swarm rejects them as a condition. */
 function restartCondition(scene: Scene): void {
   const policy = mapIn(scene.node, 'deploy', 'restart_policy')
   const given = filledIn(scene, textIn(policy, 'condition') ?? '')
@@ -106,15 +105,15 @@ function restartCondition(scene: Scene): void {
     as: 'deploy.restart_policy.condition',
     effect: 'changed',
     title: `The restart condition ${given} becomes ${condition}`,
-    reason: 'Swarm knows any, on-failure and none.',
+    reason: 'Swarm supports the conditions any, on-failure and none.',
     at: valueOf(policy, 'condition'),
   })
   if (on) setKey(policy, 'condition', word(condition))
 }
 
 /**
- * Without a word on it, Compose leaves what has ended alone, and Swarm starts it again. Asked of the first of the merged files
- * that has the service.
+ * Without a restart policy, Compose leaves an exited container stopped, but Swarm restarts it. The proposal is
+ * made only for the first file that defines the service.
  */
 export function askForRestart(scene: Scene): void {
   const { node, service, stack, file } = scene
@@ -126,19 +125,19 @@ export function askForRestart(scene: Scene): void {
     effect: isWaitedFor ? 'changed' : 'asked',
     title: (choice) =>
       choice.way === 'once'
-        ? 'It runs once: the restart policy becomes on-failure'
-        : 'It keeps running: when it ends, it is started again',
+        ? 'The service runs once: the restart policy becomes on-failure'
+        : 'The service is restarted whenever it exits',
     reason: isWaitedFor
-      ? 'Others wait until it has ended well. Swarm would start it again for ever.'
-      : 'It has no restart: on one machine it would stay ended.',
+      ? 'Other services wait for it to complete. By default, Swarm would restart it indefinitely.'
+      : 'It has no restart setting, so Compose would leave it stopped.',
     switchable: false,
     ways: [
-      { id: 'keep', label: 'It keeps running' },
-      { id: 'once', label: 'It runs once, as what sets something up' },
+      { id: 'keep', label: 'Keep it running' },
+      { id: 'once', label: 'Run it once (for setup tasks)' },
     ],
     way: isWaitedFor ? 'once' : 'keep',
     idleWay: 'keep',
-    // Below all else that is said of the service, which matters more.
+    // Use the last key's position, so that this is listed after the service's more important changes.
     at: node.items.findLast(({ key }) => file.place(key) !== null)?.key,
   })
   if (way === 'once') setKey(within(node, 'deploy', 'restart_policy'), 'condition', word('on-failure'))
@@ -150,7 +149,7 @@ function hasPolicy({ node }: Scene): boolean {
   return isJob || hasKey(node, 'restart') || hasKey(deploy, 'restart_policy')
 }
 
-/** `on-failure:5` means so many attempts. */
+/** The number in `on-failure:5` is the maximum number of attempts. */
 function policyOf(given: string): { readonly condition: string; readonly attempts: string | null } {
   const [how = '', attempts = null] = given.split(':', 2)
   if (how === 'no' || how === 'false') return { condition: 'none', attempts: null }
@@ -166,8 +165,10 @@ function scale(scene: Scene): void {
   scene.tell({
     key: 'scale',
     effect: 'changed',
-    title: known ? 'scale goes: deploy.replicas says it already' : `scale ${count} becomes deploy.replicas`,
-    reason: 'Swarm takes deploy.replicas instead.',
+    title: known
+      ? 'scale is removed: deploy.replicas is already set'
+      : `scale ${count} becomes deploy.replicas`,
+    reason: 'Swarm uses deploy.replicas instead.',
     switchable: false,
   })
   dropKey(node, 'scale')

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { adapt, dataOf, sourceOf, stackOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
-/** What `web` mounts once it has taken over what `db` does. */
+/** Returns the mounts of `web` after it inherits from `db`. */
 const taken = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {
   const [db, web] = [mounts, own].map((each) => JSON.stringify(each))
   const text = `services:
@@ -11,12 +11,12 @@ const taken = (from: string, mounts: readonly string[], own: readonly string[] =
   return dataOf(adapt(text)).services.web.volumes
 }
 
-it('takes over every mount whose source is a variable with a default', () => {
+it('copies mounts whose source is a variable with a default', () => {
   const mounts = ['${A:-/srv/a}:/a', '${B:-/srv/a}:/b', '/c']
   expect(taken('db', mounts)).toEqual(mounts)
 })
 
-it('mounts read-only what it takes over so, whatever else was said of it', () => {
+it('makes all copied mounts read-only with :ro', () => {
   const mounts = ['${A:-/srv/a}:/a', '/srv/b:/b:rw', '/srv/c:/c:z', '/srv/d:/d:ro']
   expect(taken('db:ro', mounts)).toEqual([
     '${A:-/srv/a}:/a:ro',
@@ -26,11 +26,11 @@ it('mounts read-only what it takes over so, whatever else was said of it', () =>
   ])
 })
 
-it('keeps what it mounts itself at the same place', () => {
+it('keeps the service’s own mount at the same target', () => {
   expect(taken('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual(['${A:-x}:/a', '/srv/b:/b'])
 })
 
-it('goes by what all merged files say of both', () => {
+it('uses the merged definitions of both services', () => {
   const base = `services:
   db: { image: db, volumes: ["/srv/a:/a", "/srv/b:/b"] }
   web: { image: web, volumes: ["/srv/own:/b"] }

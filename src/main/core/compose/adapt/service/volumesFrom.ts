@@ -1,10 +1,10 @@
-// `volumes_from`: the mounts of another service, taken over.
+// Replaces `volumes_from` with copies of the other service's mounts.
 import { isMap, type Node } from 'yaml'
 import { partsOf, type Scene } from '../scene.ts'
 import { dropKey, list, seqIn, setKey, textOf, word } from '../yamlNodes.ts'
 import { mountParts, targetOf } from './mount.ts'
 
-/** Before any service’s mounts become something else: they are taken over as they were. */
+/** Must run before any service's mounts are adapted, so that the original mounts are copied. */
 export function adaptVolumesFrom(scene: Scene): void {
   const { node } = scene
   const given = seqIn(node, 'volumes_from')
@@ -16,16 +16,16 @@ export function adaptVolumesFrom(scene: Scene): void {
     effect: outside.length === names.length ? 'refused' : 'changed',
     title:
       outside.length === names.length
-        ? 'volumes_from cannot be had in a swarm and goes'
+        ? 'volumes_from is not supported in Swarm and is removed'
         : `volumes_from becomes the volumes of ${names.map((name) => name.split(':')[0] ?? '').join(', ')}`,
-    reason: 'Tasks do not look into containers; they mount the same volumes.',
-    hint: 'Place both on one node, or keep the volumes on NFS or CIFS: on another node a local volume is another one.',
+    reason: 'Tasks cannot inherit mounts from a container, but they can mount the same volumes.',
+    hint: 'Place both services on the same node, or use NFS or CIFS. Local volumes are not shared between nodes.',
     switchable: false,
   })
   const mounts = seqIn(node, 'volumes') ?? list([])
   const known = new Set(partsOf(scene).flatMap(mountsOf).map(targetOf))
   for (const [name = '', mode] of names.map((each) => each.split(':', 2))) {
-    // Of several files the last one says what is mounted at a path.
+    // The last file that mounts a path wins.
     for (const item of (scene.stack.services.get(name) ?? []).toReversed().flatMap(mountsOf)) {
       if (known.has(targetOf(item))) continue
       const copy = copied(item, mode === 'ro')

@@ -1,4 +1,4 @@
-// Secrets and configs whose content stands in the file or in a variable: a stack reads them from files, or has them already.
+// Converts inline and variable-based secrets and configs. Stacks support only files and external objects.
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/template.ts'
@@ -34,11 +34,11 @@ function content(scene: Scene, kind: 'secrets' | 'configs', name: string): void 
     hint: [
       ...(filled.size === 0
         ? []
-        : [`It has the values of now: where ${[...filled].join(', ')} changes, change the file, too.`]),
+        : [`The file contains the current values of ${[...filled].join(', ')}. Update it if they change.`]),
       ...(open.size === 0
         ? []
         : [
-            `As written stays ${[...open].join(', ')}: no value is known, or it may be a secret that was given beside the files. Write there what it stands for.`,
+            `Not replaced: ${[...open].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
           ]),
     ].join(' '),
     switchable: false,
@@ -48,12 +48,12 @@ function content(scene: Scene, kind: 'secrets' | 'configs', name: string): void 
   setKey(node, 'file', word(`./${path}`))
 }
 
-/** `$$`, `$A`, and `${A}` with whatever stands in it, also another variable. */
+/** Matches `$$`, `$A` and `${A…}`, including one nested variable. */
 const variableUse = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
- * As Compose fills it in, since nobody does that in a file. What is given beside the files and may be a secret stays out of
- * them; that and what has no value stay as they are written. @returns the names of `filled`, and `open` as written
+ * Interpolates as Compose would, because config files are not interpolated at deploy time. Unset variables and
+ * stack variables that may be secret are left as written and returned in `unresolved`.
  */
 function filledContent(
   { stack }: Scene,
@@ -68,7 +68,7 @@ function filledContent(
       const known = stack.lookup(name)
       return known === undefined
         ? fallback === null
-        : // Its name stands for what main does not show.
+        : // The main process masks a hidden value as `${NAME}`.
           known === `\${${name}}` || (inFile.get(name) !== known && mayBeSecret(name, known))
     })
     const isNested = written.includes('{', 2)
@@ -87,7 +87,7 @@ function variable(scene: Scene, kind: 'secrets' | 'configs', name: string): void
   const variableName = textIn(node, 'environment') ?? ''
   const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
   const what = kind === 'secrets' ? 'secret' : 'config'
-  const external = { id: 'external', label: `A ${what} that is in the swarm already` }
+  const external = { id: 'external', label: `A ${what} that already exists in the swarm` }
   const file = { id: 'file', label: `A file with the value of ${variableName}` }
   const path = freePath(scene, `${kind}/${namesFile(name)}`)
   const { way } = scene.tell({
@@ -97,7 +97,7 @@ function variable(scene: Scene, kind: 'secrets' | 'configs', name: string): void
       choice.way === 'file'
         ? `The ${what} ${name} becomes the file ${path}`
         : `The ${what} ${name} becomes external`,
-    reason: `A stack reads no ${what} from a variable.`,
+    reason: `A stack cannot read a ${what} from a variable.`,
     hint: (choice) =>
       choice.way === 'file' ? '' : `Create the ${what} ${name} before the stack is deployed.`,
     switchable: false,
@@ -111,7 +111,7 @@ function variable(scene: Scene, kind: 'secrets' | 'configs', name: string): void
   } else setKey(node, 'external', word('true'))
 }
 
-/** As the Compose file writes it: `path`, or with a number where something is there. */
+/** Appends a number if the file exists. The path is relative to the Compose file. */
 function freePath(scene: Scene, path: string): string {
   const isTaken = (each: string): boolean => scene.stack.files.has(fromTop(scene, each))
   if (!isTaken(path)) return path

@@ -1,9 +1,9 @@
-// The head of a file: its name, and services of the first version, which stand at its top.
+// Adapts the root of a file: the project name and version 1 services.
 import { isMap, Pair, YAMLMap } from 'yaml'
 import type { Scene } from '../scene.ts'
 import { dropKey, hasKey, textIn, word } from '../yamlNodes.ts'
 
-/** The first version had services at the top of the file. */
+/** Version 1 files have no `services` key and define services at the top level. */
 export function wrapServices(scene: Scene): void {
   const { node } = scene
   if (hasKey(node, 'services') || hasKey(node, 'version')) return
@@ -14,8 +14,8 @@ export function wrapServices(scene: Scene): void {
   scene.tell({
     key: 'services',
     effect: 'changed',
-    title: 'The services go under services',
-    reason: 'In the first version of Compose files they stood at the top.',
+    title: 'The services move under the services key',
+    reason: 'Only version 1 Compose files define services at the top level.',
     switchable: false,
     at: services[0]?.key,
   })

@@ -1,4 +1,4 @@
-// `include`: the files that it names are merged, with their paths and variables as they had them.
+// Replaces `include` with merged files, preserving their relative paths and variables.
 import { isMap, isSeq, visit } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
@@ -9,12 +9,12 @@ import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../yamlNodes.ts'
 
 interface Inclusion {
   readonly paths: readonly string[]
-  /** Where their relative paths begin. */
+  /** The base folder for relative paths in the included files. */
   readonly folder: string
   readonly envFiles: readonly string[]
 }
 
-/** @param base where the paths of the file that includes begin */
+/** @param base the base folder of the including file */
 function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
   return (isSeq(value) ? value.items : [value]).flatMap((item) => {
     const pathsAt = (key: string): readonly string[] =>
@@ -24,13 +24,13 @@ function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
     if (first === undefined) return []
     const folder = pathsAt('project_directory')[0] ?? folderOf(first)
     const hasOwn = isMap(item) && hasKey(item, 'env_file')
-    // With /dev/null Compose reads none, not even .env.
+    // `env_file: /dev/null` makes Compose skip all env files, including .env.
     const own = pathsAt('env_file').filter((path) => path !== 'dev/null')
     return [{ paths, folder, envFiles: hasOwn ? own : [joined(folder, '.env')] }]
   })
 }
 
-/** As Compose does it: of several files the last one wins, and what the file that includes knows wins over all. */
+/** As in Compose, later env files override earlier ones, and the including file's variables override both. */
 function variablesFor({ file, stack }: Scene, envFiles: readonly string[]): ReadonlyMap<string, string> {
   const { files, source, included } = stack
   const own = envFiles.flatMap((path) => {
@@ -43,7 +43,7 @@ function variablesFor({ file, stack }: Scene, envFiles: readonly string[]): Read
   return new Map([...own, ...(included.get(file.path)?.variables ?? [])])
 }
 
-/** A stack has one set of variables. What only an included file knew becomes its defaults, save what may be a secret. */
+/** A stack has one set of variables, so an included file's values become defaults, except possible secrets. */
 export function fillIncluded(scene: Scene): void {
   const { file, stack, node } = scene
   const how = stack.included.get(file.path)
@@ -69,8 +69,8 @@ export function fillIncluded(scene: Scene): void {
     scene.tell({
       key: 'variables',
       effect: 'changed',
-      title: `The own variables of ${file.path} get their values as defaults: ${[...filled].join(', ')}`,
-      reason: `It had them from ${from}. A stack has the same variables for all of its files.`,
+      title: `Variables specific to ${file.path} become default values: ${[...filled].join(', ')}`,
+      reason: `The values come from ${from}. A stack uses the same variables for all of its files.`,
       switchable: false,
     })
   }
@@ -78,24 +78,24 @@ export function fillIncluded(scene: Scene): void {
   stack.problems.push({
     severity: 'warning',
     code: 'adapt.includedVariables',
-    message: `${file.path} had ${[...secret].join(', ')} from ${from}, which a stack does not read.`,
-    hint: 'Give the values as variables of the stack: as they may be secret, they are not written into the file.',
+    message: `${file.path} uses ${[...secret].join(', ')} from ${from}, which a stack does not read.`,
+    hint: 'Set the values as stack variables. They may be secret, so they are not written to the file.',
     path: '',
     place: file.place(node),
   })
 }
 
-/** As a default, a value is read as what its place wants: a text, a number or yes and no. */
+/** Using a default lets the loader convert the value to the type of its key: string, number or boolean. */
 function withDefault(written: string, name: string, value: string): string {
   const isAlternative = /^\$\{\w+:?\+/.test(written)
   if (isAlternative || /[$}]/.test(value))
     return substitute(written, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
-  // With a colon, what is empty counts as not given.
+  // With a colon, an empty value counts as unset.
   return /^\$\{\w+:/.test(written) ? written : `\${${name}-}`
 }
 
-/** `$$` stands for a dollar, and begins no variable. */
+/** Also matches `$$`, so that an escaped dollar sign does not start a variable. */
 const variableUse = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
 
 function noteMissing(scene: Scene, paths: readonly string[], envFiles: readonly string[]): void {
@@ -105,14 +105,14 @@ function noteMissing(scene: Scene, paths: readonly string[], envFiles: readonly 
   stack.problems.push({
     severity: 'warning',
     code: 'adapt.includedEnvMissing',
-    message: `${paths.join(', ')} ${paths.length === 1 ? 'has' : 'have'} variables from ${missing.join(', ')}, which is not there.`,
-    hint: 'Add it beside the other files and adapt again, or give the variables.',
+    message: `${paths.join(', ')} ${paths.length === 1 ? 'uses' : 'use'} variables from ${missing.join(', ')}, which could not be found.`,
+    hint: 'Add it to the stack’s files and adapt again, or set the variables on the stack.',
     path: 'include',
     place: file.place(pairOf(node, 'include')?.key),
   })
 }
 
-/** Files that are included are merged, after the file that includes them. */
+/** Adds included files to the merge list, after the including file. */
 export function adaptInclude(scene: Scene): void {
   const { node, file, stack } = scene
   if (!hasKey(node, 'include')) return
@@ -125,14 +125,14 @@ export function adaptInclude(scene: Scene): void {
     title:
       missing.length === 0
         ? `include becomes ${paths.length === 1 ? 'a file that is' : `${paths.length} files that are`} merged: ${paths.join(', ')}`
-        : `include goes: ${missing.join(', ')} ${missing.length === 1 ? 'is' : 'are'} not there`,
-    reason: 'A stack file includes none; several files are merged.',
-    hint: missing.length > 0 ? 'Add the missing files beside this one, and adapt again.' : '',
+        : `include is removed: ${missing.join(', ')} ${missing.length === 1 ? 'was' : 'were'} not found`,
+    reason: 'Stack files do not support include, but several files can be merged.',
+    hint: missing.length > 0 ? 'Add the missing files to the stack and adapt again.' : '',
     switchable: false,
   })
   const at = stack.compose.indexOf(file.path)
   const fresh = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
-  // After it: the folder of the first file is where relative paths begin, and what is included contradicts nothing.
+  // Insert after this file: the first file sets the base folder, and included files cannot conflict with it.
   stack.compose.splice(at + 1, 0, ...fresh)
   for (const { paths: its, folder, envFiles } of inclusions) {
     noteMissing(

@@ -1,4 +1,4 @@
-// Networks of one machine become overlay networks.
+// Converts single-host networks to overlay networks.
 import { isMap, type YAMLMap } from 'yaml'
 import { networkKeys } from '../keyFates.ts'
 import { dropGone } from '../service/gone.ts'
@@ -13,7 +13,7 @@ export function adaptNetwork(scene: Scene, name: string): void {
       key: 'driver',
       effect: 'changed',
       title: `The network ${name} becomes an overlay network`,
-      reason: 'A bridge is on one machine; services on several nodes meet on an overlay network.',
+      reason: 'A bridge network is limited to one host. An overlay network connects services across nodes.',
       switchable: false,
     })
     if (on) setKey(node, 'driver', word('overlay'))
@@ -22,10 +22,10 @@ export function adaptNetwork(scene: Scene, name: string): void {
       key: 'driver',
       effect: 'refused',
       title: `The network ${name} becomes an overlay network instead of ${driver}`,
-      reason: `A ${driver} network belongs to one machine.`,
+      reason: `A ${driver} network is limited to one host.`,
       hint: driver.endsWith('vlan')
-        ? 'Create a network of scope swarm from a config-only one on each node, and make it external here.'
-        : `Make it external, with the name ${driver}.`,
+        ? 'Create a config-only network on each node, create a swarm-scoped network from it, and declare that network as external.'
+        : `Declare it as an external network named ${driver}.`,
     })
     if (on) {
       setKey(node, 'driver', word('overlay'))
@@ -48,8 +48,8 @@ function bridgeOptions(scene: Scene): void {
   const { on } = scene.tell({
     key: 'driver_opts',
     effect: 'dropped',
-    title: 'driver_opts of a bridge are dropped',
-    reason: 'They name a device of one machine.',
+    title: 'Bridge options in driver_opts are dropped',
+    reason: 'They refer to a network device on a single host.',
   })
   if (!on) return
   options.items = kept
@@ -70,7 +70,7 @@ function ipam(scene: Scene): void {
     key: 'ipam',
     effect: 'dropped',
     title: `${[...new Set(gone)].join(', ')} of ipam ${gone.length === 1 ? 'is' : 'are'} dropped`,
-    reason: 'A stack gives its networks subnets only; Swarm gives the addresses in them.',
+    reason: 'Stack files can set only the subnets. Swarm assigns the addresses.',
     switchable: false,
   })
   for (const key of keysBeside(['driver', 'config'], found)) dropKey(found, key)

@@ -1,15 +1,15 @@
-// The version of stack files, by which all files of a stack are read.
+// Sets the file format version, which applies to all files of a stack.
 import { isMap, isNode, Pair } from 'yaml'
 import type { Scene } from '../scene.ts'
 import { hasKey, mapIn, pairOf, quoted, textOf, word } from '../yamlNodes.ts'
 
-/** A file that fits keeps its version, unless something was changed that needs a later one. */
+/** A Swarm-compatible file keeps its version unless a change requires a later one. */
 export function adaptVersions(files: readonly Scene[], services: readonly Scene[], isChanged: boolean): void {
   const needed = Math.max(8, ...services.map(minorFor))
   for (const file of files) adaptVersion(file, needed, isChanged)
 }
 
-/** Of version 3, the first minor one that has all keys of the service. */
+/** The lowest 3.x version, starting at 3.8, that supports all of the service's keys. */
 function minorFor({ node }: Scene): number {
   const uses = mapIn(node, 'networks')?.items ?? []
   if (uses.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
@@ -30,10 +30,10 @@ function adaptVersion(scene: Scene, needed: number, isChanged: boolean): void {
     title: `version ${given === null ? '' : `${given} `}becomes 3.${needed}`,
     reason:
       given === null
-        ? 'A stack file says by which version it is to be read.'
+        ? 'The version tells Docker which file format to use.'
         : minor === null
-          ? 'Stack files are of version 3.'
-          : `All that adapting writes is known from 3.${needed} on.`,
+          ? 'Stack files use version 3.'
+          : `The adapted file requires version 3.${needed} or later.`,
     switchable: false,
     at: pair?.key,
   })
@@ -44,7 +44,7 @@ function adaptVersion(scene: Scene, needed: number, isChanged: boolean): void {
   }
   const fresh = new Pair(word('version'), version)
   const first = node.items[0]?.key
-  // The comment at the top of the file stays at its top.
+  // Keep the file's header comment above the new key.
   if (isNode(first)) {
     fresh.key.commentBefore = first.commentBefore
     first.commentBefore = undefined

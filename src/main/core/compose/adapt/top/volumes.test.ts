@@ -8,11 +8,11 @@ volumes:
 `
 
 it.each(['./data', 'data', '${PWD}/data', '${PWD:-.}/data'])(
-  'a volume that stands for %s is asked about, as the folder is on one machine',
+  'asks how to convert a volume that binds the relative folder %s',
   (device) => {
     const adapted = adapt(binding(device))
     expect(adapted.adaptations.find((each) => each.id === id)?.title).toMatch(
-      /^The volume data is local to each node, and no longer (\.\/)?data$/,
+      /^The volume data is local to each node and no longer uses (\.\/)?data$/,
     )
     expect(dataOf(adapted).volumes.data).toEqual({ driver: 'local' })
     const bound = adapt(binding(device), { [id]: { way: 'bind' } })
@@ -26,6 +26,6 @@ it.each(['./data', 'data', '${PWD}/data', '${PWD:-.}/data'])(
   },
 )
 
-it('one that stands for a path of every node stays', () => {
+it('keeps a volume that binds an absolute path', () => {
   expect(adapt(binding('/srv/data')).adaptations).toEqual([])
 })

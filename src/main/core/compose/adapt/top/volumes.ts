@@ -1,10 +1,10 @@
-// Named volumes: each node has its own, unless they lie on a share.
+// Adapts named volumes, which are separate on each node unless they are on a network share.
 import { pathOnNodes } from '../names.ts'
 import { filledIn, filledPath, type Scene } from '../scene.ts'
 import { passwordHint, savedShare, shareVolume, shareWays } from '../shares.ts'
 import { dropKey, hasKey, mapIn, setKey, textIn, within, word } from '../yamlNodes.ts'
 
-/** One that says its driver, or is external, was decided already, unless it stands for a folder beside the Compose file. */
+/** Skips volumes that are external or have a driver, unless they bind a relative folder. */
 export function adaptVolume(scene: Scene, name: string): void {
   const { node, stack } = scene
   const folder = boundFolder(scene)
@@ -21,31 +21,31 @@ export function adaptVolume(scene: Scene, name: string): void {
     effect: 'asked',
     title: (choice) => {
       const saved = savedShare(scene, choice.way)
-      if (saved !== null) return `The volume ${name} lies on the share ${saved.name}`
-      if (choice.way === 'bind') return `The volume ${name} is the folder ${there(choice.text)} of its node`
+      if (saved !== null) return `The volume ${name} is stored on the share ${saved.name}`
+      if (choice.way === 'bind') return `The volume ${name} uses the folder ${there(choice.text)} on the node`
       return choice.way === 'nfs' || choice.way === 'cifs'
-        ? `The volume ${name} lies on ${choice.text || (choice.way === 'nfs' ? 'an NFS share' : 'a CIFS share')}`
-        : `The volume ${name} is local to each node${folder === null ? '' : `, and no longer ${folder}`}`
+        ? `The volume ${name} is stored on ${choice.text || (choice.way === 'nfs' ? 'an NFS share' : 'a CIFS share')}`
+        : `The volume ${name} is local to each node${folder === null ? '' : ` and no longer uses ${folder}`}`
     },
     reason:
       folder === null
-        ? 'On one machine there was one volume. In a swarm each node makes its own, empty at first, unless it lies on a share.'
-        : `${folder} lies beside the Compose file on one machine; tasks may run on any node.`,
+        ? 'In a swarm, each node creates its own empty volume, unless the volume is on a network share.'
+        : `${folder} is relative to the Compose file and exists on only one host, but tasks can run on any node.`,
     hint: (choice) => {
       const saved = savedShare(scene, choice.way)
       if (saved !== null) return passwordHint(saved)
       if (choice.way === 'bind')
-        return 'Enter its whole path, and make it on every node that may run a service with it.'
+        return 'Enter an absolute path, and create it on every node that can run a service with this volume.'
       return choice.way === 'nfs'
-        ? 'Enter the server and the path, as in nas.example.com:/export/data.'
+        ? 'Enter the server and path, such as nas.example.com:/export/data.'
         : choice.way === 'cifs'
-          ? 'Enter the share, as in //nas.example.com/data for guests, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
-          : 'Place the services that use it on one node (deploy.placement.constraints), or their data seems to be gone when they move.'
+          ? 'Enter the share, such as //nas.example.com/data for guest access, or //user@nas.example.com/data with the password in the variable SHARE_PASSWORD.'
+          : 'Pin the services that use it to one node (deploy.placement.constraints). Otherwise, they lose access to their data when they move.'
     },
     ways: [
       { id: 'local', label: 'A volume on each node' },
       ...shareWays(scene),
-      ...(folder === null ? [] : [{ id: 'bind', label: 'A folder that you put on the nodes' }]),
+      ...(folder === null ? [] : [{ id: 'bind', label: 'A folder that you create on the nodes' }]),
     ],
     way: 'local',
     text: '',
@@ -64,7 +64,7 @@ export function adaptVolume(scene: Scene, name: string): void {
   } else for (const pair of shareVolume(scene, way, text ?? '').items) node.items.push(pair)
 }
 
-/** The folder that a volume binds by its driver options, where its path begins at the Compose file; else null. */
+/** Returns the relative folder that the volume binds through driver_opts, or null. */
 function boundFolder(scene: Scene): string | null {
   const options = mapIn(scene.node, 'driver_opts')
   const isBind = /(^|,)r?bind(,|$)/.test(filledIn(scene, textIn(options, 'o') ?? ''))
