@@ -1,13 +1,12 @@
-// A machine for tests: scripts are answered by a function, the engine is whatever is given.
+// A fake Host whose script results and engine are supplied by the test.
 import { AppError } from '../../shared/errors.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
 import type { Host, Shell, ShellOptions, ShellResult } from '../../main/core/hosts/host.ts'
 
-/** One script that ran there. */
 export interface Ran {
   readonly script: string
   readonly asRoot: boolean
-  /** What was fed to it, as text; empty where nothing was. */
+  /** The script's stdin as text, or an empty string. */
   readonly input: string
   readonly signal: AbortSignal
 }
@@ -15,15 +14,15 @@ export interface Ran {
 type Answer = Partial<ShellResult>
 
 export interface FakeHost extends Host {
-  /** Everything that ran, in order. */
+  /** All scripts that ran, in order. */
   readonly ran: readonly Ran[]
   readonly closed: boolean
 }
 
 /**
- * @param options.run answers a script (status 0 and nothing said where it leaves that out); it may throw or wait for the
- *   signal. Without it the machine has no shell.
- * @param options.engine an engine, or the error that stands in its place; `docker.notFound` where it is left out
+ * @param options.run returns a script's result, which defaults to exit code 0 and no output. It may throw or wait
+ *   for the signal. If omitted, the host has no shell.
+ * @param options.engine an engine, or an error to throw instead. Defaults to a `docker.notFound` error.
  */
 export function fakeHost(options: {
   address?: string

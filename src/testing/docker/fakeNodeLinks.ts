@@ -1,17 +1,17 @@
-// For tests: node links that lead to the given machines and change nothing.
+// A fake NodeLinks that returns the given hosts and saves nothing.
 import { AppError } from '../../shared/errors.ts'
 import type { NodeLink } from '../../shared/model/nodeLink.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import type { KnownNode, NodeLinks } from '../../main/core/nodeLinks/nodeLinks.ts'
 
 export interface FakeNodeLinks extends NodeLinks {
-  /** What `remember` was told, in order. */
+  /** The arguments of each `remember` call, in order. */
   readonly remembered: ReadonlyArray<Parameters<NodeLinks['remember']>>
 }
 
 /**
- * @param nodes a machine, or why there is none, by node id
- * @param connected the machine that every connection leads to
+ * @param nodes maps each node ID to a host or to the error to throw
+ * @param options.connected the host that `connectedHost` returns for every connection
  */
 export function fakeNodeLinks(
   nodes: Readonly<Record<string, Host | AppError>> = {},

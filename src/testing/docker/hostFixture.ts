@@ -1,4 +1,4 @@
-// For tests: the surroundings of a link, with a home folder of its own, and a machine behind an SSH server.
+// Test helpers for connection dependencies with an isolated home directory, and for hosts on a test SSH server.
 import type { LinkDeps } from '../../main/core/endpoints/linkDeps.ts'
 import { endpointAt, type SshServer } from './sshServerFixture.ts'
 import type { Host } from '../../main/core/hosts/host.ts'

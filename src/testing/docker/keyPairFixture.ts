@@ -1,4 +1,4 @@
-// Key pairs for tests and pictures, made in this process.
+// Generates SSH key pairs for tests and screenshots.
 import ssh2 from 'ssh2'
 
 interface KeyPair {
@@ -7,8 +7,8 @@ interface KeyPair {
 }
 
 /**
- * A pair in OpenSSH's format, ed25519 or ECDSA on P-256, encrypted where a passphrase is given. ssh2 1.17.0 writes about
- * one ed25519 pair in 150 that nobody can read again, itself included, so each is read before it is handed out.
+ * Generates an ed25519 or ECDSA P-256 pair in OpenSSH format, encrypted if a passphrase is given. About one in 150
+ * ed25519 keys from ssh2 1.17.0 is unreadable, even by ssh2, so each key is parsed before it is returned.
  */
 export function keyPair(type: 'ed25519' | 'ecdsa' = 'ed25519', passphrase?: string): KeyPair {
   for (;;) {

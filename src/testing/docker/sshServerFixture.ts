@@ -1,4 +1,4 @@
-// An SSH server for tests, in this process: what sshd does not do on demand (questions, several host keys, silence).
+// An in-process SSH server for cases that are hard to trigger with sshd: prompts, multiple host keys and stalls.
 import { once } from 'node:events'
 import net from 'node:net'
 import ssh2, { type AuthContext, type ServerChannel } from 'ssh2'
@@ -17,11 +17,11 @@ export interface SshServer {
 
 /**
  * @param options.keys types of host keys, the preferred one first
- * @param options.login decides each offer of the client
- * @param options.engine answers on forwarded sockets; without one forwarding is refused
- * @param options.socket the only path at which the engine listens; without it every path leads there
- * @param options.command answers every command at once: start, output and status come in one piece, as a busy machine
- *   may find them
+ * @param options.login accepts or rejects each authentication attempt
+ * @param options.engine serves forwarded sockets. If omitted, forwarding is refused.
+ * @param options.socket the engine's socket path. If omitted, any path works.
+ * @param options.command handles each command. Its start, output and exit code arrive in a single write, as they
+ *   can on a busy client.
  */
 export async function startSshServer(options: {
   keys?: ReadonlyArray<'ed25519' | 'ecdsa'>
@@ -29,7 +29,7 @@ export async function startSshServer(options: {
   engine?: FakeEngine
   socket?: string
   command?: (line: string) => { readonly stdout: string; readonly stderr: string; readonly status: number }
-  /** How many sessions it refuses before it accepts one. */
+  /** The number of sessions to reject before accepting one. */
   refused?: number
 }): Promise<SshServer> {
   const pairs = (options.keys ?? ['ed25519']).map((type) => keyPair(type))
@@ -47,7 +47,7 @@ export async function startSshServer(options: {
         return
       }
       const channel: ServerChannel = accept()
-      // An http.Server takes any duplex stream for a connection.
+      // An http.Server accepts any duplex stream as a connection.
       options.engine.server.emit('connection', Object.assign(channel, socketMethods))
     })
     const { command } = options
@@ -90,11 +90,11 @@ export async function startSshServer(options: {
   }
 }
 
-/** As `SHA256:…`, of a public key as `ssh-ed25519 AAAA…`. */
+/** Returns the `SHA256:…` fingerprint of a public key line such as `ssh-ed25519 AAAA…`. */
 export const fingerprintIn = (line = ''): string =>
   hostKeyOf(Buffer.from(line.split(' ')[1] ?? '', 'base64')).fingerprint
 
-/** A login there, pinned to its first host key where that is told. */
+/** Builds an endpoint for the test server, pinned to its first host key if `hostKeys` is given. */
 export const endpointAt = (
   { port, hostKeys }: { readonly port: number; readonly hostKeys?: readonly string[] },
   more: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {},

@@ -1,4 +1,4 @@
-// For tests: the links of one connection to three nodes that are stood in for, kept in a real database.
+// A test fixture with one cluster connection, three fake nodes and a real database.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,15 +19,15 @@ import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
 import type { PresentWay } from '../../main/core/nodeLinks/nodeWays.ts'
 
 export const never = new AbortController().signal
-/** The connection's. */
+/** The connection ID. */
 export const id = 'c1'
 export const ssh = (part: object): Endpoint =>
   endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...part })
 const manager = ssh({ host: '10.0.0.11', user: 'ops' })
-/** A way to n3 that nobody would guess. */
+/** A custom endpoint for n3 that cannot be derived from the cluster connection. */
 export const own = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
 
-/** These of the nodes, as n1 tells of them. */
+/** Builds a cluster state with these nodes, as reported by n1. */
 export function pictureOf(...names: string[]): ClusterState {
   const nodes = names.map((name) =>
     sampleNode({ id: name, hostname: `node${name.slice(1)}`, address: `10.0.0.1${name.slice(1)}` }),
@@ -40,26 +40,25 @@ export function pictureOf(...names: string[]): ClusterState {
   }
 }
 
-/** What tests may change is read anew each time, or with `tellChange`. */
+/** Tests can change the mutable fields. Changes apply on the next read or after `notifyChange`. */
 export interface ThreeNodes {
   readonly links: AllNodeLinks
   readonly store: Store
   readonly folder: string
   readonly engines: ReadonlyMap<string, FakeEngine>
-  /** What stands at an address as `Host.address` gives it: a node's engine, behind a code or not, or why there is none. */
+  /** Maps a `Host.address` to a node (optionally requiring a one-time code), an error, or a host that hangs. */
   readonly machines: Map<string, { nodeId: string; code?: string } | AppError | 'silent'>
   /** Every host that was opened, in order. */
   readonly opened: Array<{ address: string; secrets: EndpointSecrets; host: FakeHost }>
-  /** Of the connections that there are. */
+  /** The IDs of the saved connections. */
   readonly ids: string[]
   way: Pick<PresentWay, 'endpoint' | 'secrets' | 'parked'> & Partial<PresentWay>
   picture: ClusterState | null
   tellChange(): Promise<void>
-  /** Tests the link to one node. */
   one(node: string): Promise<NodeLink>
-  /** Of the hosts that were opened. */
+  /** Returns the addresses of the opened hosts. */
   addresses(): string[]
-  /** As where the program ends and begins anew. */
+  /** Simulates a restart of Swarmdeck. */
   restart(): Promise<void>
   close(): Promise<void>
 }

@@ -5,9 +5,9 @@ const all = [{ ID: 'a', of: ['],[', { x: 1 }], text: 'a "quoted\\" ü, comma' },
 
 it.each([
   ['an array', JSON.stringify(all), all],
-  ['one with spaces', ` ${JSON.stringify(all, null, 2)}\n`, all],
-  ['an empty one', '[]\n', []],
-])('gives all items of %s, wherever it is cut', (_, text, items) => {
+  ['an array with whitespace', ` ${JSON.stringify(all, null, 2)}\n`, all],
+  ['an empty array', '[]\n', []],
+])('returns all items of %s for any chunk size', (_, text, items) => {
   const bytes = Buffer.from(text)
   for (let size = 1; size <= bytes.length; size += 1) {
     const reader = new ArrayItems()
@@ -17,7 +17,7 @@ it.each([
   }
 })
 
-it('gives what is no array as it is, and refuses what is no JSON', () => {
+it('returns a non-array value unchanged and rejects invalid JSON', () => {
   const answer = (text: string): unknown => {
     const reader = new ArrayItems()
     reader.add(Buffer.from(text))

@@ -1,16 +1,16 @@
-// A JSON array that comes in pieces, cut into its items: of a list of many megabytes, only the present piece is ever held.
+// Parses a JSON array chunk by chunk, so that a list of many megabytes is never held in memory at once.
 
 const [quote, backslash, comma] = [0x22, 0x5c, 0x2c]
 const [openArray, openObject, closeArray, closeObject] = [0x5b, 0x7b, 0x5d, 0x7d]
 
 export class ArrayItems {
-  /** What was not given out yet: whole at the end of a text that is no array. */
+  /** Bytes not yet returned. If the input is not an array, this ends up holding all of it. */
   #rest: Buffer[] = []
   #depth = 0
   #inText = false
   #escaped = false
 
-  /** The items that are complete with this piece. @throws SyntaxError where they are no JSON */
+  /** Returns the items that this chunk completes. @throws SyntaxError if they are not valid JSON */
   add(piece: Buffer): unknown[] {
     const end = this.#lastEnd(piece)
     if (end < 0) {
@@ -18,19 +18,19 @@ export class ArrayItems {
       return []
     }
     const items = parseItems(Buffer.concat([...this.#rest, piece.subarray(0, end)]).toString('utf8'))
-    // The comma stays, in the place of the bracket that opens the array.
+    // Keep the comma: it takes the place of the opening bracket in the next parse.
     this.#rest = [piece.subarray(end)]
     return items
   }
 
-  /** What is left: items of an array that ended, or whatever else was sent. @throws SyntaxError */
+  /** Returns the remaining items, or the whole value if it is not an array. @throws SyntaxError */
   end(): unknown {
     const text = Buffer.concat(this.#rest).toString('utf8')
     const value: unknown = JSON.parse(text.startsWith(',') ? `[${text.slice(1)}` : text)
     return value
   }
 
-  /** Where the last comma between two items is; -1 where there is none. */
+  /** Returns the index of the last comma between two top-level items, or -1. */
   #lastEnd(piece: Buffer): number {
     let end = -1
     let [depth, inText, escaped] = [this.#depth, this.#inText, this.#escaped]

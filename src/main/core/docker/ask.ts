@@ -1,4 +1,4 @@
-// The one way the read verbs ask the engine: a GET answered with JSON, or a GET answered with a stream, both abortable.
+// Abortable GET requests to the Docker API that return JSON or a stream.
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
 import { ArrayItems } from './arrayItems.ts'
@@ -11,24 +11,21 @@ import { swarmError } from './swarmError.ts'
 export type QueryValue =
   string | number | boolean | readonly string[] | Readonly<Record<string, readonly string[]>>
 export interface Question {
-  /** As in `/services`. */
+  /** For example `/services`. */
   readonly path: string
   readonly query?: Readonly<Record<string, QueryValue>>
-  /** Names what is asked for in an error, as in `service web`. */
+  /** Names the requested object in error messages, for example `service web`. */
   readonly about: string
-  /** For what takes an engine long to find out; milliseconds. */
+  /** Overrides the default timeout for slow endpoints. */
   readonly patienceMs?: number
 }
 
-/**
- * An engine that says nothing for so long is as good as gone; milliseconds. A manager that starts without a leader waits
- * 20 s for one before it says that there is none.
- */
+/** Must exceed 20 s: a manager that starts without a leader waits that long before it reports the error. */
 const patience = 25_000
 
 /**
- * One GET, its JSON answer unparsed by any record.
- * @throws AppError `engine.notFound` naming `about`, `swarm.*`, `timeout`, `cancelled`, or what toAppError makes of it
+ * Sends a GET request and returns the unvalidated JSON response.
+ * @throws AppError `engine.notFound` naming `about`, `swarm.*`, `timeout`, `cancelled`, or any code from toAppError
  */
 export async function askJson(engine: Engine, question: Question, signal: AbortSignal): Promise<unknown> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(question.patienceMs ?? patience)])
@@ -40,9 +37,9 @@ export async function askJson(engine: Engine, question: Question, signal: AbortS
 }
 
 /**
- * One GET of a list that may be long: its items come as they arrive, unparsed by any record, and are never held all at once.
- * @param repeated where it finds the answer before again, there are no items
- * @throws as askJson; `timeout` where the engine falls silent
+ * Requests a potentially long list and yields its unvalidated items in batches as they arrive.
+ * @param repeated if it detects that the response is unchanged, no items are yielded
+ * @throws the same errors as requestJson; `timeout` if Docker stops sending data
  */
 export async function askItems(
   engine: Engine,
@@ -57,7 +54,7 @@ export async function askItems(
   try {
     const answer = await onceMore(() => dial(engine, question, limit, true), limit)
     if (isResponse(answer)) return itemsOf(answer)
-    throw new AppError('engine.failed', `The engine gave no list of ${question.about}.`)
+    throw new AppError('engine.failed', `Docker did not return a list of ${question.about}.`)
   } catch (error) {
     throw failure(error, question, signal, limit)
   } finally {
@@ -89,8 +86,8 @@ export async function askItems(
 }
 
 /**
- * One GET whose body is read as it comes. The caller destroys the stream, or aborts.
- * @throws as askJson, until the answer begins
+ * Sends a GET request and returns the body as a stream. The caller must destroy the stream or abort.
+ * @throws the same errors as requestJson, until the response starts
  */
 export async function askStream(
   engine: Engine,
@@ -100,7 +97,7 @@ export async function askStream(
   try {
     const answer = await dial(engine, question, signal, true)
     if (isResponse(answer)) return answer
-    throw new AppError('engine.failed', `The engine gave no stream for ${question.about}.`)
+    throw new AppError('engine.failed', `Docker did not return a stream for ${question.about}.`)
   } catch (error) {
     throw failure(error, question, signal, signal)
   }
@@ -113,7 +110,7 @@ function dial(engine: Engine, question: Question, signal: AbortSignal, isStream:
       {
         path: `${question.path}?`,
         method: 'GET',
-        // The modem deletes from its options, and an empty set of them would stay in the path
+        // Pass a copy: docker-modem deletes keys from its options. Without options, the `?` stays in the path.
         options: { ...question.query },
         abortSignal: signal,
         isStream,
@@ -121,7 +118,7 @@ function dial(engine: Engine, question: Question, signal: AbortSignal, isStream:
       },
       (error: unknown, answer: unknown) => {
         if (error === null || error === undefined) resolve(answer)
-        else reject(error instanceof Error ? error : new Error('The engine answered with an unknown error.'))
+        else reject(error instanceof Error ? error : new Error('Docker returned an unknown error.'))
       },
     )
   })
@@ -132,7 +129,7 @@ function failure(error: unknown, question: Question, signal: AbortSignal, limit:
   if (limit.aborted) {
     return new AppError(
       'timeout',
-      `The engine did not answer about ${question.about} within ${(question.patienceMs ?? patience) / 1000} s.`,
+      `Docker did not respond to the request for ${question.about} within ${(question.patienceMs ?? patience) / 1000} s.`,
       { cause: error },
     )
   }

@@ -1,10 +1,10 @@
-// One attempt to open something on another machine, within a time limit that stands still while the user is asked.
+// Runs one connection attempt under a timeout that pauses while the user answers a prompt.
 import { AppError } from '../../../shared/errors.ts'
 import type { Ask, Attempt } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
 
-/** A person may wait 10 s for an answer: the attempt ends a little before. */
+/** Slightly below the 10 s that a user should wait at most. */
 const attemptMs = 9000
 const tcpTimeoutMs = 6000
 
@@ -15,9 +15,9 @@ export interface AttemptOptions {
 }
 
 /**
- * Takes at most 9 s, not counting the time in which the user answers questions.
- * @param firstStep in words, as in `Connecting to db1`
- * @throws AppError whatever went wrong, or `timeout`; the signal's reason where the caller gave up
+ * Takes at most 9 s, not counting the time the user spends answering prompts.
+ * @param firstStep progress text, for example `Connecting to db1`
+ * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
  */
 export async function withinAttempt<T>(
   firstStep: string,
@@ -28,7 +28,10 @@ export async function withinAttempt<T>(
   const stopped = new AbortController()
   const clock = attemptClock(attemptMs, () => {
     stopped.abort(
-      new AppError('timeout', `No link within ${attemptMs / 1000} s; it was still: ${lowerFirst(step)}.`),
+      new AppError(
+        'timeout',
+        `The connection timed out after ${attemptMs / 1000} s while ${lowerFirst(step)}.`,
+      ),
     )
   })
   const { ask } = options
@@ -53,7 +56,6 @@ export async function withinAttempt<T>(
   }
 }
 
-/** Calls back once the time is used up; it does not run while a question is open. */
 function attemptClock(
   ms: number,
   onEnd: () => void,

@@ -1,17 +1,16 @@
-// The waits between attempts.
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { backoffMs, isWorthRetrying } from './backoff.ts'
 
-it('doubles from half a second and stays at five', () => {
+it('doubles from 0.5 s up to a maximum of 5 s', () => {
   const waits = [1, 2, 3, 4, 5, 50, 5000].map((attempt) => backoffMs(attempt, () => 0))
   expect(waits).toEqual([500, 1000, 2000, 4000, 5000, 5000, 5000])
 })
-it('takes up to a third off at random', () => {
+it('subtracts up to a third as jitter', () => {
   expect(backoffMs(2, () => 0.999)).toBeGreaterThanOrEqual(666)
   expect(backoffMs(2, () => 0.999)).toBeLessThan(1000)
 })
-it('gives up on what cannot help unless the machine may just be starting', () => {
+it('does not retry permanent errors unless the server may be booting', () => {
   const refused = new AppError('ssh.protocol', 'x')
   expect(isWorthRetrying(new AppError('ssh.unreachable', 'x'), false)).toBe(true)
   expect(isWorthRetrying(refused, false)).toBe(false)

@@ -1,11 +1,10 @@
-// How long to wait before the next attempt, and whether there should be one.
 import type { AppError, AppErrorData, ErrorCode } from '../../../shared/errors.ts'
 
 const firstMs = 500
 const longestMs = 5000
 
 /**
- * Doubles from half a second to five, less up to a third at random so that many windows do not call at once.
+ * Doubles from 0.5 s to 5 s, minus up to a third as jitter so that many windows do not retry at once.
  * @param attempt 1 after the first failure
  */
 export function backoffMs(attempt: number, random: () => number = Math.random): number {
@@ -13,17 +12,19 @@ export function backoffMs(attempt: number, random: () => number = Math.random): 
   return Math.round(full * (1 - random() / 3))
 }
 
-/** What a machine that is just starting says: worth another try where the link has stood before. */
+/** Errors that a booting server causes. They are retried only if the connection has worked before. */
 const whileStarting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.protocol',
   'docker.notFound',
   'docker.notAnEngine',
 ])
 
-/** Whether trying again unchanged can help. */
 export const isWorthRetrying = (error: AppError, stoodBefore: boolean): boolean =>
   error.retryable || (stoodBefore && (whileStarting.has(error.code) || isUndecided(error)))
 
-/** A machine that boots or shuts down hangs up on every login but root's (pam_nologin); a refusal would say so. */
+/**
+ * While it boots or shuts down, a server drops every login except root's (pam_nologin) without explicitly
+ * rejecting it.
+ */
 export const isUndecided = ({ code, details }: Pick<AppErrorData, 'code' | 'details'>): boolean =>
   code === 'ssh.authFailed' && details?.['undecided'] === true

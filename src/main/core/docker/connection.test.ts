@@ -1,4 +1,3 @@
-// The life of a connection to an engine on a unix socket: states, waiting, trying again.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -68,7 +67,7 @@ const reached = (from: EngineConnection, wanted: (state: LinkState) => boolean):
     })
   })
 
-it('is idle until it is asked, then connected with the versions agreed on', async () => {
+it('is idle until first used, then connects with the negotiated API version', async () => {
   await start()
   const link = connection()
   expect(link.state).toEqual({ state: 'idle' })
@@ -101,7 +100,7 @@ it('skips the backoff after a wake, but does not retry a failure that needs the 
   expect([states.at(0), refused.state.state]).toEqual(['connecting', 'failed'])
 })
 
-it('says why it failed, and tries again by itself only where that can help', async () => {
+it('reports the error and retries automatically only if it is transient', async () => {
   await start()
   engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   const old = connection()
@@ -116,21 +115,18 @@ it('says why it failed, and tries again by itself only where that can help', asy
   })
 })
 
-it.skipIf(isWindows)(
-  'waits for an engine that is not there yet, as after a boot, where it led to one before',
-  async () => {
-    writeFileSync(socket, '')
-    const link = connection({}, { kind: 'local', socket }, true)
-    link.connect()
-    const state = await reached(link, (each) => each.state === 'failed')
-    expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
-    rmSync(socket)
-    await start()
-    await reached(link, (each) => each.state === 'connected')
-  },
-)
+it.skipIf(isWindows)('waits for Docker to start if the connection has worked before', async () => {
+  writeFileSync(socket, '')
+  const link = connection({}, { kind: 'local', socket }, true)
+  link.connect()
+  const state = await reached(link, (each) => each.state === 'failed')
+  expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
+  rmSync(socket)
+  await start()
+  await reached(link, (each) => each.state === 'connected')
+})
 
-it('loses an engine that stops, refuses what is asked of it meanwhile, and comes back by itself', async () => {
+it('rejects requests while Docker is stopped, then reconnects', async () => {
   await start()
   const link = connection()
   await link.ready(never)
@@ -145,7 +141,7 @@ it('loses an engine that stops, refuses what is asked of it meanwhile, and comes
   expect(link.engine().engineVersion).toBe('28.5.1')
 })
 
-it('gives up on what cannot help, and begins anew when it is asked to', async () => {
+it('stops retrying after a permanent error and reconnects on request', async () => {
   await start()
   const link = connection()
   await link.ready(never)
@@ -165,7 +161,7 @@ it('gives up on what cannot help, and begins anew when it is asked to', async ()
   expect((await link.ready(never)).engineVersion).toBe('28.5.1')
 })
 
-it('goes on when a listener throws', async () => {
+it('keeps working when a listener throws', async () => {
   await start()
   const link = connection()
   link.onState(() => {
@@ -174,7 +170,7 @@ it('goes on when a listener throws', async () => {
   expect((await link.ready(never)).apiVersion).toBe('1.51')
 })
 
-it('does not break a silent stream by asking whether the engine is there', async () => {
+it('keeps an idle stream open while pinging Docker', async () => {
   await start()
   const link = connection()
   const { docker } = await link.ready(never)
@@ -187,7 +183,7 @@ it('does not break a silent stream by asking whether the engine is there', async
 })
 
 describe('disconnecting', () => {
-  it('makes it idle, ends what runs, and it can be connected again', async () => {
+  it('returns to idle and allows reconnecting', async () => {
     await start()
     const link = connection()
     await link.ready(never)
@@ -195,7 +191,7 @@ describe('disconnecting', () => {
     expect(link.state).toEqual({ state: 'idle' })
     expect((await link.ready(never)).apiVersion).toBe('1.51')
   })
-  it('stops an attempt that is under way', async () => {
+  it('cancels an attempt in progress', async () => {
     const link = connection(
       {},
       { kind: 'ssh', host: '127.0.0.1', port: 9, user: 'a', auth: { kind: 'password', password: 'x' } },
@@ -205,7 +201,7 @@ describe('disconnecting', () => {
     await new Promise((resolve) => setTimeout(resolve, 100))
     expect(link.state).toEqual({ state: 'idle' })
   })
-  it('for good leaves nothing that could connect', async () => {
+  it('prevents reconnecting after close()', async () => {
     await start()
     const link = connection()
     await link.close()
@@ -214,14 +210,14 @@ describe('disconnecting', () => {
   })
 })
 
-it('gives up waiting with the signal', async () => {
-  engine.server.removeAllListeners('request') // it takes connections and never answers
+it('stops waiting when the signal aborts', async () => {
+  engine.server.removeAllListeners('request') // Accepts connections but never responds.
   await start()
   const link = connection()
   await expect(link.ready(AbortSignal.timeout(50))).rejects.toMatchObject({ code: 'timeout' })
 })
 
-it('starts the demo and stops it with the link', async () => {
+it('starts the demo engine and stops it when the connection closes', async () => {
   await start()
   const sizes: unknown[] = []
   let stopped = 0

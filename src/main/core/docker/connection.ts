@@ -1,4 +1,4 @@
-// The life of one connection: connect, ask, notice a dead link, come back; its state is what the screen shows.
+// The lifecycle of a connection: connect, prompt the user, detect failures and reconnect. The UI shows its state.
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
@@ -19,7 +19,6 @@ export type { LinkDeps } from '../endpoints/linkDeps.ts'
 /** A resume restarts a connection attempt that is older than this: it probably started on the previous network. */
 const STALE_ATTEMPT_MS = 2_000
 
-/** Owns the link to one engine for as long as the connection is wanted. */
 export class EngineConnection {
   readonly #endpoint: Endpoint
   readonly #secrets: EndpointSecrets
@@ -29,7 +28,7 @@ export class EngineConnection {
   #link: EngineLink | null = null
   #stopHeartbeat: () => void = () => {}
   #attempt: AbortController | null = null
-  /** Null once the server has asked a question, which a restart would ask again. */
+  /** Null once the server has prompted the user, because a restart would repeat the prompt. */
   #attemptStartedAt: number | null = null
   readonly #stopWatchingResume: (() => void) | undefined
   #attempts = 0
@@ -44,7 +43,7 @@ export class EngineConnection {
     endpoint: Endpoint
     secrets: EndpointSecrets
     deps: LinkDeps
-    /** It led to an engine when the program ran before: that one may only be starting. */
+    /** The connection worked in an earlier run of Swarmdeck, so a failure may only mean that Docker is starting. */
     stoodBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
@@ -54,30 +53,29 @@ export class EngineConnection {
     this.#stopWatchingResume = options.deps.onResume?.(() => this.#resume())
   }
 
-  /** The link at this moment; a new object with each change. */
+  /** Replaced with a new object on every change. */
   get state(): LinkState {
     return this.#state
   }
 
-  /** Calls with each change of the state, not with the present one. Returns the unsubscribe. */
+  /** The listener is not called with the current state. Returns an unsubscribe function. */
   onState(listener: (state: LinkState) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** Begins to connect and keeps trying where that can help. Does nothing while it is connected or at it. */
+  /** Starts connecting and retries transient failures. Does nothing if already connected or connecting. */
   connect(): void {
     if (this.#state.state === 'idle' || this.#state.state === 'failed') this.retryNow()
   }
 
-  /** Tries again at once instead of waiting for the next attempt. */
   retryNow(): void {
     if (this.#closed || this.#link || this.#attempt) return
     this.#clearRetry()
     void this.#try()
   }
 
-  /** Ends the link and stops trying; the state is idle again. */
+  /** Closes the connection, stops retrying and returns to `idle`. */
   async disconnect(): Promise<void> {
     this.#stop()
     this.#lastLiveAt = null
@@ -86,27 +84,27 @@ export class EngineConnection {
     if (this.#state.state !== 'idle') this.#become({ state: 'idle' })
   }
 
-  /** The engine of a link that stands. @throws AppError link.lost, connection.notConnected (with the last error) */
+  /** @throws AppError link.lost or connection.notConnected, including the last error's message */
   engine(): Engine {
     if (this.#link) return this.#link.engine
     throw this.#refusal()
   }
 
   /**
-   * Connects where it is idle or has failed and waits for the engine, at most 10 s.
-   * A link that was lost a moment ago is waited for, too (5 s); later it refuses at once, so that nothing hangs.
-   * @throws AppError what made it fail; link.lost, timeout, connection.notConnected; cancelled by the signal
+   * Connects if idle or failed, and waits up to 10 s for the engine. If the connection was just lost, waits up
+   * to 5 s for it to recover. After that, rejects immediately so that callers do not hang.
+   * @throws AppError the connection error, link.lost, timeout, connection.notConnected or cancelled
    */
   ready(signal: AbortSignal): Promise<Engine> {
     return waitUntilReady(this, signal)
   }
 
-  /** Answers the question that the state `asking` shows; null gives up. Late answers to another question are ignored. */
+  /** Answers the prompt of the `asking` state; null cancels it. Answers to an earlier prompt are ignored. */
   answer(askId: string, answers: readonly string[] | null): void {
     if (this.#state.state === 'asking' && this.#state.askId === askId) this.#answer?.(answers)
   }
 
-  /** Ends the link for good. */
+  /** Closes the connection permanently. */
   async close(): Promise<void> {
     this.#closed = true
     this.#stopWatchingResume?.()
@@ -181,7 +179,7 @@ export class EngineConnection {
         const shown = this.#state.state === 'connected' ? this.#state.latencyMs : null
         usual = usual === null ? latencyMs : usual + (latencyMs - usual) / 4
         const rounded = Math.round(usual * 10) / 10
-        // A figure that trembles is no news.
+        // Ignore small fluctuations in latency.
         if (shown === null || Math.abs(rounded - shown) > Math.max(1, shown / 4)) show(rounded)
       },
       lost,
@@ -193,7 +191,7 @@ export class EngineConnection {
   }
 
   #lost(error: AppError): void {
-    this.#deps.log('warn', 'the link was lost', { to: addressOf(this.#endpoint), code: error.code })
+    this.#deps.log('warn', 'connection lost', { to: addressOf(this.#endpoint), code: error.code })
     this.#dropLink(true)
     this.#failed(error)
   }
@@ -205,7 +203,7 @@ export class EngineConnection {
     if (this.#attempts > 0)
       this.#deps.log('info', 'could not connect', { to: addressOf(this.#endpoint), code: error.code })
     const lastLiveAt = this.#lastLiveAt
-    // A question that nobody answered is not asked again by itself: it may ring a phone each time.
+    // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
     const retry = !isUnanswered && isWorthRetrying(error, this.#stoodBefore || lastLiveAt !== null)
     const delay = backoffMs(Math.max(1, this.#attempts))
@@ -223,7 +221,7 @@ export class EngineConnection {
   }
 
   #trying(step: string): void {
-    // Asked for again after it had given up: that is a new beginning, which callers may wait for.
+    // A manual retry after giving up reports `connecting`, so that callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
       this.#reconnecting(null, this.#lastLiveAt, this.#lastError)
     else this.#become({ state: 'connecting', since: this.#since('connecting'), step })
@@ -260,8 +258,8 @@ export class EngineConnection {
   #refusal(): AppError {
     const last = this.#lastError ? ` ${this.#lastError.message}` : ''
     return this.#state.state === 'reconnecting'
-      ? new AppError('link.lost', `The link to ${addressOf(this.#endpoint)} is lost.${last}`)
-      : new AppError('connection.notConnected', `There is no link to ${addressOf(this.#endpoint)}.${last}`)
+      ? new AppError('link.lost', `The connection to ${addressOf(this.#endpoint)} was lost.${last}`)
+      : new AppError('connection.notConnected', `Not connected to ${addressOf(this.#endpoint)}.${last}`)
   }
 
   #stop(): void {
@@ -285,7 +283,7 @@ export class EngineConnection {
     this.#retry = null
   }
 
-  /** Since when it has been in this state: kept while only its facts change. */
+  /** Keeps the timestamp if only the details of the state change. */
   #since(state: 'connecting' | 'reconnecting' | 'failed'): string {
     return this.#state.state === state ? this.#state.since : now()
   }
@@ -297,8 +295,8 @@ export class EngineConnection {
       try {
         listener(state)
       } catch (error) {
-        // A listener's fault must not stop the link.
-        this.#deps.log('error', 'a listener of the link failed', { error: String(error) })
+        // A failing listener must not break the connection.
+        this.#deps.log('error', 'connection state listener failed', { error: String(error) })
       }
     }
   }

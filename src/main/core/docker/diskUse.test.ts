@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest'
 import { diskUse, type DiskUseOf } from './diskUse.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 
-it('counts for one at a time, as engines do, and shares the next count among those who wait', async () => {
+it('runs one scan at a time and shares the next scan among waiting callers', async () => {
   let isCounting = false
   const succeeded: (string | null)[] = []
   const engine = await fakeEngine(async ({ query }) => {
@@ -16,7 +16,7 @@ it('counts for one at a time, as engines do, and shares the next count among tho
   try {
     const ask = (...of: DiskUseOf[]) => diskUse(engine.engine, of, AbortSignal.timeout(20_000))
     const first = ask('image')
-    // As the engine sees it, this one asks while it counts.
+    // Make sure that the next calls arrive during the first scan.
     await vi.waitFor(() => expect(engine.requests).toHaveLength(1))
     const answers = await Promise.all([first, ask('image'), ask('image'), ask('image'), ask('volume')])
     expect(answers.map(({ imageBytes }) => imageBytes)).toEqual([7, 7, 7, 7, 7])

@@ -1,7 +1,7 @@
-// GET /system/df in the two shapes that engines answer it in.
+// Reads GET /system/df, whose response format changed in API 1.52.
 import { z } from 'zod'
 import { abortable } from '../../../shared/rpc/flowControl.ts'
-import { askJson } from './ask.ts'
+import { askJson, type Question } from './ask.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, whole } from './fields.ts'
 import { compareApi } from './negotiate.ts'
@@ -23,11 +23,11 @@ const record = z.object({
   BuildCache: list(z.unknown()),
 })
 
-/** Sizes of volumes are counted file by file; whoever asks may give up earlier. */
+/** Docker measures volumes file by file, which is slow. Callers can abort earlier. */
 const patienceMs = 180_000
 
 export interface DiskUse {
-  /** All images together, shared layers once. */
+  /** The total size of all images, with shared layers counted once. */
   readonly imageBytes: number
   readonly images: readonly unknown[]
   readonly containers: readonly unknown[]
@@ -39,13 +39,13 @@ interface Count {
   hasBegun: boolean
   readonly answer: Promise<DiskUse>
 }
-/** By what is counted. An engine counts for one at a time and refuses all others. */
+/** Keyed by the requested object types. Docker runs one scan at a time and rejects concurrent requests. */
 const counts = new WeakMap<Engine, Map<string, Count>>()
 
 /**
- * Whoever asks while the engine counts gets the answer of the next count, together with all others who wait: the present one may
- * not know what has just changed.
- * Engine 20.10 counts everything, whatever is asked for. @throws AppError as askJson
+ * Callers that arrive during a scan share the result of the next scan, because the current one may miss recent
+ * changes. Docker 20.10 scans everything, regardless of the requested types.
+ * @throws AppError see requestJson
  */
 export function diskUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortSignal): Promise<DiskUse> {
   const own = counts.get(engine) ?? new Map<string, Count>()
@@ -65,7 +65,7 @@ export function diskUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortS
   return abortable(count.answer, signal)
 }
 
-/** Waits while the engine counts something else, or for another program. */
+/** Retries while Docker is busy with another scan, including one started by another client. */
 async function countedInTurn(engine: Engine, of: readonly DiskUseOf[]): Promise<DiskUse> {
   const limit = AbortSignal.timeout(patienceMs)
   return retry(() => countedUse(engine, of, limit), {
@@ -79,8 +79,8 @@ async function countedInTurn(engine: Engine, of: readonly DiskUseOf[]): Promise<
 async function countedUse(engine: Engine, of: readonly DiskUseOf[], signal: AbortSignal): Promise<DiskUse> {
   const speaks = (api: string): boolean => compareApi(engine.apiVersion, api) >= 0
   const query = { ...(speaks('1.42') ? { type: of } : {}), ...(speaks('1.52') ? { verbose: true } : {}) }
-  const about = 'the disk space in use'
-  const question = { path: '/system/df', query, about, patienceMs }
+  const about = 'disk usage'
+  const question: Question = { path: '/system/df', query, about, patienceMs }
   const answer = parseRecord(record, await askJson(engine, question, signal), about)
   return {
     imageBytes: answer.ImageUsage?.TotalSize ?? answer.LayersSize,

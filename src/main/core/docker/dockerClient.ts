@@ -1,18 +1,18 @@
-// A dockerode that speaks over a given agent and nothing else. The one place that knows what its types lack.
+// Creates dockerode clients that use only the given HTTP agent. Workarounds for dockerode's types belong here.
 import http from 'node:http'
 import Dockerode from 'dockerode'
 import type { Engine } from './engine.ts'
 
 /**
- * @param agent gives the sockets, so that no address is ever dialled by dockerode itself
- * @param apiVersion as in `1.45`
+ * @param agent provides the sockets, so dockerode never opens a connection itself
+ * @param apiVersion for example `1.45`
  */
 export function dockerOver(agent: http.Agent, apiVersion: string): Dockerode {
   const options = { protocol: 'http', socketPath: 'link', version: `v${apiVersion}`, agent } as const
   return withoutDockerHost(() => new Dockerode(options))
 }
 
-/** The same engine over the same link, with one more header on each request. */
+/** Returns an engine that shares the connection and adds a header to every request. */
 export function withHeader(engine: Engine, name: string, value: string): Engine {
   const docker = dockerOver(new http.Agent(), engine.apiVersion)
   docker.modem.dial = (options, callback) =>
@@ -20,7 +20,7 @@ export function withHeader(engine: Engine, name: string, value: string): Engine 
   return { ...engine, docker }
 }
 
-/** DOCKER_HOST in the environment would override what is asked for here, or throw where it is malformed. */
+/** DOCKER_HOST would override our options, or make dockerode throw if it is malformed. */
 function withoutDockerHost<T>(make: () => T): T {
   const saved = process.env['DOCKER_HOST']
   delete process.env['DOCKER_HOST']

@@ -1,4 +1,4 @@
-// The contexts of the docker command on this machine (~/.docker/contexts), as endpoints.
+// Reads the local Docker CLI contexts (~/.docker/contexts) as endpoints.
 import { createHash } from 'node:crypto'
 import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const metaRecord = z.object({
   Endpoints: z.object({ docker: z.object({ Host: z.string().min(1) }) }),
 })
 
-/** Every context that leads to an engine this app can reach: unix, npipe, ssh, and tcp with a CA. */
+/** Returns only contexts with a supported transport: unix, npipe, ssh, or tcp with a CA. */
 export async function readDockerContexts(deps: Facts): Promise<Array<{ name: string; endpoint: Endpoint }>> {
   const root = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'contexts')
   const ids = await readdir(join(root, 'meta')).catch(() => [])
@@ -24,7 +24,7 @@ export async function readDockerContexts(deps: Facts): Promise<Array<{ name: str
   return found.filter((context) => context !== null).sort((a, b) => a.name.localeCompare(b.name))
 }
 
-/** Where DOCKER_HOST leads, by the rules of contexts; tcp takes its TLS files from DOCKER_CERT_PATH. Null without. */
+/** Returns null if DOCKER_HOST is unset or unsupported. For tcp, the TLS files come from DOCKER_CERT_PATH. */
 export async function readDockerHost(deps: Facts): Promise<Endpoint | null> {
   const { DOCKER_HOST: address = '', DOCKER_CERT_PATH: certificates, DOCKER_CONFIG: config } = deps.env
   return endpointOf(address.trim(), certificates || (config ?? join(deps.homeDir, '.docker')), deps)
@@ -43,7 +43,7 @@ async function readContext(
   return endpoint && { name, endpoint }
 }
 
-/** The endpoint of a DOCKER_HOST-like address. */
+/** Parses an address in DOCKER_HOST format. */
 async function endpointOf(address: string, tlsFolder: string, deps: Facts): Promise<Endpoint | null> {
   if (address.startsWith('unix://'))
     return checked({ kind: 'local', socket: address.slice('unix://'.length) })
@@ -64,7 +64,7 @@ async function endpointOf(address: string, tlsFolder: string, deps: Facts): Prom
   if (host === undefined) return null
   const [ca, cert, key] = [join(tlsFolder, 'ca.pem'), join(tlsFolder, 'cert.pem'), join(tlsFolder, 'key.pem')]
   const [hasCa, hasCert, hasKey] = await Promise.all([ca, cert, key].map(isReadable))
-  // Plain TCP gives anybody on the network root on that machine: it is not offered.
+  // Plain TCP is not supported: it gives anyone on the network root access to the server.
   if (!hasCa || hasCert !== hasKey) return null
   return checked({
     kind: 'tls',

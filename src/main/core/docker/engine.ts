@@ -1,13 +1,12 @@
-// What every verb gets: an engine that answers, and the API version spoken with it.
 import type Dockerode from 'dockerode'
 
 export interface Engine {
   readonly docker: Dockerode
-  /** Negotiated, as in `1.45`: the newest that both sides speak, at least 1.41. */
+  /** The highest version that both sides support, for example `1.45`. At least 1.41. */
   readonly apiVersion: string
   readonly engineVersion: string
-  /** How many requests and streams may be open at once; left out where nothing limits them. */
+  /** The maximum number of concurrent requests and streams. Unlimited if omitted. */
   readonly maxSockets?: number
-  /** Whether one more terminal can be opened without starving requests; left out: always. */
+  /** Whether another terminal can be opened without starving requests. Always true if omitted. */
   readonly hasRoom?: () => boolean
 }

@@ -1,4 +1,4 @@
-// An open link: an engine that answers, what carries it, and how to tell whether it still lives.
+// An open connection to a Docker engine, with its transport and liveness checks.
 import type { Duplex } from 'node:stream'
 import type { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
@@ -11,31 +11,31 @@ import { onceMore } from './onceMore.ts'
 export interface EngineLink {
   readonly engine: Engine
   readonly via: LinkVia
-  /** When the first certificate of the connection ends, as an ISO time; null where it has none. */
+  /** The earliest expiry of the connection's certificates as an ISO time, or null if there are none. */
   readonly certificateUntil: string | null
-  /** Round trip in milliseconds, on a socket of its own so that no stream can hold it up. */
+  /** Returns the round-trip time in milliseconds. Uses a dedicated socket so that streams cannot block it. */
   ping(signal: AbortSignal): Promise<number>
-  /** Bytes received so far. A ping may be late behind a big answer; while this grows, the other side lives. */
+  /** A large response can delay a ping. As long as this count grows, the peer is alive. */
   bytesRead(): number
-  /** Whether a request, a stream or a terminal is under way. */
+  /** Whether a request, stream or terminal is active. */
   inUse(): boolean
-  /** Whether nothing is heard from the other side: questions without an answer end then, and terminals are told. */
+  /** Marks the peer as unresponsive, which fails pending requests and notifies terminals. */
   setSilent(isSilent: boolean): void
-  /** Ends all requests; terminals stay. */
+  /** Terminals stay open. */
   endRequests(reason: AppError): void
-  /** Calls once when the transport ends by itself. */
+  /** The listener is called once if the transport closes unexpectedly. */
   onLost(listener: (error: AppError) => void): void
-  /** Ends everything that runs over it. `abrupt`: the other side is known to be gone, no goodbye. */
+  /** Closes all requests, streams and terminals. `abrupt` skips the graceful shutdown if the peer is gone. */
   close(abrupt?: boolean): void
 }
 
-/** What a kind of endpoint brings: sockets to its engine, and its own end. */
+/** Opens sockets to the engine. Each kind of endpoint has its own implementation. */
 export interface Carrier {
   readonly via: LinkVia
   readonly dial: () => Duplex
-  /** As of the link, once a socket was open. */
+  /** See EngineLink.certificateUntil. Available once a socket has connected. */
   readonly certificateUntil?: () => string | null
-  /** How many sockets may be open at once, besides one for the ping. */
+  /** The maximum number of open sockets, not counting the ping socket. */
   readonly maxSockets?: number
   bytesRead(): number
   onLost(listener: (error: AppError) => void): void
@@ -43,8 +43,8 @@ export interface Carrier {
 }
 
 /**
- * Negotiates over a carrier and makes the link. The carrier is left open when it fails: it belongs to the caller.
- * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine; what the socket throws
+ * Negotiates the API version. On failure the transport stays open, because the caller owns it.
+ * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
  */
 export async function linkOver(carrier: Carrier, signal: AbortSignal): Promise<EngineLink> {
   const agent = new LinkAgent(carrier.dial, carrier.maxSockets)
@@ -61,7 +61,7 @@ export async function linkOver(carrier: Carrier, signal: AbortSignal): Promise<E
       },
       via: carrier.via,
       certificateUntil: carrier.certificateUntil?.() ?? null,
-      // An engine closes what nobody used for some minutes.
+      // Docker closes sockets that have been idle for a few minutes.
       ping: (pingSignal) => onceMore(() => ping(pingAgent, pingSignal), pingSignal),
       bytesRead: () => carrier.bytesRead(),
       inUse: () => agent.inUse,

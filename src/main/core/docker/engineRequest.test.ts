@@ -6,7 +6,7 @@ const { signal } = new AbortController()
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
-it('sends no body where there is none, whatever the query', async () => {
+it('does not send the query as the body', async () => {
   fake = await fakeEngine(() => ({ body: {} }))
   const { engine, requests } = fake
   const query = { force: 1 }
@@ -16,7 +16,7 @@ it('sends no body where there is none, whatever the query', async () => {
   expect(requests[0]?.query.get('force')).toBe('1')
 })
 
-it('sends the body that is given beside the query', async () => {
+it('sends both the body and the query', async () => {
   fake = await fakeEngine(() => ({ body: {} }))
   const body = { Name: 'app' }
   const request = { method: 'POST', path: '/networks/create', query: { a: 'b' }, body, about: 'app' } as const

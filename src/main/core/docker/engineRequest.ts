@@ -1,4 +1,4 @@
-// One request to the Engine API where dockerode's own methods cannot carry the query, the login or the signal.
+// Sends Docker API requests for which dockerode's methods cannot pass the query, credentials or abort signal.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { jsonOf } from '../platform/jsonOf.ts'
 import { onceMore } from './onceMore.ts'
@@ -7,17 +7,17 @@ import type { Engine } from './engine.ts'
 
 export interface EngineRequest {
   readonly method: 'GET' | 'POST' | 'DELETE'
-  /** Without the version; segments already encoded, as in `/services/web/update`. */
+  /** URL-encoded and without the version prefix, for example `/services/web/update`. */
   readonly path: string
   readonly query?: Readonly<Record<string, string | number>>
   readonly body?: unknown
   /** The value of X-Registry-Auth. Never logged. */
   readonly registryAuth?: string | undefined
-  /** What it is about, for the error's sentence, as in `service web`. */
+  /** Names the object in error messages, for example `service web`. */
   readonly about: string
 }
 
-/** Asks the engine and answers the parsed JSON. Errors: what `swarmError` makes of the engine's. */
+/** Returns the parsed JSON response. Errors are converted by `toSwarmError`. */
 export async function engineRequest(
   engine: Engine,
   request: EngineRequest,
@@ -30,7 +30,7 @@ export async function engineRequest(
   }
 }
 
-/** The same, but rejects with the engine's error as it came. */
+/** Like engineRequest, but rejects with Docker's original error. */
 export async function rawRequest(
   engine: Engine,
   request: EngineRequest,
@@ -48,7 +48,7 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
       {
         method,
         path: `${path}?`,
-        // Without a body of its own, docker-modem would send these options as one; of an empty one it sends none.
+        // Without `_body`, docker-modem sends these options as the body. An empty `_body` sends nothing.
         options: { _query: query ?? {}, _body: body ?? {} },
         abortSignal: signal,
         statusCodes: { 200: true, 201: true, 204: true },
@@ -62,11 +62,11 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
   })
 }
 
-/** What the engine says line by line: each is JSON, all together are none, and docker-modem hands those on as bytes. */
+/** Parses newline-delimited JSON, which docker-modem returns as bytes because it is not one JSON document. */
 export const messagesIn = (answer: unknown): unknown[] =>
   answer instanceof Uint8Array ? Buffer.from(answer).toString().split('\n').map(jsonOf) : [answer]
 
-/** The engine's own words in an error of `rawRequest`. */
+/** Extracts Docker's message from an error thrown by `rawRequest`. */
 export function engineWords(error: unknown): string {
   if (typeof error === 'object' && error !== null && 'json' in error) {
     const { json } = error

@@ -7,7 +7,7 @@ const frame = (kind: number, text: string): Buffer => {
   return Buffer.concat([head, Buffer.from(text)])
 }
 
-test('takes both outputs apart, however they are cut on their way', async () => {
+test('separates stdout and stderr for any chunk size', async () => {
   const all = Buffer.concat([frame(1, 'hello '), frame(2, 'oh'), frame(1, ''), frame(1, 'world')])
   for (const size of [1, 3, 7, 100]) {
     const cut = (async function* () {

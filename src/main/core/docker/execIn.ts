@@ -1,4 +1,4 @@
-// A program in a container that runs, without a terminal, to its end.
+// Runs a command to completion in a running container, without a TTY.
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
@@ -7,22 +7,25 @@ import { waitUntil } from '../jobs/waitUntil.ts'
 
 export interface ExecOptions {
   readonly signal: AbortSignal
-  /** Left out: the container's own. `0` is root, whatever the image calls it. */
+  /** Defaults to the container's user. `0` is root, regardless of its name in the image. */
   readonly user?: string
-  /** As in `NAME=value`, besides the container's own. */
+  /** `NAME=value` entries, added to the container's environment. */
   readonly env?: readonly string[]
-  /** Fed to its standard input, which then ends. What this throws ends the program, and is thrown. */
+  /** Written to stdin, which is then closed. An error from the iterable stops the command and is rethrown. */
   readonly input?: AsyncIterable<Uint8Array>
 }
 
 export interface ExecResult {
-  /** null where nobody can tell. */
+  /** Null if the exit code is unknown. */
   readonly code: number | null
   readonly stdout: Buffer
   readonly stderr: string
 }
 
-/** Errors: `engine.notFound`, `engine.conflict` where the container does not run; `terminal.noShell` where it has no such program. */
+/**
+ * @throws AppError `engine.notFound`; `engine.conflict` if the container is not running; `terminal.noShell` if
+ * the command does not exist
+ */
 export async function execIn(
   engine: Engine,
   container: string,
@@ -39,7 +42,7 @@ export async function execIn(
   return { ...next.value, stdout: Buffer.concat(stdout) }
 }
 
-/** Its output as it comes, then how it ended. Errors: as above. */
+/** Yields stdout as it arrives and returns the exit status. Throws the same errors as execInContainer. */
 export async function* execStream(
   engine: Engine,
   container: string,
@@ -74,7 +77,7 @@ export async function* execStream(
   })
   if (input !== undefined) void feed(stream, input, signal)
   let stderr = ''
-  /** What may be the engine's word that there is no such program: it comes as the output of one. */
+  /** Held back because Docker reports a missing executable as if it were the command's output. */
   let refusal: Buffer | null = null
   let isFirst = true
   try {
@@ -101,10 +104,10 @@ export async function* execStream(
   return { code, stderr }
 }
 
-/** Never rejects: an error of the input goes to whoever reads the program's output. */
+/** Never rejects: input errors are passed to the reader of the output stream. */
 async function feed(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
   const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
-  // Once it is hijacked, the request's own signal no longer ends it.
+  // The request's abort signal has no effect on a hijacked connection.
   signal.addEventListener('abort', stop, { once: true })
   let goOn = (): void => {}
   stream.on('drain', () => goOn())
@@ -114,7 +117,7 @@ async function feed(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: Ab
   })
   try {
     for await (const piece of input) {
-      // A program that ends early says why in its output.
+      // If the command exited early, its output gives the reason.
       if (!stream.writable) return
       if (stream.write(piece)) continue
       await new Promise<void>((resolve) => (goOn = resolve))
@@ -135,9 +138,9 @@ const idIn = (answer: unknown): string =>
 const isRunning = (exec: unknown): boolean =>
   typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
 
-/** The engine closes the output a moment before it knows how the program ended. */
+/** Polls, because Docker closes the output shortly before it records the exit code. */
 async function exitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
-  const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this program' } as const
+  const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this command' } as const
   const exec = await waitUntil({
     read: () => engineRequest(engine, request, signal),
     isDone: (state) => !isRunning(state),
@@ -155,10 +158,10 @@ interface Piece {
   readonly bytes: Buffer
 }
 
-/** Each frame has a head of 8 bytes with its stream and length. */
+/** Each frame starts with an 8-byte header that holds the stream type and payload length. */
 export async function* demultiplexed(stream: AsyncIterable<unknown>): AsyncGenerator<Piece> {
   let waiting: Buffer = Buffer.alloc(0)
-  /** Bytes that the present frame still has. */
+  /** Bytes remaining in the current frame. */
   let left = 0
   let isError = false
   for await (const chunk of stream) {

@@ -1,13 +1,13 @@
-// The small schemas that all engine records share: what the engine leaves out or sends as null reads as empty.
+// Field schemas shared by all Docker API records. Missing and null values are parsed as empty values.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { parseOften } from '../../../shared/util/parseOften.ts'
 import { stackLabel } from '../../../shared/access/stackParts.ts'
 
 /**
- * Reads one engine answer with its record.
- * @param about names the thing for the user, as in `service web`
- * @throws AppError `engine.failed` naming the field where the answer has another shape than the Engine API says
+ * Validates a Docker API response against a schema.
+ * @param about names the object in the error message, for example `service web`
+ * @throws AppError `engine.failed`, naming the field that does not match
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
   const parsed = parseOften(record, raw)
@@ -16,7 +16,7 @@ export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about:
   const field = issue?.path.join('.') ?? ''
   throw new AppError(
     'engine.failed',
-    `The engine’s answer about ${about} is not understood${field === '' ? '' : ` (${field})`}.`,
+    `Docker returned an unexpected response for ${about}${field === '' ? '' : ` (${field})`}.`,
     { cause: parsed.error, details: { field } },
   )
 }
@@ -58,7 +58,7 @@ export const version = z
   .nullish()
   .transform((value) => value?.Index ?? 0)
 
-/** The value where it is one of those known, else the last resort: a newer engine may know more words. */
+/** An enum with a fallback, because newer Docker versions may add values. */
 export const oneOf = <const T extends readonly string[]>(known: T, otherwise: T[number]) =>
   z
     .string()
@@ -66,7 +66,6 @@ export const oneOf = <const T extends readonly string[]>(known: T, otherwise: T[
     .transform((value): T[number] => known.find((word) => word === value) ?? otherwise)
 
 export { stackLabel }
-/** The stack that a label map names, or null. */
 export const stackOf = (labels: Readonly<Record<string, string>>): string | null => {
   const name = labels[stackLabel]
   return name === undefined || name === '' ? null : name
@@ -74,5 +73,5 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 
 const anyList = list(z.unknown())
 
-/** The items of a list answer; an engine with nothing to list may say null. @throws AppError `engine.failed` */
+/** Docker may return null for an empty list. @throws AppError `engine.failed` */
 export const listOf = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

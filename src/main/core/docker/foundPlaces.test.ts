@@ -1,4 +1,3 @@
-// Places found in the files of a home folder.
 import { createHash } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
@@ -34,7 +33,7 @@ const found = async (env?: Record<string, string>, saved: readonly string[] = []
     (place) => !place.address.startsWith('local /var/run'),
   )
 
-it('finds docker contexts of every kind, but none on plain TCP and none that is broken', async () => {
+it('finds all Docker contexts except plain TCP and malformed ones', async () => {
   context('desk', 'unix:///run/user/1000/docker.sock')
   context('far', 'ssh://root@10.0.0.1:2200')
   context('named', 'ssh://me@host/run/other.sock')
@@ -61,7 +60,7 @@ it('finds docker contexts of every kind, but none on plain TCP and none that is 
   expect(places.every((place) => place.savedAs === null)).toBe(true)
 })
 
-it('finds Hosts of ~/.ssh/config, but no patterns and not those for git', async () => {
+it('finds hosts in ~/.ssh/config, skipping patterns and Git hosts', async () => {
   mkdirSync(join(home, '.ssh'))
   writeFileSync(
     join(home, '.ssh', 'config'),
@@ -78,21 +77,21 @@ it('finds Hosts of ~/.ssh/config, but no patterns and not those for git', async 
     expect(await found({}, [saved])).toMatchObject([{ ...prod, savedAs: 'saved' }])
 })
 
-it.skipIf(process.platform === 'win32')('finds sockets that are there', async () => {
+it.skipIf(process.platform === 'win32')('finds existing local sockets', async () => {
   const socket = join(home, 'docker.sock')
   const server = net.createServer().listen(socket)
   await new Promise((resolve) => server.once('listening', resolve))
   expect(await found({ XDG_RUNTIME_DIR: home })).toMatchObject([
-    { source: 'local', name: 'This machine, rootless', endpoint: { kind: 'local', socket } },
+    { source: 'local', name: 'This computer, rootless', endpoint: { kind: 'local', socket } },
   ])
   await new Promise((resolve) => server.close(resolve))
 })
 
-it('finds nothing where there is nothing', async () => {
+it('returns an empty list if nothing is configured', async () => {
   expect(await found({ XDG_RUNTIME_DIR: join(home, 'none') })).toEqual([])
 })
 
-it('finds where DOCKER_HOST leads, unless it is offered already or on plain TCP', async () => {
+it('finds DOCKER_HOST unless it is a duplicate or uses plain TCP', async () => {
   const at = async (DOCKER_HOST: string, more: Record<string, string> = {}) =>
     (await found({ DOCKER_HOST, XDG_RUNTIME_DIR: join(home, 'none'), ...more })).map(
       ({ source, name, address }) => [source, name, address],

@@ -1,4 +1,4 @@
-// What could be added from this machine: its engines, DOCKER_HOST, the docker command's contexts, the Hosts of ~/.ssh/config.
+// Discovers endpoints on this computer: local sockets, DOCKER_HOST, Docker contexts and hosts in ~/.ssh/config.
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -15,8 +15,8 @@ type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
 type SavedAs = (endpoint: Endpoint) => string | null
 
 /**
- * Local sockets that exist, then DOCKER_HOST, contexts and Hosts; nothing is contacted.
- * @param savedAs the id of a connection that already reaches an endpoint
+ * Lists existing local sockets first, then DOCKER_HOST, contexts and SSH hosts. Opens no connections.
+ * @param savedAs returns the ID of the saved connection for an endpoint, if there is one
  */
 export async function findPlaces(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]> {
   const [local, environment, contexts, hosts] = await Promise.all([
@@ -25,7 +25,7 @@ export async function findPlaces(deps: Facts, savedAs: SavedAs): Promise<FoundPl
     readDockerContexts(deps),
     sshPlaces(deps, savedAs),
   ])
-  // As docker counts it: a context that the environment names.
+  // Like the Docker CLI, treat DOCKER_HOST as a context.
   const named = environment === null ? [] : [place('context', 'DOCKER_HOST', environment, savedAs)]
   const ofContexts = contexts.map(({ name, endpoint }) => place('context', name, endpoint, savedAs))
   const seen = new Set<string>()
@@ -41,10 +41,10 @@ async function localEngines(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]
     (deps.platform === 'linux' ? `/run/user/${process.getuid?.() ?? ''}` : null)
   const candidates =
     deps.platform === 'win32'
-      ? [{ name: 'This machine', socket: '//./pipe/docker_engine' }]
+      ? [{ name: 'This computer', socket: '//./pipe/docker_engine' }]
       : [
-          { name: 'This machine', socket: '/var/run/docker.sock' },
-          ...(runtime ? [{ name: 'This machine, rootless', socket: join(runtime, 'docker.sock') }] : []),
+          { name: 'This computer', socket: '/var/run/docker.sock' },
+          ...(runtime ? [{ name: 'This computer, rootless', socket: join(runtime, 'docker.sock') }] : []),
           { name: 'Docker Desktop', socket: join(deps.homeDir, '.docker', 'run', 'docker.sock') },
         ]
   const present = await Promise.all(
@@ -60,7 +60,7 @@ async function localEngines(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]
     .map(({ name, socket }) => place('local', name, { kind: 'local', socket }, savedAs))
 }
 
-/** Without those for git. They are saved by their alias, as `ssh` takes it, and shown with the address behind it. */
+/** Skips Git hosts. Hosts are saved by their alias, as passed to `ssh`, and shown with the resolved address. */
 async function sshPlaces(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]> {
   const places: FoundPlace[] = []
   for (const { alias, options } of await namedHosts(deps)) {

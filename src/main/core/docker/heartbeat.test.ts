@@ -1,4 +1,3 @@
-// When a link counts as dead, with short times and a link made of promises.
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { AppError } from '../../../shared/errors.ts'
 import { startHeartbeat } from './heartbeat.ts'
@@ -28,8 +27,8 @@ function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): 
   return { beats, dead: dead.promise, isOver: () => over }
 }
 
-describe('a link', () => {
-  it('is checked at once after a wake, and dropped only if it is silent', async () => {
+describe('a connection', () => {
+  it('is checked immediately after a wake and dropped only if it does not respond', async () => {
     let resume = (): void => {}
     let isAlive = true
     const errors: AppError[] = []
@@ -54,31 +53,31 @@ describe('a link', () => {
     resume()
     await expect.poll(() => errors, { timeout: 10_000 }).toMatchObject([{ code: 'link.lost' }])
   })
-  it('that answers lives, and tells its round trips', async () => {
+  it('stays alive and reports its latency while it responds', async () => {
     const { beats, isOver } = watch({ ping: () => Promise.resolve(5), bytesRead: () => 0 })
     await sleep(100)
     expect(beats.length).toBeGreaterThan(1)
     expect(isOver()).toBe(false)
   })
-  it('that falls silent is lost', async () => {
+  it('is reported as lost when it stops responding', async () => {
     const { dead } = watch({ ping: untilAborted, bytesRead: () => 0 })
     expect(await dead).toMatchObject({ code: 'link.lost' })
   })
-  it('whose ping is late behind a big answer lives as long as bytes arrive', async () => {
+  it('survives a delayed ping while other data arrives', async () => {
     let bytes = 0
     const { isOver, dead } = watch({ ping: untilAborted, bytesRead: () => (bytes += 1) })
     await sleep(300)
     expect(isOver()).toBe(false)
-    await dead // but not for ever
+    await dead // The overall timeout still applies.
   })
-  it('whose engine refuses is lost with that reason', async () => {
+  it('is reported as lost with the error of the failed ping', async () => {
     const { dead } = watch({
       ping: () => Promise.reject(Object.assign(new Error('connect'), { code: 'ECONNREFUSED' })),
       bytesRead: () => 0,
     })
     expect(await dead).toMatchObject({ code: 'docker.notRunning' })
   })
-  it('is not asked any more once it was stopped', async () => {
+  it('is not pinged after the heartbeat stops', async () => {
     let pings = 0
     const { isOver } = watch({ ping: (signal) => ((pings += 1), untilAborted(signal)), bytesRead: () => 0 })
     stop()

@@ -1,4 +1,4 @@
-// Notices a dead link: pings an engine steadily, and calls it dead when neither an answer nor anything else arrives.
+// Pings Docker regularly and reports the connection as dead if neither a response nor any other data arrives.
 import { AppError } from '../../../shared/errors.ts'
 import type { EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
@@ -6,26 +6,25 @@ import { toAppError } from './toAppError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export interface HeartbeatTiming {
-  /** Between an answer and the next ping, in milliseconds. */
+  /** The delay between a response and the next ping. */
   readonly everyMs: number
-  /** How long nothing at all may arrive while a ping is out. */
+  /** The maximum time without any incoming data while a ping is pending. */
   readonly silenceMs: number
-  /** How long a ping may take while other bytes do arrive, as behind a big answer on a slow line. */
+  /** The ping timeout while other data is arriving, such as a large response on a slow network. */
   readonly patienceMs: number
 }
 
-/** A cut cable is noticed within everyMs + silenceMs. */
+/** A dead connection is detected within intervalMs + silenceMs. */
 export const usualTiming: HeartbeatTiming = { everyMs: 2500, silenceMs: 4500, patienceMs: 30_000 }
 
 /** After a wake, a connection is probably dead, so it gets less time to answer. */
 const RESUME_SILENCE_MS = 2_000
 
 /**
- * Starts to ping.
- * @param onBeat each round trip in milliseconds
- * @param onDead once: the reason; nothing is called after it
+ * @param onBeat called with each round-trip time
+ * @param onDead called at most once; no callback follows it
  * @param options.onResume each resume triggers an extra ping
- * @returns stops it
+ * @returns a function that stops the heartbeat
  */
 export function startHeartbeat(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
@@ -44,7 +43,7 @@ export function startHeartbeat(
   const fail = (error: unknown): void => {
     if (stopped.signal.aborted) return
     stop()
-    onDead(toAppError(error, 'Asking whether the engine is there'))
+    onDead(toAppError(error, 'Pinging Docker'))
   }
   const unsubscribe = onResume?.(() => {
     const silenceMs = Math.min(timing.silenceMs, RESUME_SILENCE_MS)
@@ -60,7 +59,7 @@ async function beat(
   signal: AbortSignal,
   timing: HeartbeatTiming,
 ): Promise<void> {
-  await pingWatched(link, signal, timing) // opens the socket; the round trip is what the next one takes
+  await pingWatched(link, signal, timing) // Not measured, because it also opens the socket.
   while (!signal.aborted) {
     const latencyMs = await pingWatched(link, signal, timing)
     if (signal.aborted) return
@@ -69,7 +68,7 @@ async function beat(
   }
 }
 
-/** One ping that fails after too long a silence, not merely because its answer queues behind others. */
+/** Fails if no data arrives for too long, but tolerates a response that is queued behind other data. */
 async function pingWatched(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   signal: AbortSignal,
@@ -87,10 +86,7 @@ async function pingWatched(
     }
     if (now - heard >= timing.silenceMs || now - start >= timing.patienceMs)
       silent.abort(
-        new AppError(
-          'link.lost',
-          `Nothing has been heard from the engine for ${Math.round((now - heard) / 1000)} s.`,
-        ),
+        new AppError('link.lost', `Docker has not responded for ${Math.round((now - heard) / 1000)} s.`),
       )
   }
   // A busy event loop runs timers before it reads: setImmediate lets what has arrived be counted first.

@@ -14,11 +14,11 @@ test.each([
   [`ubuntu@${digest}`, `ubuntu@${digest}`],
   ['a'.repeat(64), 'a'.repeat(64)],
   [`ubuntu:22.04@${digest}`, `ubuntu:22.04@${digest}`],
-])('%s is written as docker writes it: %s', (given, familiar) => {
+])('normalizes %s to %s', (given, familiar) => {
   expect(familiarImage(given)).toBe(familiar)
 })
 
-test('takes a reference apart', () => {
+test('parses a reference', () => {
   expect(parseImage('nginx')).toEqual({
     registry: 'docker.io',
     path: 'library/nginx',

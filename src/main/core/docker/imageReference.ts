@@ -1,16 +1,16 @@
-// Image references written the one way docker writes them ("familiar"): no docker.io/library, and a tag.
+// Parses image references and formats them in Docker's "familiar" form: with a tag, without docker.io/library.
 
 export interface ImageParts {
-  /** As in `docker.io` or `registry.lab:5000`. */
+  /** For example `docker.io` or `registry.lab:5000`. */
   readonly registry: string
-  /** As in `library/nginx`. */
+  /** For example `library/nginx`. */
   readonly path: string
   readonly tag: string | null
-  /** As in `sha256:…`. */
+  /** For example `sha256:…`. */
   readonly digest: string | null
 }
 
-/** Takes a reference apart as docker does: the first part is a registry where it has a dot, a colon, or is localhost. */
+/** Follows Docker's rule: the first segment is a registry if it contains a dot or colon, or is localhost. */
 export function parseImage(reference: string): ImageParts {
   const [named = '', digest = null] = reference.split('@', 2)
   const slash = named.indexOf('/')
@@ -26,10 +26,10 @@ export function parseImage(reference: string): ImageParts {
   return { registry, path, tag, digest }
 }
 
-/** An image's id where its name should be: docker leaves it as it is, and the swarm refuses it. */
+/** The Docker CLI passes an image ID through unchanged, and Swarm rejects it. */
 export const isImageId = (reference: string): boolean => /^[a-f\d]{64}$/.test(reference)
 
-/** `docker.io/library/nginx` → `nginx:latest`; a reference with a digest keeps having no tag if it has none. */
+/** `docker.io/library/nginx` → `nginx:latest`. No default tag is added if the reference has a digest. */
 export function familiarImage(reference: string): string {
   if (isImageId(reference)) return reference
   const { registry, path, tag, digest } = parseImage(reference)

@@ -1,4 +1,3 @@
-// Connections that were upgraded belong to their terminals, and answers that break off fail.
 import { once } from 'node:events'
 import http from 'node:http'
 import net from 'node:net'
@@ -17,7 +16,7 @@ async function agentTo(server: http.Server): Promise<LinkAgent> {
   return new LinkAgent(() => net.connect(port, '127.0.0.1'), 4)
 }
 
-test('an upgraded connection counts as use, and as one of the few that a link can carry', async () => {
+test('an upgraded socket marks the agent as in use and counts toward the socket limit', async () => {
   const server = http.createServer((_request, response) => response.end('ok'))
   server.on('upgrade', (_request, socket) =>
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
@@ -38,7 +37,7 @@ test('an upgraded connection counts as use, and as one of the few that a link ca
   server.close()
 })
 
-test('an answer that breaks off fails its request', async () => {
+test('a truncated response fails its request', async () => {
   const server = http.createServer((_request, response) => {
     response.write('{"status":"Pulling"}\n', () => response.destroy())
   })
@@ -52,7 +51,7 @@ test('an answer that breaks off fails its request', async () => {
   server.close()
 })
 
-test('a request that is given up just as its answer ends throws nothing', async () => {
+test('aborting a request just as its response ends causes no uncaught exception', async () => {
   const server = http.createServer((_request, response) => response.end('[]'))
   const agent = await agentTo(server)
   const giveUp = new AbortController()

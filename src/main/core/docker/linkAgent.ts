@@ -1,4 +1,4 @@
-// The http.Agent that carries the Engine API over a link: kept-alive sockets from a dialler of its own.
+// A keep-alive http.Agent for the Docker API that gets its sockets from a custom dial function.
 import http from 'node:http'
 import type { Duplex } from 'node:stream'
 import { inspect } from 'node:util'
@@ -6,32 +6,32 @@ import { AppError } from '../../../shared/errors.ts'
 
 declare module 'node:http' {
   interface Agent {
-    /** Given each request that names this agent. Not among Node's types. */
+    /** Called for every request that uses this agent. Missing from Node's types. */
     addRequest(request: http.ClientRequest, options: object): void
   }
 }
 
-/** Gives a socket at once; it may connect later. */
+/** Must return a socket synchronously. The socket may connect later. */
 export type Dial = () => Duplex
 
 const lookEveryMs = 200
-/** How long a request may wait for one of a limited number of sockets. */
+/** How long a request may wait for a free socket. */
 const longestWaitMs = 8000
-/** So many of a limited number of sockets are never given to terminals. */
+/** Terminals can never take these sockets. */
 const leftForRequests = 2
 
 /**
- * Sockets come from `dial` whatever host a request names. Because the dialler answers at once, Node's own
- * `maxSockets` counts them truly: requests over the limit wait for a free socket, 8 s at most.
+ * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
+ * `maxSockets` correctly: requests over the limit wait up to 8 s for a free socket.
  */
 export class LinkAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
   readonly #looking: NodeJS.Timeout | null
-  /** Upgraded, as a terminal's are: theirs until they end, and no longer among `sockets`. */
+  /** Upgraded sockets, such as those of terminals. Node no longer lists them in `sockets`. */
   readonly #held = new Set<Duplex>()
   readonly #underway = new Set<http.ClientRequest>()
-  /** Those that change nothing and have no answer yet. */
+  /** GET and HEAD requests that have no response yet. */
   readonly #questions = new Set<http.ClientRequest>()
 
   constructor(dial: Dial, maxSockets = Infinity) {
@@ -42,17 +42,17 @@ export class LinkAgent extends http.Agent {
       : null
   }
 
-  /** Whether a request, a stream or a terminal is under way. */
+  /** Whether a request, stream or terminal is active. */
   get inUse(): boolean {
     return this.#held.size > 0 || Object.keys(this.sockets).length > 0
   }
 
-  /** Whether a terminal can have a socket for itself and leaves enough for requests. */
+  /** Whether a terminal can take a socket and still leave enough for requests. */
   get hasRoom(): boolean {
     return this.maxSockets > leftForRequests
   }
 
-  // docker-modem waits for the end of an answer and for nothing else: one that breaks off has to fail its request.
+  // docker-modem only waits for a response to end, so a truncated response must fail the request explicitly.
   override addRequest(request: http.ClientRequest, options: object): void {
     this.#underway.add(request)
     if (request.method === 'GET' || request.method === 'HEAD') this.#questions.add(request)
@@ -71,9 +71,10 @@ export class LinkAgent extends http.Agent {
 
   override createConnection(): Duplex {
     const socket = this.#dial()
-    // Between the end of an answer and its return to the pool Node does not listen to it: an abort just then would be uncaught.
+    // Node has no error listener between the end of a response and the socket's return to the pool, so an
+    // abort in that window would be an uncaught exception.
     socket.on('error', () => {})
-    // Node forgets a socket that was upgraded, and would open another in its place.
+    // Node stops counting an upgraded socket and would open another one beyond the limit.
     socket.once('agentRemove', () => this.#hold(socket))
     return socket
   }
@@ -88,7 +89,7 @@ export class LinkAgent extends http.Agent {
     })
   }
 
-  /** As EngineLink.setSilent. A terminal's stream emits `silent` with the same word. */
+  /** See EngineLink.setSilent. Terminal streams emit a `silent` event with the same value. */
   setSilent(isSilent: boolean): void {
     if (isSilent) for (const request of this.#questions) request.destroy(lost())
     for (const socket of this.#held) socket.emit('silent', isSilent)
@@ -98,14 +99,14 @@ export class LinkAgent extends http.Agent {
     for (const request of this.#underway) request.destroy(reason)
   }
 
-  // An engine closes what was not used for five minutes. Over SSH only its half of the connection ends by itself.
+  // Docker closes sockets after five idle minutes. Over SSH that only half-closes the channel.
   override keepSocketAlive(socket: Duplex): void {
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)
   }
 
-  // An engine that was started again has closed every kept connection: the first that shows it tells of all, or each of them
-  // would break one more question.
+  // A Docker restart closes all pooled sockets. Drop the whole pool on the first reset, or each stale socket
+  // would fail another request.
   override reuseSocket(socket: Duplex, request: http.ClientRequest): void {
     socket.off('end', destroyThis)
     super.reuseSocket(socket, request)
@@ -122,12 +123,12 @@ export class LinkAgent extends http.Agent {
     for (const socket of this.#held) socket.destroy()
   }
 
-  // docker-modem inspects its options to any depth on every request, which would walk through the whole SSH client.
+  // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
   [inspect.custom](): string {
     return 'LinkAgent {}'
   }
 
-  /** Node leaves a queued request alone even when it was aborted: nobody would ever hear of it. */
+  /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */
   #endWaits(): void {
     const now = performance.now()
     for (const request of this.#queued()) {
@@ -139,7 +140,7 @@ export class LinkAgent extends http.Agent {
         const at = waiting?.indexOf(request) ?? -1
         if (at >= 0) waiting?.splice(at, 1)
       }
-      const busy = `All ${this.maxSockets} channels of this link have been busy for ${longestWaitMs / 1000} s.`
+      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${longestWaitMs / 1000} s.`
       end(
         request,
         given
@@ -154,14 +155,14 @@ export class LinkAgent extends http.Agent {
   }
 }
 
-const lost = (): AppError => new AppError('link.lost', 'The link was closed.')
+const lost = (): AppError => new AppError('link.lost', 'The connection was closed.')
 
 function destroyThis(this: Duplex): void {
   this.destroy()
 }
 
 const busyHint =
-  'Close a log or another live view, or allow stream-local forwarding in sshd_config there: it has no such limit.'
+  'Close a log or another live view. To remove the limit, allow stream-local forwarding in sshd_config on the server.'
 
 function end(request: http.ClientRequest, error: Error): void {
   request.destroy()

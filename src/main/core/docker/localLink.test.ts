@@ -1,4 +1,3 @@
-// What a path of a socket may turn out to be.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { tmpdir } from 'node:os'
@@ -18,24 +17,27 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-it('nothing: the engine is not running where it is installed', async () => {
+it('reports docker.notRunning if Docker is installed but the socket is missing', async () => {
   writeFileSync(join(folder, isWindows ? 'dockerd.exe' : 'dockerd'), '')
   await expect(open({ PATH: folder })).rejects.toMatchObject({ code: 'docker.notRunning' })
 })
-it.skipIf(isWindows)('a file: not an engine', async () => {
+it.skipIf(isWindows)('reports docker.notAnEngine if the path is a regular file', async () => {
   writeFileSync(path, '')
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
 })
-it('something that hangs up: not an engine', async () => {
+it('reports docker.notAnEngine if the peer closes the connection', async () => {
   const server = net.createServer((socket) => socket.destroy()).listen(path)
   await new Promise((resolve) => server.once('listening', resolve))
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
   await new Promise((resolve) => server.close(resolve))
 })
-it.skipIf(isWindows || process.getuid?.() === 0)('a socket of somebody else: no permission', async () => {
-  const server = net.createServer().listen(path)
-  await new Promise((resolve) => server.once('listening', resolve))
-  chmodSync(path, 0)
-  await expect(open()).rejects.toMatchObject({ code: 'docker.permission' })
-  await new Promise((resolve) => server.close(resolve))
-})
+it.skipIf(isWindows || process.getuid?.() === 0)(
+  'reports docker.permission if the socket is not accessible',
+  async () => {
+    const server = net.createServer().listen(path)
+    await new Promise((resolve) => server.once('listening', resolve))
+    chmodSync(path, 0)
+    await expect(open()).rejects.toMatchObject({ code: 'docker.permission' })
+    await new Promise((resolve) => server.close(resolve))
+  },
+)

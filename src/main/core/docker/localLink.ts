@@ -1,4 +1,4 @@
-// The link to an engine on this machine: a unix socket or a Windows named pipe.
+// Connects to Docker on this computer through a Unix socket or a Windows named pipe.
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import net from 'node:net'
@@ -10,7 +10,7 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { socketCount } from './socketCount.ts'
 
 /**
- * @param path of the socket, as in /var/run/docker.sock or //./pipe/docker_engine
+ * @param path for example /var/run/docker.sock or //./pipe/docker_engine
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.notAnEngine, docker.tooOld, docker.tooNew
  */
 export async function openLocal(
@@ -26,7 +26,7 @@ export async function openLocal(
         via,
         dial: () => sockets.add(net.connect({ path })),
         bytesRead: sockets.bytesRead,
-        onLost: () => {}, // a local socket has no connection of its own to lose: the ping notices
+        onLost: () => {}, // There is no underlying connection; the heartbeat detects failures.
         close: sockets.destroyAll,
       },
       signal,
@@ -45,33 +45,42 @@ async function socketFailure(
 ): Promise<AppError> {
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined
   if (code === 'EACCES' || code === 'EPERM')
-    return new AppError('docker.permission', `This account may not use the socket ${path}.`, { cause })
+    return new AppError(
+      'docker.permission',
+      `Your account does not have permission to use the socket ${path}.`,
+      { cause },
+    )
   if (code === 'ENOENT')
     return isInstalled(deps)
-      ? new AppError('docker.notRunning', `There is no socket at ${path}: the engine is not running.`, {
+      ? new AppError('docker.notRunning', `Docker is not running: there is no socket at ${path}.`, {
           cause,
         })
-      : new AppError('docker.notFound', `There is no Docker engine on this machine: no socket at ${path}.`, {
-          cause,
-        })
+      : new AppError(
+          'docker.notFound',
+          `Docker was not found on this computer: there is no socket at ${path}.`,
+          {
+            cause,
+          },
+        )
   if (code === 'ECONNREFUSED' || code === 'ENOTSOCK') {
     const isSocket = await stat(path).then(
       (facts) => facts.isSocket(),
       () => false,
     )
     return isSocket
-      ? new AppError('docker.notRunning', `Nobody listens at ${path}: the engine is not running.`, { cause })
+      ? new AppError('docker.notRunning', `Docker is not running: nothing is listening on ${path}.`, {
+          cause,
+        })
       : new AppError('docker.notAnEngine', `${path} is not a socket.`, { cause })
   }
   return new AppError(
     'docker.notAnEngine',
-    `What listens at ${path} does not answer as a Docker engine does.`,
+    `The process listening on ${path} did not return a Docker API response.`,
     {
       cause,
     },
   )
 }
 
-/** Whether the engine's program is in the search path. */
 const isInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
   ['dockerd', 'docker'].some((name) => findProgram(name, deps) !== null || existsSync(`/usr/sbin/${name}`))

@@ -1,4 +1,3 @@
-// Making, joining and leaving a swarm: what is sent, and what the engine's refusals mean.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
@@ -17,7 +16,7 @@ beforeAll(startFastClock)
 const { signal } = new AbortController()
 const token = 'SWMTKN-1-aaa-bbb'
 
-describe('on an engine', () => {
+describe('swarm membership', () => {
   let machines: FakeMachines
   const engineOf = (name: string): Promise<Engine> => machines.host(name).engine(signal)
   beforeEach(async () => {
@@ -25,7 +24,7 @@ describe('on an engine', () => {
   })
   afterEach(() => machines.close())
 
-  it('a swarm is made, joined with its token, and left again', async () => {
+  it('creates a swarm, joins it with a token and leaves it', async () => {
     const [one, two] = await Promise.all([engineOf('m1'), engineOf('m2')])
     const first = await initSwarm(one, { advertiseAddr: '10.0.0.1', labels: { made: 'here' } }, signal)
     expect(await readStanding(one, signal)).toMatchObject({
@@ -51,7 +50,7 @@ describe('on an engine', () => {
     await leaveSwarm(two, { force: false }, signal)
   })
 
-  it('a machine in a swarm neither makes nor joins another', async () => {
+  it('rejects init and join on a node that is already in a swarm', async () => {
     const one = await engineOf('m1')
     await initSwarm(one, { advertiseAddr: '10.0.0.1' }, signal)
     await expect(initSwarm(one, { advertiseAddr: '10.0.0.1' }, signal)).rejects.toMatchObject({
@@ -62,7 +61,7 @@ describe('on an engine', () => {
     })
   })
 
-  it('a join that the engine goes on with ends with the error it ends in, or with the time', async () => {
+  it('fails a background join with the reported error or a timeout', async () => {
     const two = await engineOf('m2')
     const options = { remoteAddrs: ['10.0.0.99:2377'], joinToken: token, limitMs: 700 }
     machines.onRequest = (request) => {
@@ -80,7 +79,7 @@ describe('on an engine', () => {
   })
 })
 
-describe('what is sent', () => {
+describe('membership requests', () => {
   let stand: FakeEngine
   const active = { Swarm: { NodeID: 'n1', LocalNodeState: 'active' } }
   const open = async (answer: (request: FakeRequest) => FakeResponse | undefined): Promise<void> => {
@@ -89,7 +88,7 @@ describe('what is sent', () => {
   const refuse = (message: string) => open(() => ({ status: 503, body: { message } }))
   afterEach(() => stand.close())
 
-  it('is what the docker command line would send', async () => {
+  it('match the requests of the Docker CLI', async () => {
     await open(({ path }) => ({ body: path === '/swarm/init' ? 'n1' : '' }))
     await initSwarm(
       stand.engine,
@@ -166,7 +165,7 @@ describe('what is sent', () => {
     ['--firewall-backend=nftables is incompatible with swarm mode', 'engine.invalid'],
     ['rpc error: code = DeadlineExceeded desc = context deadline exceeded', 'docker.unreachable'],
     ['disk on fire', 'engine.failed'],
-  ])('a join refused with “%s” is %s, and no token is said', async (message, code) => {
+  ])('maps the join error “%s” to %s without exposing the token', async (message, code) => {
     await refuse(message)
     const failure: unknown = await joinSwarm(
       stand.engine,
@@ -177,7 +176,7 @@ describe('what is sent', () => {
     expect(JSON.stringify(failure)).not.toContain(token)
   })
 
-  it('no token and no key that an engine repeats is in what is said of it, nor in its cause', async () => {
+  it('redacts tokens and keys that Docker echoes from the error and its cause', async () => {
     const key = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
     const words = `cannot use ${token} or ${key}`
     const options = { remoteAddrs: ['10.0.0.9:2377'], joinToken: token, limitMs: 1 }
@@ -189,7 +188,7 @@ describe('what is sent', () => {
     const said: string[] = []
     const refused = async (attempt: () => Promise<unknown>): Promise<void> => {
       const error: unknown = await attempt().catch((failure: unknown) => failure)
-      if (!(error instanceof AppError)) throw new Error('it was not refused')
+      if (!(error instanceof AppError)) throw new Error('expected an AppError')
       said.push(`${JSON.stringify(error.toData())} ${String(error.cause)}`)
     }
     for (const message of [words, `invalid join token: ${words}`, `last manager: ${words}`]) {
@@ -215,14 +214,14 @@ describe('what is sent', () => {
     [
       'You are attempting to leave the swarm on a node that is participating as a manager. Removing the last manager erases all current state of the swarm. Use `--force` to ignore this message.',
       'swarm.lastManager',
-      'This is the last manager: with it the swarm ends.',
+      'This is the last manager. If it leaves, the swarm is deleted.',
     ],
     [
       'You are attempting to leave the swarm on a node that is participating as a manager. Removing this node leaves 1 managers out of 2. Without a Raft quorum your swarm will be inaccessible. The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to suppress this message.',
       'swarm.quorumAtRisk',
-      'Without it 1 of 2 managers are left: no majority.',
+      'Without this node, only 1 of 2 managers would remain, and the swarm would lose quorum.',
     ],
-  ])('leaving refused with “%s” is %s', async (message, code, said) => {
+  ])('maps the leave error “%s” to %s', async (message, code, said) => {
     await refuse(message)
     await expect(leaveSwarm(stand.engine, { force: false }, signal)).rejects.toMatchObject({
       code,

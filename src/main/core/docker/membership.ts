@@ -1,4 +1,4 @@
-// A machine's own part in a swarm: making one, joining one, leaving it. Spoken with that machine's engine, swarm or not.
+// Creates, joins and leaves a swarm. These requests go to the server's own engine, which may not be in a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
@@ -16,16 +16,16 @@ export interface InitOptions {
   readonly advertiseAddr: string
   readonly listenAddr?: string | undefined
   readonly dataPathAddr?: string | undefined
-  /** 0 or left out: 4789. */
+  /** Defaults to 4789 if 0 or omitted. */
   readonly dataPathPort?: number | undefined
   readonly defaultAddrPool?: readonly string[] | undefined
-  /** Bits of the subnets cut from the pools. */
+  /** The prefix length of subnets allocated from the pools. */
   readonly subnetSize?: number | undefined
   readonly autolock?: boolean | undefined
   readonly availability?: Availability | undefined
-  /** A manager without quorum becomes the only one, with all it knows. */
+  /** Makes a manager that has lost quorum the only manager, keeping its swarm state. */
   readonly forceNewCluster?: boolean | undefined
-  /** Labels of the swarm itself. */
+  /** Labels for the swarm, not the node. */
   readonly labels?: Readonly<Record<string, string>> | undefined
 }
 
@@ -37,14 +37,14 @@ export interface JoinOptions {
   readonly listenAddr?: string | undefined
   readonly dataPathAddr?: string | undefined
   readonly availability?: Availability | undefined
-  /** How long the engine may take in all, milliseconds; it answers after 20 s and goes on by itself. */
+  /** The overall timeout. Docker responds after at most 20 s and continues joining in the background. */
   readonly limitMs?: number
 }
 
-/** Where an engine stands, whoever it belongs to; every engine answers this, with or without a quorum. */
+/** Every engine reports its membership, even without a quorum. */
 export interface Standing {
   readonly name: string
-  /** What tells engines apart, cloned machines excepted. */
+  /** Unique per engine, except on cloned servers. */
   readonly engineId: string
   readonly state: 'inactive' | 'pending' | 'active' | 'error' | 'locked'
   readonly nodeId: string | null
@@ -52,11 +52,11 @@ export interface Standing {
   readonly manager: boolean
   /** Known to managers only. */
   readonly swarmId: string | null
-  /** Labels of the swarm itself, as far as a manager tells them. */
+  /** Only managers report these. */
   readonly swarmLabels: Readonly<Record<string, string>>
-  /** Why it is pending or in error, in the engine's own words but for tokens and keys. */
+  /** Docker's reason for the `pending` or `error` state, with tokens and keys redacted. */
   readonly error: string
-  /** The managers it knows, as `host:port`. */
+  /** The managers known to this node. Addresses are `host:port`. */
   readonly managers: ReadonlyArray<{ readonly nodeId: string; readonly address: string }>
 }
 
@@ -83,8 +83,8 @@ const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: te
 
 /** GET /info. @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled` */
 export async function readStanding(engine: Engine, signal: AbortSignal): Promise<Standing> {
-  const raw = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  const { ID, Name, Swarm } = parseRecord(infoRecord, raw, 'itself')
+  const raw = await askJson(engine, { path: '/info', about: 'system information' }, signal)
+  const { ID, Name, Swarm } = parseRecord(infoRecord, raw, 'system information')
   return {
     name: Name,
     engineId: ID,
@@ -100,8 +100,8 @@ export async function readStanding(engine: Engine, signal: AbortSignal): Promise
 }
 
 /**
- * Makes a swarm with this engine as its first manager; answers its node id. POST /swarm/init.
- * @throws AppError `swarm.already`, `engine.invalid` for an address that is not one of this machine
+ * Creates a swarm with this engine as its first manager (POST /swarm/init) and returns the node ID.
+ * @throws AppError `swarm.already`; `engine.invalid` if the address does not belong to this server
  */
 export async function initSwarm(engine: Engine, options: InitOptions, signal: AbortSignal): Promise<string> {
   const pools = options.defaultAddrPool ?? []
@@ -111,7 +111,7 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
     AdvertiseAddr: options.advertiseAddr,
     DataPathAddr: options.dataPathAddr ?? '',
     DataPathPort: options.dataPathPort ?? 0,
-    // The engine takes a size without pools for a mistake.
+    // Docker rejects a subnet size without address pools.
     ...(pools.length === 0 ? {} : { DefaultAddrPool: [...pools] }),
     ...(options.subnetSize === undefined ? {} : { SubnetSize: options.subnetSize }),
     ForceNewCluster: options.forceNewCluster ?? false,
@@ -125,19 +125,19 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
   try {
     const answer = await rawRequest(
       engine,
-      { method: 'POST', path: '/swarm/init', body, about: 'making a swarm' },
+      { method: 'POST', path: '/swarm/init', body, about: 'creating a swarm' },
       signal,
     )
     return typeof answer === 'string' ? answer : ''
   } catch (error) {
-    throw memberError(error, 'making a swarm')
+    throw memberError(error, 'creating a swarm')
   }
 }
 
 /**
- * Joins a swarm and waits until this engine is a working member; answers its node id. POST /swarm/join, GET /info.
- * What ends with an error leaves the engine `pending` or in `error`: it has to leave (forced) before it can try again.
- * @throws AppError `swarm.already`, `swarm.tokenRefused`, `docker.unreachable` where no manager answers, `timeout`
+ * Joins a swarm, waits until the node is active and returns its ID. A failed join leaves the engine in the
+ * `pending` or `error` state, and it must force-leave before it can try again.
+ * @throws AppError `swarm.already`, `swarm.tokenRefused`, `timeout`; `docker.unreachable` if no manager responds
  */
 export async function joinSwarm(engine: Engine, options: JoinOptions, signal: AbortSignal): Promise<string> {
   const limitMs = options.limitMs ?? joinLimitMs
@@ -154,12 +154,13 @@ export async function joinSwarm(engine: Engine, options: JoinOptions, signal: Ab
     attemptAfterAbort: true,
   })
   if (standing.state === 'active' && standing.nodeId !== null) return standing.nodeId
-  throw joinError(standing.error || 'the engine gave up without a reason', options.remoteAddrs)
+  throw joinError(standing.error || 'Docker stopped without giving a reason', options.remoteAddrs)
 }
 
 /**
- * Asks the engine to join: it answers once it has, or after 20 s and goes on by itself. POST /swarm/join.
- * @returns whether it has joined. @throws as joinSwarm
+ * Sends POST /swarm/join. Docker responds once it has joined, or after 20 s while it continues in the background.
+ * @returns whether the join has completed
+ * @throws the same errors as joinSwarm
  */
 export async function askToJoin(
   engine: Engine,
@@ -187,17 +188,16 @@ export async function askToJoin(
   }
 }
 
-/** The error of an engine that is not in the swarm after so many milliseconds. */
 export function notJoined({ name, error }: Standing, limitMs: number): AppError {
-  const why = error === '' ? '' : ` It says: ${error}`
-  return new AppError('timeout', `${name} did not get into the swarm within ${limitMs / 1000} s.${why}`, {
-    hint: 'Check that it reaches the managers on 2377/tcp, and they it; then try again.',
+  const why = error === '' ? '' : ` Docker reports: ${error}`
+  return new AppError('timeout', `${name} did not join the swarm within ${limitMs / 1000} s.${why}`, {
+    hint: 'Check that this server and the managers can reach each other on 2377/tcp, then try again.',
   })
 }
 
 /**
- * Takes this engine out of its swarm; one that is in none is fine. POST /swarm/leave. The swarm goes on knowing the node
- * as down until it is removed there.
+ * Sends POST /swarm/leave, and also succeeds if the engine is not in a swarm. The swarm lists the node as down
+ * until a manager removes it.
  * @throws AppError `swarm.lastManager`, `swarm.quorumAtRisk` for a manager without `force`
  */
 export async function leaveSwarm(
@@ -222,11 +222,11 @@ export async function leaveSwarm(
   }
 }
 
-/** The token that lets machines join in this role; a secret. GET /swarm on a manager. @throws AppError `swarm.*` */
+/** Requires a manager. The token is a secret. @throws AppError `swarm.*` */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {
   const raw = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const tokens = parseRecord(tokensRecord, raw, 'the swarm').JoinTokens
   const token = role === 'manager' ? tokens?.Manager : tokens?.Worker
-  if (!token) throw new AppError('engine.failed', `The swarm gave no token to join as a ${role}.`)
+  if (!token) throw new AppError('engine.failed', `The swarm did not return a ${role} join token.`)
   return token
 }

@@ -1,5 +1,5 @@
-// What an engine says when it cannot make, join or leave a swarm, in the words of the swarm (moby/swarmkit error texts). It may
-// repeat the token or key that it was given, and whoever asked may write the error down: nothing leaves here with one.
+// Converts Docker's init, join and leave errors (moby/swarmkit messages) to AppErrors. Docker may echo the token
+// or key, and callers may log the error, so all secrets are redacted.
 import { AppError } from '../../../shared/errors.ts'
 import { withoutSecrets } from './secretTexts.ts'
 import { engineWords } from './engineRequest.ts'
@@ -7,31 +7,30 @@ import { swarmError } from './swarmError.ts'
 
 const wordsOf = (error: unknown): string => (typeof error === 'string' ? error : engineWords(error))
 
-/** The engine stops answering after 20 s and goes on joining in the background. */
+/** After 20 s, Docker returns an error but continues joining in the background. */
 export const stillJoins = (error: unknown): boolean => /join the swarm will continue/i.test(wordsOf(error))
 
-/** Refusals of any change of membership. @param about what was being done, as in `joining the swarm` */
+/** @param about the operation, for example `joining the swarm` */
 export const memberError = (error: unknown, about: string): AppError =>
   withoutSecrets(memberRefusal(error, about))
 
-/** @param error what the request threw, or what the engine keeps as the reason of its state */
+/** @param error the error from the request, or the `Swarm.Error` text from GET /info */
 export const joinError = (error: unknown, managers: readonly string[]): AppError =>
   withoutSecrets(joinRefusal(error, managers))
 
-/** @param error what the request threw */
 export const leaveError = (error: unknown): AppError => withoutSecrets(leaveRefusal(error))
 
 function memberRefusal(error: unknown, about: string): AppError {
   const words = wordsOf(error)
   if (/already part of a swarm/i.test(words)) {
-    return new AppError('swarm.already', 'This machine is in a swarm already.', { cause: error })
+    return new AppError('swarm.already', 'This server is already part of a swarm.', { cause: error })
   }
   if (/live-?restore/i.test(words)) {
     return new AppError(
       'engine.invalid',
-      'This engine runs with live-restore, which a swarm does not allow.',
+      'Docker has live-restore enabled, which is incompatible with swarm mode.',
       {
-        hint: 'Take live-restore out of /etc/docker/daemon.json and restart the engine there.',
+        hint: 'Remove live-restore from /etc/docker/daemon.json and restart Docker on that server.',
         cause: error,
       },
     )
@@ -39,9 +38,9 @@ function memberRefusal(error: unknown, about: string): AppError {
   if (/firewall-backend=nftables/i.test(words)) {
     return new AppError(
       'engine.invalid',
-      'This engine uses the nftables firewall backend, which a swarm does not allow.',
+      'Docker uses the nftables firewall backend, which is incompatible with swarm mode.',
       {
-        hint: 'Remove firewall-backend from /etc/docker/daemon.json and restart Docker on that machine.',
+        hint: 'Remove firewall-backend from /etc/docker/daemon.json and restart Docker on that server.',
         cause: error,
       },
     )
@@ -53,29 +52,29 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
   const words = wordsOf(error)
   const cause = { cause: error, details: { engine: words } }
   if (/valid join token is necessary|invalid join token/i.test(words)) {
-    return new AppError('swarm.tokenRefused', 'The manager refuses the join token.', cause)
+    return new AppError('swarm.tokenRefused', 'The manager rejected the join token.', cause)
   }
   if (/CA does not match fingerprint/i.test(words)) {
     return new AppError(
       'swarm.tokenRefused',
-      'The join token is of another swarm than that of the manager.',
+      'The join token belongs to a different swarm than the manager.',
       cause,
     )
   }
   if (/certificate (?:has expired or )?is not (?:yet )?valid|certificate has expired/i.test(words)) {
     return new AppError(
       'engine.failed',
-      'The swarm’s certificate is not valid by the clock of this machine.',
+      'According to this server’s clock, the swarm’s certificate has expired or is not yet valid.',
       {
         ...cause,
-        hint: 'Set the clocks of the machines right (chrony or systemd-timesyncd), then try again.',
+        hint: 'Synchronize the servers’ clocks (chrony or systemd-timesyncd), then try again.',
       },
     )
   }
   if (/could not connect to prospective new cluster member/i.test(words)) {
-    return new AppError('docker.unreachable', 'The managers do not reach this machine on 2377/tcp.', {
+    return new AppError('docker.unreachable', 'The managers cannot reach this server on 2377/tcp.', {
       ...cause,
-      hint: 'Open 2377/tcp on this machine for the managers, or advertise an address at which they reach it. The swarm lists it as a node that is down since: remove that one.',
+      hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. The failed attempt left a node that is listed as down; remove it.',
     })
   }
   if (
@@ -85,20 +84,20 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
   ) {
     return new AppError(
       'docker.unreachable',
-      `This machine does not reach a manager at ${managers.join(', ')}.`,
+      `This server cannot reach a manager at ${managers.join(', ')}.`,
       {
         ...cause,
-        hint: 'Check the address, and that 2377/tcp is open there for this machine.',
+        hint: 'Check the address, and that 2377/tcp on the manager is open to this server.',
       },
     )
   }
   if (/deadline ?exceeded/i.test(words)) {
     return new AppError(
       'docker.unreachable',
-      `No manager answered this machine in time, at ${managers.join(', ')}.`,
+      `This server timed out waiting for a manager at ${managers.join(', ')}.`,
       {
         ...cause,
-        hint: 'Check that 2377/tcp is open there for this machine, and that the swarm has a leader.',
+        hint: 'Check that 2377/tcp on the manager is open to this server, and that the swarm has a leader.',
       },
     )
   }
@@ -111,22 +110,26 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
 function leaveRefusal(error: unknown): AppError {
   const words = wordsOf(error)
   if (/last manager/i.test(words)) {
-    return new AppError('swarm.lastManager', 'This is the last manager: with it the swarm ends.', {
-      cause: error,
-    })
+    return new AppError(
+      'swarm.lastManager',
+      'This is the last manager. If it leaves, the swarm is deleted.',
+      {
+        cause: error,
+      },
+    )
   }
   const left = /leaves (\d+) managers out of (\d+)/i.exec(words)
   if (left !== null) {
     return new AppError(
       'swarm.quorumAtRisk',
-      `Without it ${left[1]} of ${left[2]} managers are left: no majority.`,
+      `Without this node, only ${left[1]} of ${left[2]} managers would remain, and the swarm would lose quorum.`,
       {
         cause: error,
       },
     )
   }
   if (/participating as a manager/i.test(words)) {
-    return new AppError('swarm.quorumAtRisk', 'This machine is a manager of its swarm.', {
+    return new AppError('swarm.quorumAtRisk', 'This node is a swarm manager.', {
       hint: 'Demote it first, or force it to leave.',
       cause: error,
     })

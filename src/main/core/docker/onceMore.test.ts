@@ -1,4 +1,3 @@
-// What becomes of a question on a connection that the engine has closed meanwhile.
 import { connect, createServer, type Socket } from 'node:net'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +16,7 @@ afterEach(() => {
 })
 const signal = new AbortController().signal
 
-/** An engine that hangs up on the first `breaks` requests and answers the others. */
+/** Starts an engine that drops the connection for the first `failureCount` requests. */
 async function hangingUp(breaks: number) {
   const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
   const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
@@ -44,7 +43,7 @@ async function hangingUp(breaks: number) {
   return { engine, asked: () => asked }
 }
 
-it('a question is asked once more, and no more often', async () => {
+it('retries a read request exactly once', async () => {
   const once = await hangingUp(1)
   expect(await askJson(once.engine, { path: '/nodes', about: 'the nodes' }, signal)).toEqual([])
   const always = await hangingUp(9)
@@ -54,7 +53,7 @@ it('a question is asked once more, and no more often', async () => {
   expect([once.asked(), always.asked()]).toEqual([2, 2])
 })
 
-it('an engine that was started again is asked anew, however many connections were kept', async () => {
+it('recovers from a Docker restart regardless of the number of pooled sockets', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
   const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
   let isRestarted = false
@@ -87,7 +86,7 @@ it('an engine that was started again is asked anew, however many connections wer
   expect(all).toHaveLength(5)
 })
 
-it('a change is not made twice', async () => {
+it('does not retry a write request', async () => {
   const { engine, asked } = await hangingUp(1)
   const change = { method: 'POST', path: '/services/web/update', about: 'service web' } as const
   await expect(engineRequest(engine, change, signal)).rejects.toMatchObject({ code: 'link.lost' })

@@ -1,8 +1,10 @@
-// Asking again what changes nothing: a kept connection may have been closed by the other side, as after the engine was
-// started again, and only the next question on it finds out (RFC 9110, 9.2.2).
+/**
+ * Retries once if the connection breaks. The peer may have closed a keep-alive socket, for example when Docker
+ * restarted, and only the next request detects that (RFC 9110, 9.2.2).
+ * @param request must have no side effects
+ */
 import { toAppError } from './toAppError.ts'
 
-/** Asks, and once more where the connection broke under the question. @param ask must change nothing */
 export async function onceMore<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
   try {
     return await ask()

@@ -1,4 +1,3 @@
-// Opens the link that an endpoint asks for, within one time limit.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshEndpoint } from '../../../shared/model/connection.ts'
 import { withinAttempt, type AttemptOptions } from './attempt.ts'
@@ -12,9 +11,9 @@ import { SshLink } from './sshLink.ts'
 import { openTls } from './tlsLink.ts'
 
 /**
- * Opens a link: connects, proves who we are, finds the engine, agrees on an API version.
- * Takes at most 9 s, not counting the time in which the user answers questions.
- * @throws AppError whatever went wrong, or `timeout`; the signal's reason where the caller gave up
+ * Connects, authenticates, locates the engine and negotiates the API version.
+ * Takes at most 9 s, not counting the time the user spends answering prompts.
+ * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
  */
 export async function openLink(
   endpoint: Endpoint,
@@ -27,7 +26,7 @@ export async function openLink(
   )
 }
 
-/** Opens SSH alone, on the same terms, for a machine that may have no engine. @throws AppError ssh.*, timeout */
+/** Like openLink, but opens only SSH, for a server that may not have Docker. @throws AppError ssh.*, timeout */
 export function openSshLink(
   endpoint: SshEndpoint,
   secrets: EndpointSecrets,
@@ -53,14 +52,14 @@ async function open(
     case 'ssh':
       return openSsh(endpoint, secrets, deps, attempt)
     case 'demo': {
-      // A thousand services take a busy machine longer than an attempt may last.
+      // On a busy computer, simulating a thousand services can exceed the attempt timeout.
       const demo = await attempt.unhurried(() =>
         deps.startDemo({ nodes: endpoint.nodes, services: endpoint.services }),
       )
       const stop = (): void =>
         void demo
           .close()
-          .catch((error: unknown) => deps.log('warn', 'the demo did not stop', { error: String(error) }))
+          .catch((error: unknown) => deps.log('warn', 'failed to stop the demo', { error: String(error) }))
       try {
         const link = await openLocal(demo.socketPath, deps, attempt.signal, 'demo')
         return {

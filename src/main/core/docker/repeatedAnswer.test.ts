@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { RepeatedAnswer } from './repeatedAnswer.ts'
 
-/** What is read of an answer after another one, in pieces of three bytes. */
+/** Feeds a response to the comparer in three-byte chunks. */
 function readAfter(before: string, answer: string): { read: string; isSame: boolean; whole: string } {
   const repeated = new RepeatedAnswer(Buffer.from(before))
   const read: Buffer[] = []
@@ -13,13 +13,13 @@ function readAfter(before: string, answer: string): { read: string; isSame: bool
 
 it.each([
   ['the first', '', '[1,2,3]'],
-  ['another', '[1,2,3]', '[1,2,4]'],
-  ['a longer one', '[1,2,3]', '[1,2,3]\n[4]'],
-  ['one that ends earlier', '[1,2,3]\n[4]', '[1,2,3]\n['],
-])('%s answer is read whole', (_, before, answer) => {
+  ['a different', '[1,2,3]', '[1,2,4]'],
+  ['a longer', '[1,2,3]', '[1,2,3]\n[4]'],
+  ['a shorter', '[1,2,3]\n[4]', '[1,2,3]\n['],
+])('%s response is read in full', (_, before, answer) => {
   expect(readAfter(before, answer)).toEqual({ read: answer, isSame: false, whole: answer })
 })
 
-it('the same answer is not read again', () => {
+it('an identical response is skipped', () => {
   expect(readAfter('[1,2,3]', '[1,2,3]')).toEqual({ read: '', isSame: true, whole: '[1,2,3]' })
 })

@@ -1,19 +1,19 @@
-// An engine where nothing happens gives the same answer again and again, byte by byte. Comparing it takes a hundredth of the time
-// that parsing it would.
+// Detects a response that is byte-identical to the previous one, which is common on an idle cluster. Comparing
+// is about 100 times faster than parsing.
 
 export class RepeatedAnswer {
   readonly #before: Buffer
-  /** So many bytes are those of the answer before. */
+  /** The number of leading bytes that match the previous response. */
   #same = 0
-  /** Of this answer, from its beginning on; null while it only repeats the one before. */
+  /** All chunks of this response, or null while it still matches the previous one. */
   #pieces: Buffer[] | null = null
 
-  /** @param before the whole latest answer; empty where there was none */
+  /** @param previous the complete previous response, or an empty buffer */
   constructor(before: Buffer) {
     this.#before = before
   }
 
-  /** Takes the next piece, and gives what is to be read now: nothing for as long as it is the same. */
+  /** Returns the chunks that need parsing: an empty list while the response matches. */
   add(piece: Buffer): readonly Buffer[] {
     if (this.#pieces !== null) {
       this.#pieces.push(piece)
@@ -26,7 +26,7 @@ export class RepeatedAnswer {
     return this.#differs(piece)
   }
 
-  /** What is still to be read once the answer is complete: it may have ended earlier than the one before. */
+  /** Returns the withheld bytes if the response ended as a shorter prefix of the previous one. */
   end(): readonly Buffer[] {
     return this.#pieces !== null || this.isSame ? [] : this.#differs()
   }
@@ -35,7 +35,7 @@ export class RepeatedAnswer {
     return this.#pieces === null && this.#same === this.#before.length
   }
 
-  /** For the next one to be compared with. */
+  /** The complete response, for comparison with the next one. */
   get whole(): Buffer {
     return this.#pieces === null ? this.#before : Buffer.concat(this.#pieces)
   }

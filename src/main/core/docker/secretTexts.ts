@@ -1,14 +1,13 @@
-// Join tokens and unlock keys in texts. Engines and libraries may repeat in an error what they were given: that is taken
-// out before it leaves.
+// Redacts join tokens and unlock keys, which Docker and libraries may echo in error messages.
 import { AppError } from '../../../shared/errors.ts'
 
 const secrets = /SWMTKN-[A-Za-z0-9]+-[A-Za-z0-9-]+|SWMKEY-[0-9]+-[A-Za-z0-9+/]+=*/g
 
-/** The text with every join token and unlock key shortened to its kind. */
+/** Shortens every join token and unlock key to its prefix. */
 export const scrubbed = (text: string): string =>
   text.replaceAll(secrets, (secret) => `${/^SWM(?:TKN|KEY)-\d/.exec(secret)?.[0] ?? secret.slice(0, 6)}-…`)
 
-/** The same error without any secret in its words or details; what caused it, which may hold some, is left behind. */
+/** Redacts the message, hint and details. Drops the cause, which may also contain secrets. */
 export function withoutSecrets(error: AppError): AppError
 export function withoutSecrets(error: unknown): unknown
 export function withoutSecrets(error: unknown): unknown {
@@ -34,10 +33,10 @@ function scrubbedValue(value: unknown): unknown {
   return value
 }
 
-/** A masked token or key, as shown in an operation, is none. Throws `input.invalid` at the field. */
+/** Throws `input.invalid` for a redacted token or key, such as one copied from an operation's details. */
 export function wholeSecret(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return
-  throw new AppError('input.invalid', 'This is shortened, as it is shown: the whole one is needed.', {
+  throw new AppError('input.invalid', 'This value was shortened for display. Enter the full value.', {
     field,
   })
 }

@@ -1,4 +1,4 @@
-// Keeps the sockets a dialler handed out, to count what they received and to end them together.
+// Tracks open sockets in order to count received bytes and destroy them all at once.
 import type net from 'node:net'
 
 export interface SocketCount {

@@ -1,4 +1,4 @@
-// How an engine is reached over an SSH connection: its socket forwarded, else a command that carries it.
+// Reaches Docker over SSH by forwarding its socket, or by running `docker system dial-stdio` as a fallback.
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia, SshEndpoint } from '../../../shared/model/connection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -10,16 +10,16 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { SshLink } from './sshLink.ts'
 
 /**
- * sshd allows 10 sessions a connection (MaxSessions) and each dial-stdio is one: 8 for requests, one for the ping,
- * one spare for a short command.
+ * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
+ * one for the ping and one for short commands.
  */
 const maxSessions = 8
-/** Where terminals and scripts on that machine use the same connection. */
+/** The lower limit if terminals and scripts share the SSH connection. */
 const crowdedSessions = 3
 
 /**
- * Opens SSH and finds the engine there (`engineOver`). Closing the link closes SSH.
- * @throws AppError ssh.*, and what `engineOver` throws
+ * Opens an SSH connection and locates Docker. Closing the result also closes SSH.
+ * @throws AppError ssh.*, and the errors of `connectEngineOverSsh`
  */
 export async function openSsh(
   endpoint: SshEndpoint,
@@ -45,9 +45,10 @@ export async function openSsh(
 }
 
 /**
- * Finds the engine over an open SSH connection, and leaves that open. In this order: the forwarded socket; where the connection
- * names none, the socket of the login's docker context (a rootless engine); `docker system dial-stdio`; the same with `sudo -n`.
- * @param sessions how many of sshd's sessions dial-stdio may take, besides one for the ping
+ * Locates Docker over an existing SSH connection, which stays open. Tries, in order: the forwarded socket; the
+ * socket of the user's Docker context (rootless Docker), unless a custom socket is set;
+ * `docker system dial-stdio`; and the same command with `sudo -n`.
+ * @param sessions the number of sshd sessions that dial-stdio may use, not counting the ping
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.tooOld, docker.tooNew, docker.notAnEngine
  */
 export async function engineOver(
@@ -57,7 +58,7 @@ export async function engineOver(
   attempt: Pick<Attempt, 'signal' | 'onStep'>,
   sessions: number,
 ): Promise<EngineLink> {
-  attempt.onStep(`Looking for the engine on ${endpoint.host}`)
+  attempt.onStep(`Looking for Docker on ${endpoint.host}`)
   const failures: unknown[] = []
   for await (const way of ways(ssh, endpoint.socket, sessions, attempt.signal)) {
     try {
@@ -72,7 +73,7 @@ export async function engineOver(
       )
     } catch (error) {
       if (attempt.signal.aborted || error instanceof AppError) throw error
-      deps.log('debug', 'this way to the engine is closed', { host: endpoint.host, via: way.via })
+      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: way.via })
       failures.push(error)
     }
   }
@@ -103,7 +104,7 @@ async function* ways(
       ssh.exec(inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${own ?? named}`), stop),
     )
   yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
-  // sudo looks in folders of its own.
+  // Resolve the path first, because sudo uses its own PATH.
   yield {
     via: 'ssh-sudo-dial-stdio',
     dial: stdio('sudo -n "$(command -v docker || echo docker)"'),
@@ -111,7 +112,7 @@ async function* ways(
   }
 }
 
-/** The socket of the docker context that the login uses, or of its DOCKER_HOST. */
+/** Returns the socket of the SSH user's current Docker context or DOCKER_HOST. */
 async function socketOfContext(ssh: SshLink, signal: AbortSignal): Promise<string | null> {
   const { stdout } = await ssh
     .run(inShell("docker context inspect --format '{{.Endpoints.docker.Host}}'"), signal)
@@ -120,15 +121,15 @@ async function socketOfContext(ssh: SshLink, signal: AbortSignal): Promise<strin
 }
 
 /**
- * A command without a login shell finds less than the user does: docker may be a snap, or built by hand. The PATH is set in sh,
- * whatever shell the login has.
+ * Non-login shells have a shorter PATH, which may miss a snap or a manually installed docker. The PATH is
+ * extended inside sh, so this works with any login shell.
  */
 const inShell = (script: string, ...words: readonly string[]): string =>
   ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...words]
     .map((word) => (/^[\w-]+$/.test(word) ? word : shellQuote(word)))
     .join(' ')
 
-// sshd does not say why it could not open a socket, so the machine itself is asked.
+// sshd does not report why it could not open a socket, so this script checks on the server.
 const probe = `if [ ! -S "$1" ]; then echo engine-socket-missing
 elif [ -r "$1" ] && [ -w "$1" ]; then echo engine-socket-open
 else echo engine-socket-denied; fi
@@ -149,13 +150,13 @@ async function diagnose(
   if (stdout.includes('engine-socket-denied') || /permission denied/i.test(said))
     return new AppError(
       'docker.permission',
-      `${hopName(endpoint)} may log in but not use the engine: the login is not in the group docker.`,
+      `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
       { details },
     )
   if (stdout.includes('engine-socket-open'))
     return new AppError(
       'docker.notRunning',
-      `Nobody listens at ${socket} on ${host}: the engine is not running.`,
+      `Docker is not running on ${host}: nothing is listening on ${socket}.`,
       {
         details,
       },
@@ -163,21 +164,25 @@ async function diagnose(
   if (stdout.includes('engine-installed') || /is the docker daemon running/i.test(said))
     return new AppError(
       'docker.notRunning',
-      `The engine on ${host} is not running: there is no socket at ${socket}.`,
+      `Docker is not running on ${host}: there is no socket at ${socket}.`,
       {
         details,
       },
     )
   if (stdout.includes('engine-absent') || /not found/i.test(said))
-    return new AppError('docker.notFound', `There is no Docker engine on ${host}: no socket at ${socket}.`, {
-      details,
-    })
+    return new AppError(
+      'docker.notFound',
+      `Docker was not found on ${host}: there is no socket at ${socket}.`,
+      {
+        details,
+      },
+    )
   return new AppError(
     'docker.permission',
-    `${hopName(endpoint)} may log in but neither forward a socket nor run a command.`,
+    `${hopName(endpoint)} can log in but cannot forward a socket or run a command.`,
     {
       details,
-      hint: 'Allow stream-local forwarding or a shell for this login in sshd_config, or use another login.',
+      hint: 'Allow stream-local forwarding or a shell for this user in sshd_config, or log in as another user.',
     },
   )
 }

@@ -1,4 +1,4 @@
-// Odd SSH servers: questions, second factors, several host keys, none that speak SSH at all.
+// Unusual SSH servers: interactive prompts, second factors, multiple host keys and non-SSH services.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
@@ -57,7 +57,7 @@ const failure = async (target: Endpoint, ...hops: Array<string | null>): Promise
     (caught: unknown) => caught,
   )
   if (error instanceof AppError) return error
-  throw new Error(`not refused: ${JSON.stringify(error)}`)
+  throw new Error(`expected an AppError: ${JSON.stringify(error)}`)
 }
 function connect(target: Endpoint, ...hops: Array<string | null>): EngineConnection {
   const made = new EngineConnection({ endpoint: target, secrets: { hops }, deps })
@@ -88,7 +88,7 @@ const questions = (prompts: Array<{ prompt: string; echo: boolean }>, right: str
   })
 const interactive = { auth: { kind: 'interactive' } } as const
 
-describe('a server that asks', () => {
+describe('keyboard-interactive authentication', () => {
   const login = questions(
     [
       { prompt: 'Name? ', echo: true },
@@ -96,7 +96,7 @@ describe('a server that asks', () => {
     ],
     ['me', '123456'],
   )
-  it('has its questions shown and answered', async () => {
+  it('shows the prompts and sends the answers', async () => {
     const server = await serve({ login, engine: new FakeEngine(handshake) })
     const link = connect(to(server, interactive))
     const question = await asked(link)
@@ -113,18 +113,18 @@ describe('a server that asks', () => {
     expect((await link.ready(new AbortController().signal)).apiVersion).toBe('1.51')
     expect(logged.join()).not.toContain('123456')
   })
-  it('refuses wrong answers', async () => {
+  it('fails with wrong answers', async () => {
     const link = connect(to(await serve({ login }), interactive))
     link.answer((await asked(link)).askId, ['me', '0'])
     await expect(link.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'ssh.authFailed' })
   })
-  it('is left alone where the user gives up', async () => {
+  it('does not retry after the user cancels', async () => {
     const link = connect(to(await serve({ login }), interactive))
     link.answer((await asked(link)).askId, null)
     await expect(link.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'cancelled' })
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
-  it('is not asked to ask again where nobody answered in time', async () => {
+  it('does not retry after a prompt goes unanswered', async () => {
     const server = await startSshServer({ login })
     const link = new EngineConnection({
       endpoint: to(server, interactive),
@@ -139,10 +139,10 @@ describe('a server that asks', () => {
     expect(await outcome).toMatchObject({ code: 'ssh.authFailed' })
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
-  it('cannot be answered by a mere test', async () => {
+  it('reports ssh.secretNeeded in a connection test', async () => {
     expect(await failure(to(await serve({ login }), interactive))).toMatchObject({ code: 'ssh.secretNeeded' })
   })
-  it('gets the password for its one hidden question', async () => {
+  it('answers a single hidden prompt with the password', async () => {
     const server = await serve({
       login: questions([{ prompt: 'Password: ', echo: false }], ['swarm']),
       engine: new FakeEngine(handshake),
@@ -154,7 +154,7 @@ describe('a server that asks', () => {
       message: expect.stringContaining('the password'),
     })
   })
-  it('may want a second factor after the key', async () => {
+  it('supports a second factor after the key', async () => {
     writeFileSync(join(home, 'key'), pair.private)
     let keyShown = false
     const server = await serve({
@@ -180,7 +180,7 @@ describe('a server that asks', () => {
 
 describe('a server with several host keys', () => {
   const login = (context: AuthContext): void => context.accept()
-  it('shows the one that known_hosts holds', async () => {
+  it('is verified with the key in known_hosts', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     await trustHostKey(
       { host: '127.0.0.1', port: server.port, key: server.hostKeys[1]!, remember: 'app' },
@@ -194,7 +194,7 @@ describe('a server with several host keys', () => {
     )
     expect(found).toMatchObject({ via: 'ssh-stream', swarm: 'locked', nodeName: 'fake' })
   })
-  it('is accepted when any of them is the pinned one', async () => {
+  it('is accepted if any key matches the pin', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const target = to(server, { ...interactive, hostKey: pin(line) })
@@ -203,7 +203,7 @@ describe('a server with several host keys', () => {
       )
     }
   })
-  it('is accepted where another saved connection is pinned to any of them', async () => {
+  it('is accepted if another saved connection pins any of its keys', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
       const pinnedElsewhere = (host: string, port: number): string[] =>
@@ -214,7 +214,7 @@ describe('a server with several host keys', () => {
       expect(found.swarm).toBe('locked')
     }
   })
-  it('is only unknown where what others are pinned to is another machine’s, and known_hosts comes first', async () => {
+  it('is unknown if other connections pin a different key, and known_hosts takes precedence', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     const { signal } = new AbortController()
     const tried = (pinned: string): Promise<unknown> =>
@@ -233,7 +233,7 @@ describe('a server with several host keys', () => {
     await trustHostKey(known, deps)
     expect(await tried(pin(server.hostKeys[0]))).toMatchObject({ code: 'ssh.hostKeyChanged' })
   })
-  it('is refused when none of them is', async () => {
+  it('is rejected if no key matches the pin', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login })
     expect(await failure(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` }))).toMatchObject({
       code: 'ssh.hostKeyChanged',
@@ -251,7 +251,7 @@ it('uses one connection for everything', async () => {
   expect(engine.urls()).toContain('/v1.51/info')
 })
 
-it('finds a rootless engine by the docker context of the login', async () => {
+it('finds rootless Docker through the SSH user’s Docker context', async () => {
   const socket = '/run/user/7/docker.sock'
   const server = await serve({
     login: (context) => context.accept(),
@@ -269,7 +269,7 @@ it('finds a rootless engine by the docker context of the login', async () => {
   await expect(found({ socket: '/run/other.sock' })).rejects.toBeInstanceOf(AppError)
 })
 
-it.skipIf(isWindows)('runs docker also where only a login shell finds it', async () => {
+it.skipIf(isWindows)('finds docker in directories that are only on a login shell’s PATH', async () => {
   const lines: string[] = []
   const server = await serve({
     login: (context) => context.accept(),
@@ -288,7 +288,7 @@ it.skipIf(isWindows)('runs docker also where only a login shell finds it', async
   expect(ran).toMatch(/:\/snap\/bin -H unix:\/\/\/var\/run\/docker.sock system dial-stdio\n$/)
 })
 
-describe('a ProxyCommand of the ssh configuration', () => {
+describe('a ProxyCommand in the SSH config', () => {
   const led = async (command: string): Promise<Endpoint> => {
     const server = await serve({ login: (context) => context.accept(), engine: new FakeEngine(handshake) })
     mkdirSync(join(home, '.ssh'))
@@ -298,13 +298,13 @@ describe('a ProxyCommand of the ssh configuration', () => {
     )
     return to({ port: 22, hostKeys: server.hostKeys }, { host: 'far', ...interactive })
   }
-  it('leads to the server', async () => {
+  it('connects to the server', async () => {
     const program = `s=require('net').connect(%p,'127.0.0.1');process.stdin.pipe(s).pipe(process.stdout)`
     const link = connect(await led(`${process.execPath} -e "${program}"`))
     const { docker } = await link.ready(new AbortController().signal)
     await Promise.all(Array.from({ length: 20 }, () => docker.info()))
   })
-  it.skipIf(isWindows)('tells what it said when it ends', async () => {
+  it.skipIf(isWindows)('reports its stderr when it exits', async () => {
     const target = await led(`sh -c 'echo "no token for %h." >&2; exit 1'`)
     expect(await failure(target)).toMatchObject({
       code: 'ssh.jumpFailed',
@@ -314,7 +314,7 @@ describe('a ProxyCommand of the ssh configuration', () => {
   })
 })
 
-it('names the options of the ssh configuration that are not supported and would have helped', async () => {
+it('names relevant unsupported SSH config options in the hint', async () => {
   const server = await serve({ login: (context) => context.reject(['publickey']) })
   mkdirSync(join(home, '.ssh'))
   writeFileSync(
@@ -326,7 +326,7 @@ it('names the options of the ssh configuration that are not supported and would 
   expect(refused.hint).toMatch(/does not support PKCS11Provider, which/)
 })
 
-describe('what is no SSH server', () => {
+describe('a non-SSH server', () => {
   const plain = async (greeting: string | null): Promise<Endpoint> => {
     const server = net.createServer((socket) => {
       socket.on('error', () => {})
@@ -341,25 +341,25 @@ describe('what is no SSH server', () => {
       { auth: { kind: 'password', password: 'x' } },
     )
   }
-  it('is told apart when it hangs up', async () => {
+  it('is detected when it closes the connection', async () => {
     expect(await failure(await plain(null))).toMatchObject({ code: 'ssh.protocol' })
   })
-  it('is told apart when it speaks something else', async () => {
+  it('is detected when it uses another protocol', async () => {
     onTestFinished(startFastClock())
     expect(await failure(await plain('HTTP/1.1 400 Bad Request\r\n\r\n'))).toMatchObject({
       code: 'ssh.protocol',
-      message: expect.stringContaining('it answers "HTTP/1.1 400 Bad Request"'),
+      message: expect.stringContaining('it responded with "HTTP/1.1 400 Bad Request"'),
     })
   })
-  it('is quoted when it shuts this address out, and not asked again at once', async () => {
+  it('is quoted and not retried immediately when it blocks this address', async () => {
     onTestFinished(startFastClock())
     expect(await failure(await plain('Not allowed at this time\r\n'))).toMatchObject({
-      message: expect.stringContaining('it answers "Not allowed at this time"'),
+      message: expect.stringContaining('it responded with "Not allowed at this time"'),
       hint: expect.stringContaining('wait a few minutes'),
       details: { hungUp: false },
     })
   })
-  it('is not waited for longer than 10 s when it says nothing', async () => {
+  it('times out within 10 s when it sends nothing', async () => {
     onTestFinished(startFastClock())
     const start = performance.now()
     expect(await failure(await plain(''))).toMatchObject({ code: 'timeout' })
@@ -367,14 +367,14 @@ describe('what is no SSH server', () => {
   })
 })
 
-it('has nothing to offer where there is neither agent nor key', async () => {
+it('fails authentication if there is no agent or key', async () => {
   const server = await serve({ login: (context) => context.reject(['publickey']) })
   expect(await failure(to(server, { auth: { kind: 'auto' } }))).toMatchObject({ code: 'ssh.authFailed' })
 })
 
-describe('a server that takes no key', () => {
+describe('a server that does not accept keys', () => {
   const auto = { auth: { kind: 'auto' } } as const
-  it('has its questions shown once the keys of the usual login are used up', async () => {
+  it('prompts the user after all default keys have been tried', async () => {
     mkdirSync(join(home, '.ssh'))
     writeFileSync(join(home, '.ssh', 'id_ed25519'), pair.private)
     const methods: string[] = []
@@ -398,16 +398,16 @@ describe('a server that takes no key', () => {
     if (context.method === 'password' && context.password === 'swarm') context.accept()
     else context.reject(['password'])
   })
-  it('has the password asked for where that is all it takes', async () => {
+  it('prompts for the password if that is the only method', async () => {
     const server = await serve({ engine: new FakeEngine(handshake), login: password })
     const link = connect(to(server, auto))
     const question = await asked(link)
-    expect(question.prompts).toEqual([{ text: `Password of me@127.0.0.1:${server.port}`, echo: false }])
+    expect(question.prompts).toEqual([{ text: `Password for me@127.0.0.1:${server.port}`, echo: false }])
     link.answer(question.askId, ['swarm'])
     expect((await link.ready(new AbortController().signal)).apiVersion).toBe('1.51')
     expect(logged.join()).not.toContain('swarm"')
   })
-  it('refuses a wrong one, and is left alone where the user gives up', async () => {
+  it('rejects a wrong password and stops if the user cancels', async () => {
     const server = await serve({ login: password })
     const wrong = connect(to(server, auto))
     wrong.answer((await asked(wrong)).askId, ['x'])
@@ -419,7 +419,7 @@ describe('a server that takes no key', () => {
     left.answer((await asked(left)).askId, null)
     await expect(left.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'cancelled' })
   })
-  it('says in a mere test that a password would do', async () => {
+  it('suggests password authentication in a connection test', async () => {
     expect(await failure(to(await serve({ login: password }), auto))).toMatchObject({
       code: 'ssh.authFailed',
       hint: expect.stringContaining('Choose Password'),

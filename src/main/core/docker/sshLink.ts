@@ -1,4 +1,4 @@
-// One SSH connection to one machine, through its jump hosts, reused for everything that goes there.
+// An SSH connection to a host, including its jump hosts. It is reused for all traffic to that host.
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
@@ -9,7 +9,6 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
 import { retry } from '../jobs/waitUntil.ts'
 
-/** What a command on the far machine said. */
 export interface CommandResult {
   readonly code: number | null
   readonly stdout: string
@@ -17,14 +16,14 @@ export interface CommandResult {
 }
 
 const maxOutput = 64 * 1024
-/** How long sshd may need to forget a session that has ended; milliseconds. */
+/** How long sshd may keep counting a session after it has closed. */
 const tidyMs = 2000
 
-/** One use of the session at a machine. */
+/** A handle to an SSH session that may be shared with other handles. */
 export class SshLink {
   readonly #session: SshSession
   readonly #stopListening: Array<() => void> = []
-  /** What was opened here, and how to end it: the session may live on for others. */
+  /** Closes the channels opened through this handle, because a shared session may outlive it. */
   readonly #open = new Set<() => void>()
   #closed = false
 
@@ -33,8 +32,8 @@ export class SshLink {
   }
 
   /**
-   * Connects, checks the host key of every hop, logs in.
-   * @throws AppError ssh.* (details.hop: 0 the target, 1… the jump hosts), or the reason of `attempt.signal`
+   * Connects, verifies the host key of every hop and authenticates.
+   * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
    */
   static async open(
     endpoint: SshEndpoint,
@@ -47,62 +46,62 @@ export class SshLink {
     return new SshLink(await openChain(endpoint, secrets, deps, attempt))
   }
 
-  /** Bytes received from the network so far: it grows as long as the other side is alive and talking. */
+  /** Bytes received from the network. A growing count shows that the peer is alive. */
   get bytesRead(): number {
     return this.#session.carrier.bytesRead
   }
 
-  /** Whether the user would be asked again if this were closed and opened anew. */
+  /** Whether reconnecting would prompt the user again. */
   get costsAnswer(): boolean {
     return this.#session.costsAnswer
   }
 
-  /** Whether others run commands over the same session, and find the engine only that way: sshd allows 10 (MaxSessions). */
+  /** True if the session is shared and cannot forward sockets, so its users compete for sshd's 10 MaxSessions. */
   get isCrowded(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets
   }
 
-  /** Calls once when the connection ends for any reason but close(). */
+  /** The listener is called once if the connection ends for any reason other than close(). */
   onLost(listener: (error: AppError) => void): void {
     let told = false
     const lost = (): void => {
       if (told || this.#closed) return
       told = true
       this.close()
-      listener(new AppError('link.lost', 'The SSH connection ended.'))
+      listener(new AppError('link.lost', 'The SSH connection was closed.'))
     }
     const stop = this.#session.onEnd(lost)
     this.#stopListening.push(stop)
   }
 
-  /** A channel to a unix socket on the far machine (direct-streamlocal@openssh.com). */
+  /** Opens a channel to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
   async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
     const channel = await this.#session.client.streamLocal(path, signal)
     this.#session.forwardsSockets = true
     return this.#hold(channel)
   }
 
-  /** A TCP connection from there to a port of another machine, or of its own. */
+  /** Opens a TCP connection from the remote host. */
   async forward(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
     return this.#hold(await this.#session.client.forward(host, port, signal))
   }
 
   /**
-   * Starts a command; counts against the server's MaxSessions (10 by default) until its channel is closed. sshd counts it
-   * a moment longer than that: a refusal is taken for one only after two seconds.
+   * Starts a command, which counts against MaxSessions (10 by default) until its channel closes. sshd frees the
+   * slot slightly later, so a rejected channel is retried for two seconds.
    */
   async exec(command: string, signal: AbortSignal): Promise<Channel> {
     return this.#hold(await onceTidy(() => this.#session.client.exec(command, signal), signal))
   }
 
-  /** Starts a command with a terminal; counts as `exec` does. */
+  /** Like `exec`, but with a TTY. */
   async terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel> {
     return this.#hold(await onceTidy(() => this.#session.client.terminal(command, size, signal), signal))
   }
 
   /**
-   * Takes connections to 127.0.0.1:`port` on the far machine, until the returned function is called.
-   * Errors: `ssh.forwardRefused` where sshd allows no forwarding, or the port is taken.
+   * Accepts connections on 127.0.0.1:`port` of the remote host until the returned function is called.
+   * @throws AppError `ssh.forwardRefused` if sshd does not allow forwarding or the port is in use
    */
   async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
     try {
@@ -113,13 +112,17 @@ export class SshLink {
         stop()
       }
     } catch (cause) {
-      throw new AppError('ssh.forwardRefused', `Port ${port} of that machine cannot be forwarded to here.`, {
-        cause,
-      })
+      throw new AppError(
+        'ssh.forwardRefused',
+        `Port ${port} on the server cannot be forwarded to this computer.`,
+        {
+          cause,
+        },
+      )
     }
   }
 
-  /** A round trip to the target itself, milliseconds. */
+  /** Returns the round-trip time to the target host in milliseconds. */
   ping(signal: AbortSignal): Promise<number> {
     const start = performance.now()
     return new Promise((resolve, reject) => {
@@ -133,7 +136,7 @@ export class SshLink {
     })
   }
 
-  /** Runs a short command to its end. Output over 64 KiB is cut. */
+  /** Runs a short command to completion. Output is truncated after 64 KiB. */
   async run(command: string, signal: AbortSignal): Promise<CommandResult> {
     const channel = await this.exec(command, signal)
     return new Promise((resolve, reject) => {
@@ -148,7 +151,7 @@ export class SshLink {
       }
       channel.on('data', keep('stdout'))
       channel.stderr.on('data', keep('stderr'))
-      // Not by 'exit': a short command may have ended before anybody could listen for that.
+      // Use 'close', because a short command may emit 'exit' before the listener is attached.
       channel.on('close', (code?: number | null) => {
         signal.removeEventListener('abort', stop)
         resolve({ code: code ?? null, ...text })
@@ -161,7 +164,7 @@ export class SshLink {
     this.#leave(false)
   }
 
-  /** Leaves without a goodbye, for a peer that is silent or known to be gone. */
+  /** Closes without a disconnect message, for a peer that is unresponsive or gone. */
   destroy(): void {
     this.#leave(true)
   }
@@ -169,7 +172,7 @@ export class SshLink {
   #hold<T extends Duplex>(channel: T): T {
     const end = (): void => {
       channel.destroy()
-      channel.resume() // what is left unread would keep it open
+      channel.resume() // Unread data would keep the channel open.
     }
     this.#open.add(end)
     channel.once('close', () => this.#open.delete(end))
@@ -195,6 +198,6 @@ async function onceTidy<T>(open: () => Promise<T>, signal: AbortSignal): Promise
   })
 }
 
-/** SSH_OPEN_CONNECT_FAILED (RFC 4254, 5.1): what sshd answers where it has too many sessions. */
+/** SSH_OPEN_CONNECT_FAILED (RFC 4254, 5.1), which sshd returns when it has too many sessions. */
 export const isRefused = (error: unknown): boolean =>
   error instanceof Error && 'reason' in error && error.reason === 2

@@ -7,4 +7,4 @@ it.each([
   [{ errorDetail: { code: 1, message: 'the detail' }, error: 'the short' }, 'the detail'],
   [{ status: 'Pulling' }, null],
   [null, null],
-])('%j has failed with %s', (message, failure) => expect(streamFailure(message)).toBe(failure))
+])('extracts from %j the error %s', (message, failure) => expect(streamFailure(message)).toBe(failure))

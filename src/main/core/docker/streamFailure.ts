@@ -1,13 +1,13 @@
-// Builds, pulls and pushes answer 200 and tell in the stream that they failed.
+// Builds, pulls and pushes return HTTP 200 and report failures inside the stream.
 import { z } from 'zod'
 
 const failed = z.object({
   errorDetail: z.object({ message: z.string().nullish() }).nullish(),
-  // Deprecated: engines may leave it out.
+  // Deprecated, so Docker may omit it.
   error: z.string().nullish(),
 })
 
-/** Why it failed, where this message of the stream says so; else null. */
+/** Returns the error text of a stream message, or null if it is not an error. */
 export function streamFailure(message: unknown): string | null {
   const { errorDetail, error } = failed.safeParse(message).data ?? {}
   return errorDetail?.message || error || null

@@ -1,14 +1,14 @@
-// A tar archive, written while its files are read.
+// Streams a tar archive while its files are being read.
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { pack, type Pack } from 'tar-stream'
 
 export interface TarEntry {
-  /** With / between its parts, relative, without `..`. */
+  /** A relative path with forward slashes and no `..`. */
   readonly path: string
-  /** Permission bits, as in 0o644. */
+  /** Permission bits, for example 0o644. */
   readonly mode: number
-  /** Left out: root, and the beginning of 1970. */
+  /** `owner` defaults to root and `mtime` to the Unix epoch. */
   readonly owner?: { readonly uid: number; readonly gid: number }
   readonly mtime?: Date
   readonly content:
@@ -17,7 +17,7 @@ export interface TarEntry {
     | { readonly kind: 'link'; readonly target: string }
 }
 
-/** The archive's bytes. Throws where a file turns out to be of another size than its entry says. */
+/** Throws if a file's actual size differs from the size in its entry. */
 export async function* tarOf(
   entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
 ): AsyncGenerator<Uint8Array> {
@@ -30,7 +30,7 @@ export async function* tarOf(
 }
 
 async function fill(archive: Pack, entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): Promise<void> {
-  // The same files make the same archive.
+  // A fixed default mtime keeps the archive reproducible.
   for await (const { path, mode, owner, mtime = new Date(0), content } of entries) {
     const common = { name: path, mode, mtime, ...owner }
     if (content.kind === 'folder') archive.entry({ ...common, type: 'directory' })
@@ -52,10 +52,9 @@ async function* asLong(
     if (length <= file.size) yield piece
   }
   if (length !== file.size)
-    throw new Error(`${path} changed while it was read: ${length} of ${file.size} bytes`)
+    throw new Error(`${path} changed while it was being read: ${length} of ${file.size} bytes`)
 }
 
-/** A file whose content is in memory. */
 export function memoryFile(path: string, content: Uint8Array, mode = 0o644): TarEntry {
   return {
     path,

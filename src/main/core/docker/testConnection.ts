@@ -1,4 +1,3 @@
-// Tries an endpoint once and says what is there; changes nothing and leaves nothing open.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
@@ -20,9 +19,9 @@ const infoRecord = z.object({
 })
 
 /**
- * Opens a link (at most 9 s), reads `GET /info` and closes it again. A worker, a locked manager or no swarm is a
- * finding (`swarm`), not an error.
- * @throws AppError as openLink; questions of the server (keyboard-interactive) count as ssh.secretNeeded
+ * Connects (within 9 s), reads `GET /info` and disconnects without changing anything. A worker, a locked manager
+ * or an engine outside a swarm is reported in `swarm` and is not an error.
+ * @throws AppError see openLink; keyboard-interactive prompts cause ssh.secretNeeded
  */
 export async function testConnection(
   endpoint: Endpoint,
@@ -32,15 +31,15 @@ export async function testConnection(
 ): Promise<ConnectionTest> {
   const link = await openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })
   const limited = AbortSignal.any([signal, AbortSignal.timeout(5000)])
-  // dockerode's info() takes no signal: ending the link ends it.
+  // dockerode's info() takes no signal, so abort it by closing the connection.
   const cut = (): void => link.close(true)
   limited.addEventListener('abort', cut, { once: true })
   try {
     const { docker, engineVersion, apiVersion } = link.engine
     const answer: unknown = await docker.info()
     const info = infoRecord.safeParse(answer)
-    if (!info.success) throw new AppError('docker.notAnEngine', 'The engine does not say what it is.')
-    await link.ping(limited) // the first one opens its socket; the second is the round trip
+    if (!info.success) throw new AppError('docker.notAnEngine', 'Docker returned invalid system information.')
+    await link.ping(limited) // Not measured, because it also opens the socket.
     const latencyMs = Math.round((await link.ping(limited)) * 10) / 10
     return {
       via: link.via,
@@ -52,7 +51,7 @@ export async function testConnection(
       swarmId: info.data.Swarm?.Cluster?.ID ?? null,
     }
   } catch (error) {
-    throw toAppError(limited.aborted ? limited.reason : error, 'Reading the engine’s facts')
+    throw toAppError(limited.aborted ? limited.reason : error, 'Reading Docker system information')
   } finally {
     limited.removeEventListener('abort', cut)
     link.close()

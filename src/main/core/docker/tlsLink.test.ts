@@ -1,4 +1,4 @@
-// Engines behind TLS: real certificates, right and wrong ones.
+// Uses real certificates generated with openssl.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -81,7 +81,7 @@ function certificate(name: string, ca: string, names: string): void {
   )
 }
 
-describe.skipIf(!hasOpenssl)('an engine on TCP with TLS', () => {
+describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   beforeAll(() => {
     for (const name of ['ca', 'otherca']) authority(name)
     certificate('server', 'ca', 'IP:127.0.0.1')
@@ -134,11 +134,11 @@ describe.skipIf(!hasOpenssl)('an engine on TCP with TLS', () => {
   }
   const test = (target: Endpoint) => testConnection(target, { hops: [] }, deps, new AbortController().signal)
 
-  it('is reached with the right files, also written with ~', async () => {
+  it('connects with valid files and expands ~ in paths', async () => {
     const port = await engineAs('server')
     expect(await test(to(port, { ca: '~/ca.pem' }))).toMatchObject({ via: 'tls', nodeName: 'fake' })
   })
-  it('says when its first certificate ends', async () => {
+  it('reports the earliest certificate expiry', async () => {
     const target = to(await engineAs('server'))
     if (target.kind !== 'tls') throw new Error('no TLS')
     const link = await openTls(target, deps, new AbortController().signal)
@@ -146,47 +146,47 @@ describe.skipIf(!hasOpenssl)('an engine on TCP with TLS', () => {
     link.close()
     expect(Math.round(days)).toBe(2)
   })
-  it('is reached without a client certificate, unless it asks for one', async () => {
+  it('connects without a client certificate unless the server requires one', async () => {
     const none = { cert: '', key: '' }
     expect(await test(to(await engineAs('server', false), none))).toMatchObject({ nodeName: 'fake' })
     await expect(test(to(await engineAs('server'), none))).rejects.toMatchObject({
       code: 'tls.mismatch',
-      message: expect.stringContaining('asks for a client certificate'),
+      message: expect.stringContaining('requires a client certificate'),
     })
   })
-  it('that another CA signed for is refused', async () => {
+  it('rejects a server certificate from another CA', async () => {
     const target = to(await engineAs('server'), { ca: at('otherca.pem') })
     await expect(test(target)).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
-  it('whose certificate is for another name is refused', async () => {
+  it('rejects a server certificate for a different hostname', async () => {
     const target = to(await engineAs('stranger'))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
-      message: expect.stringContaining('another host name'),
+      message: expect.stringContaining('different hostname'),
     })
   })
-  it('that does not take our certificate says so', async () => {
+  it('reports a rejected client certificate', async () => {
     const target = to(await engineAs('server'), { cert: at('impostor.pem'), key: at('impostor.key') })
     await expect(test(target)).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
-  it('that speaks plain HTTP is a mismatch', async () => {
+  it('reports tls.mismatch for a plain HTTP server', async () => {
     const target = to(await listening(http.createServer((_, response) => response.end('{}'))))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
-      message: expect.stringContaining('does not speak TLS'),
+      message: expect.stringContaining('does not use TLS'),
     })
   })
-  it('that takes the connection and then says nothing is a mismatch, well before the attempt ends', async () => {
+  it('reports tls.mismatch before the attempt times out if the handshake stalls', async () => {
     const target = to(await listening(net.createServer(() => {})))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
-      message: expect.stringContaining('gave no TLS answer'),
+      message: expect.stringContaining('did not complete the TLS handshake'),
     })
   })
-  it('is not even tried with a certificate and a key of different pairs', async () => {
+  it('fails before connecting if the certificate does not match the key', async () => {
     await expect(test(to(1, { key: at('impostor.key') }))).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
-  it('is not even tried with files that are missing or not PEM', async () => {
+  it('fails before connecting if a file is missing or not PEM', async () => {
     await expect(test(to(1, { ca: at('none.pem') }))).rejects.toMatchObject({
       code: 'tls.fileUnreadable',
       field: 'endpoint.ca',
@@ -196,7 +196,7 @@ describe.skipIf(!hasOpenssl)('an engine on TCP with TLS', () => {
       field: 'endpoint.key',
     })
   })
-  it('where nobody listens is unreachable', async () => {
+  it('reports docker.unreachable if nothing is listening', async () => {
     await expect(test(to(1))).rejects.toMatchObject({ code: 'docker.unreachable' })
   })
 })

@@ -1,4 +1,4 @@
-// The link to an engine on TCP: always with TLS, the engine proven by its certificate, and this side where it asks for that.
+// Connects to Docker over TCP, always with TLS. The server is verified; the client certificate is optional.
 import { readFile } from 'node:fs/promises'
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -39,7 +39,7 @@ export async function openTls(
       ...(isIP(host) === 0 ? { servername: host } : {}),
     })
     socket.setNoDelay(true)
-    // What is no TLS server may wait for more instead of refusing: such a silence must not eat the whole attempt.
+    // A non-TLS server may wait for more data instead of failing. Time out early so that the error is specific.
     let silence: NodeJS.Timeout | undefined
     socket.once('connect', () => {
       silence = setTimeout(() => socket.destroy(silent(where)), handshakeMs)
@@ -71,7 +71,7 @@ export async function openTls(
   }
 }
 
-/** Of dates as Node gives them: `Jan 31 10:00:00 2026 GMT`. */
+/** Takes dates in Node's certificate format: `Jan 31 10:00:00 2026 GMT`. */
 function earliest(dates: readonly (string | undefined)[]): string | null {
   const times = dates.flatMap((date) => {
     const time = Date.parse(date ?? '')
@@ -85,7 +85,7 @@ const handshakeMs = 4000
 const silent = (where: string): AppError =>
   new AppError(
     'tls.mismatch',
-    `${where} took the connection but gave no TLS answer within ${handshakeMs / 1000} s: it does not speak TLS, or is stuck.`,
+    `${where} accepted the connection but did not complete the TLS handshake within ${handshakeMs / 1000} s. It does not use TLS or is not responding.`,
   )
 
 async function readPem(
@@ -118,7 +118,7 @@ function contextOf(pem: {
   } catch (cause) {
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
     const why = code.includes('KEY_VALUES_MISMATCH')
-      ? 'The certificate and the key do not belong together.'
+      ? 'The certificate does not match the key.'
       : 'The certificate or the key is damaged, or the key is encrypted.'
     throw new AppError('tls.mismatch', why, { cause })
   }
@@ -135,34 +135,37 @@ function tlsFailure(
   const code = 'code' in error ? String(error.code) : ''
   const unreachable = (why: string): AppError =>
     new AppError('docker.unreachable', `${where} ${why}.`, { cause, hint: localNetworkHint(cause, platform) })
-  if (code === 'ECONNREFUSED') return unreachable('refused the connection: nothing listens on that port')
+  if (code === 'ECONNREFUSED') return unreachable('refused the connection: nothing is listening on that port')
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return unreachable('cannot be resolved to an address')
-  if (code === 'ETIMEDOUT') return unreachable('does not answer')
-  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return unreachable('has no route to it')
+  if (code === 'ETIMEDOUT') return unreachable('is not responding')
+  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH')
+    return unreachable('is unreachable: no route to host')
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return new AppError('tls.mismatch', `The certificate of ${where} is for another host name.`, { cause })
+    return new AppError('tls.mismatch', `The certificate of ${where} was issued for a different hostname.`, {
+      cause,
+    })
   if (code === 'CERT_HAS_EXPIRED')
     return new AppError('tls.mismatch', `The certificate of ${where} has expired.`, { cause })
   if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/.test(code))
-    return new AppError('tls.mismatch', `The certificate of ${where} is not signed by the given CA.`, {
+    return new AppError('tls.mismatch', `The certificate of ${where} is not signed by the configured CA.`, {
       cause,
     })
-  // The same trouble has a code of its own where it is read, and only words where a write meets it (EPROTO).
+  // This failure has a specific code on a read. On a write it is EPROTO, and only the message identifies it.
   if (
     !secured &&
     /wrong.version.number|http.request|packet.length.too.long|unexpected.eof/i.test(
       `${code} ${error.message}`,
     )
   )
-    return new AppError('tls.mismatch', `${where} does not speak TLS.`, { cause })
-  // With TLS 1.3 our certificate is judged only after the handshake; some servers just hang up then.
+    return new AppError('tls.mismatch', `${where} does not use TLS.`, { cause })
+  // TLS 1.3 checks the client certificate after the handshake, and some servers then just disconnect.
   if (secured || /ALERT|ERR_SSL|ERR_TLS|EPROTO|CERT/.test(code))
     return new AppError(
       'tls.mismatch',
       hasCertificate
-        ? `${where} did not accept our certificate, or the TLS versions do not meet.`
-        : `${where} asks for a client certificate, or the TLS versions do not meet.`,
+        ? `${where} rejected the client certificate, or the TLS versions are incompatible.`
+        : `${where} requires a client certificate, or the TLS versions are incompatible.`,
       { cause },
     )
-  return new AppError('docker.notAnEngine', `${where} ended the connection without an answer.`, { cause })
+  return new AppError('docker.notAnEngine', `${where} closed the connection without responding.`, { cause })
 }

@@ -1,4 +1,3 @@
-// What engines, SSH and the system throw, and what the user gets to see of it.
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
@@ -12,7 +11,7 @@ const refusal = (statusCode: number, message: string): Error =>
   })
 const system = (code: string, message = code): Error => Object.assign(new Error(message), { code })
 
-describe('an answer of the engine', () => {
+describe('a Docker API error', () => {
   it.each([
     [404, 'service web not found', 'engine.notFound'],
     [409, 'name conflicts with an existing object', 'engine.conflict'],
@@ -47,23 +46,23 @@ describe('an answer of the engine', () => {
     const error = toAppError(refusal(status, text), 'Scaling web')
     expect(error).toMatchObject({ code, details: { status } })
     expect(error.message.startsWith(`Scaling web: ${text}`)).toBe(true)
-    // Where a stream was asked for, the modem parses no answer.
+    // docker-modem does not parse the response of a stream request.
     const ofStream = Object.assign(refusal(status, text), { json: null, reason: undefined })
     expect(toAppError(ofStream, 'Scaling web')).toMatchObject({ code, message: error.message })
   })
-  it('that forbids something is final, and says where it may be allowed', () => {
+  it('with status 403 is not retryable and mentions socket proxies', () => {
     const error = toAppError(refusal(403, 'forbidden by administrative rules'), 'Creating the network')
     expect(error).toMatchObject({ code: 'engine.invalid', retryable: false })
     expect(error.hint).toContain('socket proxy')
   })
-  it('without a message keeps what there is', () => {
+  it('without a message falls back to the status code', () => {
     expect(toAppError({ statusCode: 502, reason: null, json: 'gateway' }, 'Reading nodes').message).toBe(
       'Reading nodes: HTTP status 502.',
     )
   })
 })
 
-describe('a failure on the way', () => {
+describe('a transport error', () => {
   it.each([
     [system('ECONNRESET', 'socket hang up'), 'link.lost'],
     [new Error('Not connected'), 'link.lost'],
@@ -81,7 +80,7 @@ describe('a failure on the way', () => {
   ])('%s is %s', (thrown, code) => {
     expect(toAppError(thrown, 'Reading nodes').code).toBe(code)
   })
-  it('that was named already stays as it is, also where it comes wrapped', () => {
+  it('is returned unchanged if it is an AppError, even a wrapped one', () => {
     const named = new AppError('ssh.unreachable', 'x')
     expect(toAppError(named, 'y')).toBe(named)
     expect(toAppError(new Error('wrapped', { cause: named }), 'y')).toBe(named)

@@ -1,4 +1,4 @@
-// Which links are waited for, with a clock of the test's own.
+/** A placeholder that never receives a request. */
 import Dockerode from 'dockerode'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -6,7 +6,6 @@ import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from './engine.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 
-/** Never asked anything here. */
 const engine: Engine = { docker: new Dockerode(), apiVersion: '1.51', engineVersion: '28.5.1' }
 const never = new AbortController().signal
 const lost = new AppError('link.lost', 'The link to node1 is lost.')
@@ -14,7 +13,6 @@ const lost = new AppError('link.lost', 'The link to node1 is lost.')
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-/** A link that is what the test says it is. */
 function link(state: LinkState) {
   const listeners = new Set<(state: LinkState) => void>()
   return {
@@ -53,7 +51,7 @@ const reconnecting = (since: string, attempt = 1): LinkState => ({
   error: lost.toData(),
 })
 
-it('whoever asks just after an engine was restarted gets it, not an error', async () => {
+it('waits for the connection to recover after a Docker restart', async () => {
   const here = link(reconnecting(ago(200)))
   const asked = waitUntilReady(here, never)
   await vi.advanceTimersByTimeAsync(1500)
@@ -64,7 +62,7 @@ it('whoever asks just after an engine was restarted gets it, not an error', asyn
   expect(here.listeners.size).toBe(0)
 })
 
-it('a link that stays away is refused five seconds after its loss, whenever it was asked', async () => {
+it('rejects five seconds after the connection was lost, regardless of when it was called', async () => {
   const here = link(reconnecting(ago(3000)))
   const asked = expect(waitUntilReady(here, never)).rejects.toBe(lost)
   await vi.advanceTimersByTimeAsync(1900)
@@ -74,13 +72,13 @@ it('a link that stays away is refused five seconds after its loss, whenever it w
   expect(here.listeners.size).toBe(0)
 })
 
-it('a link that has been away for longer is refused at once', async () => {
+it('rejects immediately if the grace period has passed', async () => {
   const here = link(reconnecting(ago(60_000)))
   await expect(waitUntilReady(here, never)).rejects.toBe(lost)
   expect(here.connect).not.toHaveBeenCalled()
 })
 
-it('whoever no longer wants it is not kept waiting', async () => {
+it('stops waiting when the signal aborts', async () => {
   const here = link(reconnecting(ago(0)))
   const gone = new AbortController()
   const asked = expect(waitUntilReady(here, gone.signal)).rejects.toMatchObject({ code: 'cancelled' })

@@ -1,4 +1,4 @@
-// Waits for a connection's engine, for callers that ask once and want an answer or a reason.
+// Waits until a connection is ready, for one-off callers that need either an engine or an error.
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from './engine.ts'
@@ -12,12 +12,12 @@ interface Waitable {
 }
 
 /**
- * How long after its loss a link is waited for; milliseconds. An engine that was only restarted is back by then, and whoever
- * asked for something in that moment gets it instead of an error.
+ * How long to wait for a lost connection to recover. This covers a Docker restart, so that requests made during
+ * the restart succeed.
  */
 const graceMs = 5000
 
-/** @throws AppError as EngineConnection.ready */
+/** @throws AppError see EngineConnection.ready */
 export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitMs = 10_000): Promise<Engine> {
   return new Promise((resolve, reject) => {
     const end = (): void => {
@@ -39,7 +39,7 @@ export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitM
       end()
       if (state.state === 'failed') return reject(AppError.fromData(state.error))
       try {
-        resolve(connection.engine()) // says link.lost while it reconnects
+        resolve(connection.engine()) // Throws link.lost while reconnecting.
       } catch (error) {
         reject(toAppError(error, 'Connecting'))
       }
@@ -54,12 +54,12 @@ export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitM
         connection.state.state === 'asking'
           ? new AppError(
               'connection.notConnected',
-              'The server asks a question that has not been answered yet.',
+              'The server is waiting for a response to its login prompt.',
               {
-                hint: 'Answer the question of the server on the screen.',
+                hint: 'Answer the login prompt in Swarmdeck.',
               },
             )
-          : new AppError('timeout', `No link within ${limitMs / 1000} s.`),
+          : new AppError('timeout', `The connection timed out after ${limitMs / 1000} s.`),
       )
     }, limitMs)
     let grace: NodeJS.Timeout | undefined

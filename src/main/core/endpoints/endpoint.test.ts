@@ -1,9 +1,8 @@
-// Address lines and paths as people write them.
 import { describe, expect, it } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { addressOf, hostAndPort } from './endpoint.ts'
 
-describe('the address line', () => {
+describe('address formatting', () => {
   it.each([
     [{ kind: 'local', socket: '/var/run/docker.sock' }, 'local /var/run/docker.sock'],
     [{ kind: 'ssh', host: '10.20.0.11', user: 'deploy' }, 'ssh deploy@10.20.0.11'],
@@ -12,11 +11,11 @@ describe('the address line', () => {
       'ssh root@[fd00::1]:2222 through bastion.ams',
     ],
     [{ kind: 'tls', host: 'engine', ca: 'a', cert: 'b', key: 'c' }, 'tls engine:2376'],
-    [{ kind: 'demo' }, 'demo swarm on this machine'],
-  ])('of %j reads %s', (input, line) => {
+    [{ kind: 'demo' }, 'demo swarm on this computer'],
+  ])('formats %j as %s', (input, line) => {
     expect(addressOf(endpoint.parse(input))).toBe(line)
   })
-  it('shows the port only where it is not the usual one', () => {
+  it('omits the default port', () => {
     expect(hostAndPort('a', 22, 22)).toBe('a')
     expect(hostAndPort('[::1]', 23)).toBe('[::1]:23')
   })

@@ -1,12 +1,12 @@
-// How an endpoint reads: its address line for people, and a hop's name.
+// Formats and parses endpoint addresses.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 
 export const usualSocket = '/var/run/docker.sock'
 
 /**
- * One line for people, as in `ssh deploy@10.20.0.11 through bastion.ams`. Another socket than the usual one follows the host, as
- * docker writes it.
+ * Formats an endpoint for display, for example `ssh deploy@10.20.0.11 through bastion.ams`. A custom socket path
+ * follows the host, as in Docker's URLs.
  */
 export function addressOf(endpoint: Endpoint): string {
   switch (endpoint.kind) {
@@ -15,7 +15,7 @@ export function addressOf(endpoint: Endpoint): string {
     case 'tls':
       return `tls ${hostAndPort(endpoint.host, endpoint.port)}`
     case 'demo':
-      return 'demo swarm on this machine'
+      return 'demo swarm on this computer'
     case 'ssh': {
       const through = endpoint.jump.map((hop) => hostAndPort(hop.host, hop.port, 22)).join(', ')
       const socket = endpoint.socket === usualSocket ? '' : endpoint.socket
@@ -26,11 +26,11 @@ export function addressOf(endpoint: Endpoint): string {
   }
 }
 
-/** The engine's socket on its own machine; null where it is reached by no socket. */
+/** The path of the Docker socket on its host, or null for TLS and demo endpoints. */
 export const socketOf = (endpoint: Endpoint): string | null =>
   endpoint.kind === 'local' || endpoint.kind === 'ssh' ? endpoint.socket : null
 
-/** `host:port`, the port left out where it is the usual one, IPv6 in brackets. */
+/** Formats `host:port` with IPv6 addresses in brackets. Omits the default port. */
 export function hostAndPort(host: string, port: number, usual?: number): string {
   const bare = bareHost(host)
   if (port === usual) return bare
@@ -40,7 +40,7 @@ export function hostAndPort(host: string, port: number, usual?: number): string 
 /** The host without the brackets of an IPv6 literal. */
 export const bareHost = (host: string): string => host.replace(/^\[(.*)\]$/, '$1')
 
-/** The parts of `[ssh://][user@]host[:port][/path]`, as ssh and docker write where to. */
+/** Parses `[ssh://][user@]host[:port][/path]`, the destination format of ssh and docker. */
 export function sshTarget(text: string): {
   readonly host: string
   readonly port: number | null

@@ -1,15 +1,14 @@
-// What a link to an engine needs from its surroundings, and the secrets it is given.
+/** Dependencies for opening connections. `env` is the process environment, used for SSH_AUTH_SOCK and others. */
 import type { AppDeps, Log } from '../deps.ts'
 
-/** The machine and program a link runs on; `env` is that of the process, read for SSH_AUTH_SOCK and the like. */
 export interface LinkDeps {
   readonly homeDir: string
   readonly env: Readonly<Record<string, string | undefined>>
   readonly platform: NodeJS.Platform
-  /** Holds the app's own known_hosts. */
+  /** Contains Swarmdeck's known_hosts file. */
   readonly dataDir: string
   readonly log: Log
-  /** Fingerprints that saved connections are pinned to for this host and port; left out: none. */
+  /** Returns the fingerprints that saved connections have pinned for this host and port. Default: none. */
   readonly pinnedElsewhere?: (host: string, port: number) => readonly string[]
   /** Default: always online. */
   readonly isOnline?: () => boolean
@@ -19,25 +18,25 @@ export interface LinkDeps {
   readonly startDemo: NonNullable<AppDeps['startDemo']>
 }
 
-/** A question of the server (keyboard-interactive) that the user answers. */
+/** A keyboard-interactive prompt from an SSH server. */
 export interface Question {
   readonly host: string
   readonly title: string
   readonly prompts: ReadonlyArray<{ readonly text: string; readonly echo: boolean }>
 }
 
-/** Answers in the order of the prompts; null gives up. */
+/** Resolves to the answers in prompt order, or null if the user cancels. */
 export type Ask = (question: Question) => Promise<readonly string[] | null>
 
-/** What accompanies one attempt to open a link. */
+/** The context of one connection attempt. */
 export interface Attempt {
   readonly signal: AbortSignal
-  /** Says in words what is being tried. */
+  /** Reports progress text. */
   readonly onStep: (step: string) => void
-  /** Absent where nobody can answer (a test of a connection). */
+  /** Null if the user cannot be prompted, as in a connection test. */
   readonly ask: Ask | null
-  /** How long one TCP connection may take, in milliseconds. */
+  /** The timeout for establishing each TCP connection. */
   readonly tcpTimeoutMs: number
-  /** For what this machine does by itself: its time does not count. */
+  /** Runs local work that should not count toward the attempt timeout. */
   readonly unhurried: <T>(work: () => Promise<T>) => Promise<T>
 }

@@ -1,19 +1,18 @@
-// Passes on what a script prints, without what the login's own profile printed before it.
+// Skips output that precedes a script's start marker, such as messages from the user's shell profile.
 import type { ShellCommand } from './shellCommand.ts'
 
 export interface Marked {
   readonly pieces: AsyncIterable<Uint8Array>
-  /** Whether the script began. */
+  /** Whether the script has started. */
   begun(): boolean
   /** Whether sh ran at all. */
   reached(): boolean
-  /** What came between sh and the script: sudo's own words. */
+  /** The output between the start of sh and the start of the script, which comes from sudo. */
   before(): string
 }
 
 const mostBefore = 64 * 1024
 
-/** Of one stream, as it comes. */
 export function afterMark(stream: AsyncIterable<unknown>, { started, reached }: ShellCommand): Marked {
   let head = Buffer.alloc(0)
   let begun = false

@@ -1,4 +1,3 @@
-// This very machine: /bin/sh here, and the engine behind its socket. Also engines that come without a shell.
 import { once } from 'node:events'
 import net from 'node:net'
 import { hostname, release } from 'node:os'
@@ -24,7 +23,7 @@ import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPasswor
 const INFO_TIMEOUT_MS = 5000
 const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
 
-/** An engine by any endpoint, and a shell where there is one. */
+/** A host that is not reached over SSH. Only a local endpoint provides a shell, using this computer's /bin/sh. */
 export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
@@ -55,19 +54,23 @@ export class EngineHost implements Host {
     if (await this.#runsEngine(signal)) return shell
     throw new AppError(
       'host.noShell',
-      `The engine at ${this.address} runs in a virtual machine or on another host.`,
+      `Docker at ${this.address} runs in a virtual machine or on another host.`,
       {
         hint: 'This needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
       },
     )
   }
 
-  /** A local socket may lead into a VM, as with Docker Desktop, whose files, addresses and process IDs are not those here. */
+  /** A local socket may lead into a VM, as with Docker Desktop, which has its own files, addresses and PIDs. */
   async #runsEngine(signal: AbortSignal): Promise<boolean> {
     if (this.#isNode !== null) return this.#isNode
     const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
     try {
-      const response = await askJson(await this.engine(limit), { path: '/info', about: 'the engine' }, limit)
+      const response = await askJson(
+        await this.engine(limit),
+        { path: '/info', about: 'system information' },
+        limit,
+      )
       const { Name, KernelVersion } = engineInfo.parse(response)
       this.#isNode = Name === hostname() && KernelVersion === release()
       return this.#isNode
@@ -103,19 +106,19 @@ export class EngineHost implements Host {
     if (!(await this.#runsEngine(signal)))
       throw new AppError(
         'ssh.forwardRefused',
-        `${this.address} is not reached over SSH: it has no way back to here.`,
+        `${this.address} is not connected over SSH, so it cannot forward a port to this computer.`,
       )
     const server = net.createServer(onConnection).listen(port, '127.0.0.1')
     try {
       await once(server, 'listening')
     } catch (cause) {
-      throw new AppError('ssh.forwardRefused', `Port ${port} of this machine is taken.`, { cause })
+      throw new AppError('ssh.forwardRefused', `Port ${port} is already in use on this computer.`, { cause })
     }
     return () => void server.close()
   }
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    // Containers of this machine have addresses here only where Docker runs on it itself.
+    // Container addresses are reachable only if Docker runs directly on this computer.
     await this.shell(signal)
     const socket = net.connect({ host: address, port })
     try {
@@ -124,7 +127,7 @@ export class EngineHost implements Host {
     } catch (cause) {
       socket.destroy()
       if (signal.aborted) throw cause
-      throw new AppError('port.closed', `Nothing answers on port ${port}.`, { cause })
+      throw new AppError('port.closed', `Nothing is listening on port ${port}.`, { cause })
     }
   }
 
@@ -139,7 +142,7 @@ export class EngineHost implements Host {
   }
 }
 
-const gone = (): AppError => new AppError('cancelled', 'The link to the machine was closed.')
+const gone = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
 
 async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<Running> {
   signal.throwIfAborted()
@@ -149,7 +152,7 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
   const ended = new Promise<number | null>((resolve, reject) => {
     child.once('error', (cause) => {
       over = true
-      reject(new AppError('host.noShell', 'This machine has no /bin/sh that can be started.', { cause }))
+      reject(new AppError('host.noShell', 'Could not start /bin/sh on this computer.', { cause }))
     })
     child.once('close', (code) => {
       over = true
@@ -166,7 +169,7 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
       child.stdin.destroy()
       child.stdout.resume()
       child.stderr.resume()
-      // The end of its stdin tells it.
+      // A command with a watchdog stops itself when its stdin closes.
       if (!over && !command.lifeline) stopProcessTree(child, { env })
     },
   }

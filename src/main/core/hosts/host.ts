@@ -1,4 +1,4 @@
-// One machine: its shell and its engine, over one way. Node links, the set-up and backups all work on this.
+// Access to one server's shell and Docker engine. Node connections, setup and backups are built on this.
 import type { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
@@ -6,11 +6,10 @@ import type { Engine } from '../docker/engine.ts'
 import type { Ask } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 
-/** What a script on a machine said. */
 export interface ShellResult {
-  /** The exit status; null where a signal ended it. */
+  /** Null if the script was killed by a signal. */
   readonly code: number | null
-  /** At most 1 MiB each; what is longer is cut. */
+  /** stdout and stderr are each truncated at 1 MiB. */
   readonly stdout: string
   readonly stderr: string
 }
@@ -18,64 +17,64 @@ export interface ShellResult {
 export interface ShellOptions {
   readonly signal: AbortSignal
   /**
-   * As root: as it is for a root login, else through sudo, which is given the password where it asks and one is known.
-   * Errors: `host.rootNeeded` where sudo refuses, with `details.sudo` where that is for want of a password (`missing`) or for a
-   * wrong one (`refused`).
+   * Runs as root, through sudo unless the user is already root. A known password is passed to sudo if it prompts.
+   * Throws `host.rootNeeded` if sudo fails. `details.sudo` is `missing` if a password is required and `refused` if
+   * the password is wrong.
    */
   readonly asRoot?: boolean
-  /** Fed to the script's stdin; without it stdin is empty. A text over 256 KiB counts as a stream. */
+  /** The script's stdin, empty by default. A string over 256 KiB is treated as a stream. */
   readonly input?: AsyncIterable<Uint8Array> | string
   /**
-   * For a script that goes on for as long as somebody looks, as a reader of figures does. It has a place of its own, one a
-   * machine, so that it never keeps others waiting.
+   * Marks a long-running script, such as the metrics reader. Each host has one dedicated slot for these, so they
+   * never block other scripts.
    */
   readonly lasting?: boolean
-  /** Each piece of output as it comes. */
   readonly onOutput?: (text: string, from: 'stdout' | 'stderr') => void
 }
 
 /**
- * Runs POSIX sh scripts on a machine, whatever the login's own shell is, with LC_ALL=C and the sbin folders in PATH. A
- * script is one text, whatever it holds; neither it nor what is fed to it is shown in a process list by us (what it passes
- * to programs as arguments is). At most 5 at once on a machine; more wait for their turn.
+ * Runs POSIX sh scripts on a host, regardless of the user's login shell, with LC_ALL=C and the sbin directories
+ * in PATH. A script may contain any text. Neither the script nor its input appears in the process list, but the
+ * arguments that it passes to other programs do. At most 5 scripts run per host; the rest are queued.
  *
- * When its signal fires or the link breaks, a script gets SIGTERM with all that it started in the foreground or background:
- * use `trap` to clean up, `setsid` for what must live on. Only while a stream is fed to it (not a text) it may live on
- * until it writes, and a link that breaks then looks to it like the end of its input: check the length or a checksum.
+ * If the signal aborts or the connection drops, the script and all its child processes receive SIGTERM. Use
+ * `trap` to clean up and `setsid` for processes that must survive. A script with streamed input is an exception:
+ * it may run until its next write, and it sees a dropped connection as the end of input, so it should verify the
+ * length or a checksum.
  */
 export interface Shell {
   /**
-   * To its end. A status other than 0 is an answer, not an error.
-   * Errors: `link.lost`, `host.rootNeeded`, `host.noShell` where the login may run nothing, the signal's reason.
+   * Runs a script to completion. A nonzero exit code is returned, not thrown.
+   * Errors: `link.lost`, `host.rootNeeded`, `host.noShell` if the user cannot run commands, or the signal's reason.
    */
   run(script: string, options: ShellOptions): Promise<ShellResult>
-  /** Like `run`, throwing `host.commandFailed` with the end of stderr where the status is not 0. */
+  /** Returns stdout. On a nonzero exit code, throws `host.commandFailed` with the tail of stderr. */
   must(script: string, options: ShellOptions): Promise<string>
-  /** The script's stdout as bytes, with back pressure. Throws `host.commandFailed` at the end where the status is not 0. */
+  /** Streams stdout with backpressure. Throws `host.commandFailed` at the end if the exit code is nonzero. */
   bytes(script: string, options: ShellOptions): AsyncIterable<Uint8Array>
 }
 
-/** A program with a terminal of its own on a machine. */
+/** A process with a TTY on a host. */
 export interface HostTerminal {
-  /** What is typed goes in, what it shows comes out. */
+  /** Write keyboard input to this stream and read terminal output from it. */
   readonly stream: Duplex
-  /** null where only `stty` beside it can do it. */
+  /** Null if resizing requires a separate `stty` command. */
   readonly setSize: ((size: TerminalSize) => void) | null
-  /** Its status; null where a signal ended it. Rejects with `link.lost` where the link broke before. */
+  /** The exit code, or null if killed by a signal. Rejects with `link.lost` if the connection drops first. */
   readonly ended: Promise<number | null>
-  /** Hangs up, as closing a terminal's window does. */
+  /** Sends a hangup, like closing a terminal window. */
   readonly close: () => void
 }
 
 /**
- * Owns the way to one machine: opened on first use, opened again after a loss, let go after 15 min without use, closed
- * with `close`. An engine is good for the requests that follow at once: ask for it again after a pause.
+ * Manages the connection to one server. It opens on first use, reopens after a failure and closes after 15 idle
+ * minutes. Do not store the engine: call `engine()` again after a pause.
  */
 export interface Host {
-  /** One line for people, as in `root@10.20.0.12`. */
+  /** For display, for example `root@10.20.0.12`. */
   readonly address: string
   readonly overSsh?: true
-  /** Works without an engine there; stays of use over a loss. Errors: `ssh.*`, `host.noShell` over TLS or to the demo. */
+  /** Works without Docker and survives reconnects. Errors: `ssh.*`; `host.noShell` for TLS and demo hosts. */
   shell(signal: AbortSignal): Promise<Shell>
   /**
    * A shell next to the engine's socket, for Docker clients such as Compose. Unlike `shell`, it may be outside the VM
@@ -85,33 +84,33 @@ export interface Host {
   /** Errors: `ssh.*`, `docker.*`. */
   engine(signal: AbortSignal): Promise<Engine>
   /**
-   * Takes connections to 127.0.0.1:`port` on the machine, until the returned function is called.
-   * Errors: `ssh.*`; `ssh.forwardRefused` where there is no way back, sshd allows none, or the port is taken.
+   * Accepts connections on 127.0.0.1:`port` of the host until the returned function is called.
+   * Errors: `ssh.*`; `ssh.forwardRefused` if reverse forwarding is unavailable or disabled, or the port is in use.
    */
   listen?(port: number, onConnection: (socket: Duplex) => void, signal: AbortSignal): Promise<() => void>
   /**
-   * Only on the demo's machines: what /proc and the cgroups would hold there, what a recorder would have kept of the whole
-   * swarm, or which ways between nodes a firewall shuts, as its engine tells it; `openPort` opens those into this machine.
+   * Demo hosts only. Returns simulated data: `counters` for /proc and cgroups, `past` for the swarm's recorded
+   * metrics, and `network` for node-to-node routes blocked by a firewall. `openPort` unblocks routes to this host.
    */
   readonly simulated?: (
     what: 'counters' | 'past' | 'network' | 'openPort',
     signal: AbortSignal,
   ) => Promise<unknown>
   /**
-   * /bin/sh with these arguments and a terminal, as the login. No word may hold a single quote, a newline or a `!`.
-   * Errors: `ssh.*`, `host.noShell`, `terminal.tooMany`: over SSH at most 3 at once.
+   * Runs /bin/sh with a TTY as the login user. Arguments must not contain a single quote, a newline or a `!`.
+   * Errors: `ssh.*`, `host.noShell`, `terminal.tooMany` (at most 3 at once over SSH).
    */
   terminal?(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
   /**
-   * A TCP connection from there to an address that the machine reaches, as those of its containers. Absent where there is no way.
+   * Opens a TCP connection from the host, for example to one of its containers. Absent if unsupported.
    * Errors: `ssh.*`, `port.closed`.
    */
   connect?(address: string, port: number, signal: AbortSignal): Promise<Duplex>
-  /** Takes nothing new, and closes once its terminals, transfers and connections have ended: resolves then. */
+  /** Rejects new work, then closes and resolves once active terminals, transfers and connections have finished. */
   leave?(): Promise<void>
-  /** Ends all that runs over it. */
+  /** Closes immediately, interrupting any active work. */
   close(): Promise<void>
 }
 
-/** @param asker who answers what the machine asks, looked up each time it is connected; without it nobody does */
+/** @param getPrompter called on each connect to get the handler for login prompts, if any */
 export type OpenHost = (endpoint: Endpoint, secrets: EndpointSecrets, asker?: () => Ask | null) => Host

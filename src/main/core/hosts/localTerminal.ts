@@ -1,4 +1,7 @@
-// A program with a terminal on this very machine. Node has none to give; `script` of util-linux has.
+/**
+ * Opens a terminal on this computer. Node cannot allocate a TTY, so this uses `script` from util-linux.
+ * @throws AppError host.noShell if `script` is not available
+ */
 import { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -7,7 +10,6 @@ import { startProcess } from '../platform/processes.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { HostTerminal } from './host.ts'
 
-/** @throws AppError host.noShell where this machine has no such `script` */
 export async function terminalHere(
   words: readonly string[],
   { cols, rows }: TerminalSize,
@@ -33,7 +35,7 @@ export async function terminalHere(
 }
 
 const unavailable = (cause?: unknown): AppError =>
-  new AppError('host.noShell', 'Swarmdeck cannot open a shell on this machine.', {
+  new AppError('host.noShell', 'Swarmdeck cannot open a shell on this computer.', {
     cause,
-    hint: 'Use a terminal program of this machine, or connect to it over SSH.',
+    hint: 'Use a terminal app on this computer, or connect to it over SSH.',
   })

@@ -1,4 +1,3 @@
-// The addresses to advertise, as one machine tells them.
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -6,7 +5,7 @@ import { machineAddresses } from './machineAddresses.ts'
 
 const never = new AbortController().signal
 
-it('are those of its own interfaces, the way out first, without what only containers see', async () => {
+it('lists the default route’s address first and skips container interfaces', async () => {
   const host = fakeHost({
     run: () => ({
       stdout: [
@@ -21,11 +20,11 @@ it('are those of its own interfaces, the way out first, without what only contai
   expect(await machineAddresses(host, never)).toEqual(['10.20.0.5', '192.168.7.5'])
 })
 
-it('are none where there is no shell to ask, which is no error', async () => {
+it('returns an empty list if the host has no shell', async () => {
   expect(await machineAddresses(fakeHost({}), never)).toEqual([])
 })
 
-it('say why where the machine does not answer', async () => {
+it('throws if the host is unreachable', async () => {
   const host = {
     shell: () => Promise.reject(new AppError('ssh.unreachable', 'No answer.')),
   }

@@ -1,10 +1,10 @@
-// The addresses that others may reach a machine at, read by themselves: for forms that ask which one to advertise.
+// Reads only a server's network addresses, for forms that ask which address to advertise.
 import { AppError } from '../../../shared/errors.ts'
 import type { MachineFacts } from '../../../shared/model/setup.ts'
 import type { Host } from './host.ts'
 import { Lines } from './scriptLines.ts'
 
-/** The part of machineScript that concerns addresses. */
+/** The address-related subset of the setup probe script. */
 const addressScript = String.raw`
 LC_ALL=C; export LC_ALL
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; export PATH
@@ -16,7 +16,7 @@ grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo
 exit 0
 `
 
-/** The likeliest first; none where there is no shell to ask. Errors: `ssh.*`, `link.lost`. */
+/** Returns the best candidate first, or an empty list if there is no shell. Errors: `ssh.*`, `link.lost`. */
 export async function machineAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
   try {
     const shell = await host.shell(signal)
@@ -30,18 +30,18 @@ export async function machineAddresses(host: Pick<Host, 'shell'>, signal: AbortS
 
 type Address = MachineFacts['addresses'][number]
 
-/** Interfaces that containers and virtual machines hang on: no other machine reaches these. */
+/** Container and VM interfaces, which other servers cannot reach. */
 const inner =
   /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
 
 interface Found {
   readonly address: string
   readonly interface: string
-  /** An alias beside the interface's own address. */
+  /** An additional address on the interface, not its primary one. */
   readonly secondary: boolean
 }
 
-/** Sorted by how well they serve others: the default route's interface first, IPv4 before IPv6, aliases last. */
+/** Sorted by suitability: the default route's interface first, IPv4 before IPv6, secondary addresses last. */
 export function addressesOf(lines: Lines): Address[] {
   const mtus = new Map(
     lines.all('mtu').map((line) => {
@@ -81,7 +81,7 @@ function fromIp(lines: readonly string[]): Found[] {
   })
 }
 
-/** By metric: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
+/** Sorts /proc/net/route lines by metric. Example: `eth0 00000000 0100520A 0003 0 0 100 00000000 …` */
 const defaultInterfaces4 = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))
@@ -89,7 +89,7 @@ const defaultInterfaces4 = (lines: readonly string[]): string[] =>
     .toSorted((one, other) => Number(one[6]) - Number(other[6]))
     .map((words) => words[0] ?? '')
 
-/** The metric is hexadecimal, the interface last. */
+/** In /proc/net/ipv6_route, the metric is hexadecimal and the interface is the last column. */
 const defaultInterfaces6 = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))

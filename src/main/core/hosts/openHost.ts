@@ -1,4 +1,3 @@
-// Opens the way to one machine, whatever kind of endpoint leads there.
 import { assertNever } from '../../../shared/errors.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { OpenHost } from './host.ts'
@@ -7,8 +6,8 @@ import { SshHost } from './sshHost.ts'
 import { WrongPasswords } from './sudoPassword.ts'
 
 /**
- * Nothing is connected before it is used. A login that needs an answer (a one-time code) uses the session that
- * an earlier answer opened; where there is none, it is refused as `ssh.secretNeeded`.
+ * Returns a factory for hosts, which connect lazily. A login that requires a prompt, such as a one-time code,
+ * reuses an already authenticated session. Without one it fails with `ssh.secretNeeded`.
  */
 export function openHost(deps: LinkDeps): OpenHost {
   const wrong = new WrongPasswords()

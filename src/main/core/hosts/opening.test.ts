@@ -1,4 +1,3 @@
-// Sharing one opening, and places for a few at once.
 import { expect, test } from 'vitest'
 import { Opening } from './opening.ts'
 import { Slots } from '../jobs/slots.ts'
@@ -19,7 +18,7 @@ function controlled() {
   return { opening, calls, discarded }
 }
 
-test('callers who come meanwhile share one opening, and later ones what it gave', async () => {
+test('concurrent callers share one attempt, and later callers reuse the result', async () => {
   const { opening, calls } = controlled()
   const both = Promise.all([opening.get(never), opening.get(never)])
   calls[0]?.resolve(7)
@@ -27,7 +26,7 @@ test('callers who come meanwhile share one opening, and later ones what it gave'
   expect(await opening.get(never)).toBe(7)
   expect(calls).toHaveLength(1)
 })
-test('one caller who gives up leaves it to the others', async () => {
+test('the attempt continues if only one caller aborts', async () => {
   const { opening, calls } = controlled()
   const stop = new AbortController()
   const impatient = opening.get(stop.signal)
@@ -38,7 +37,7 @@ test('one caller who gives up leaves it to the others', async () => {
   calls[0]?.resolve(1)
   expect(await patient).toBe(1)
 })
-test('the last one who gives up ends it; what opens all the same is closed', async () => {
+test('the attempt is canceled when the last caller aborts, and a late result is discarded', async () => {
   const { opening, calls, discarded } = controlled()
   const stop = new AbortController()
   const only = opening.get(stop.signal)
@@ -51,7 +50,7 @@ test('the last one who gives up ends it; what opens all the same is closed', asy
   expect(await next).toBe(2)
   expect(discarded).toEqual([1])
 })
-test('a failure is told to all who waited, and not kept', async () => {
+test('a failure is reported to all waiting callers and is not cached', async () => {
   const { opening, calls } = controlled()
   const both = Promise.allSettled([opening.get(never), opening.get(never)])
   calls[0]?.reject(new Error('no route'))
@@ -60,7 +59,7 @@ test('a failure is told to all who waited, and not kept', async () => {
   calls[1]?.resolve(3)
   expect(await next).toBe(3)
 })
-test('what is lost is opened again, but not by who speaks of an earlier one', async () => {
+test('invalidation applies only to the current resource', async () => {
   const { opening, calls } = controlled()
   const first = opening.get(never)
   calls[0]?.resolve(1)
@@ -71,7 +70,7 @@ test('what is lost is opened again, but not by who speaks of an earlier one', as
   expect(opening.current).toBeNull()
 })
 
-test('so many hold a place at once; the others come in order, and may leave the queue', async () => {
+test('slots limit concurrency, serve waiters in order and let them abort', async () => {
   const slots = new Slots(1)
   const first = await slots.take(never)
   const stop = new AbortController()

@@ -1,8 +1,8 @@
-// Something that is opened once for all who want it, and opened again once it is lost.
+// A lazily opened resource that is shared by all callers and reopened after it is lost.
 
 /**
- * Concurrent callers share one opening; one that gives up leaves it to the others, the last one ends it. A failure is
- * told to all who waited and not kept.
+ * Concurrent callers share one attempt, which is canceled only when all of them have aborted. A failure is
+ * reported to all waiting callers and is not cached.
  */
 export class Opening<T> {
   readonly #open: (signal: AbortSignal) => Promise<T>
@@ -10,13 +10,12 @@ export class Opening<T> {
   #value: { readonly it: T } | null = null
   #underway: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
 
-  /** @param discard closes what was opened after all had given up */
+  /** @param discard closes a resource that finished opening after all callers had aborted */
   constructor(open: (signal: AbortSignal) => Promise<T>, discard: (it: T) => void) {
     this.#open = open
     this.#discard = discard
   }
 
-  /** What is open now. */
   get current(): T | null {
     return this.#value?.it ?? null
   }
@@ -40,13 +39,13 @@ export class Opening<T> {
       underway.waiting -= 1
       if (underway.waiting === 0) {
         underway.stop.abort(signal.reason)
-        // Whoever comes now begins anew.
+        // The next caller starts a new attempt.
         if (this.#underway === underway) this.#underway = null
       }
     }
   }
 
-  /** Puts another in its place, and answers the one that was open. */
+  /** Replaces the resource and returns the previous one. */
   put(it: T): T | null {
     const { current } = this
     this.#underway?.stop.abort(new Error('replaced'))
@@ -55,12 +54,12 @@ export class Opening<T> {
     return current
   }
 
-  /** Forgets it, where it is still this one: the next caller opens anew. */
+  /** Drops the resource if it is still the current one, so that the next caller reopens it. */
   lost(it: T): void {
     if (this.#value?.it === it) this.#value = null
   }
 
-  /** Ends an opening under way and answers what was open. */
+  /** Cancels any pending attempt and returns the resource that was open. */
   close(reason: Error): T | null {
     this.#underway?.stop.abort(reason)
     this.#underway = null

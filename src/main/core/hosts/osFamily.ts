@@ -2,7 +2,7 @@ import type { MachineFacts } from '../../../shared/model/setup.ts'
 
 export type Family = 'debian' | 'fedora' | 'rhel' | 'amazon' | 'alpine' | 'suse' | 'arch' | 'other'
 
-/** By ID and ID_LIKE of os-release. Amazon Linux calls itself like Fedora, yet has packages of its own. */
+/** Uses ID and ID_LIKE from os-release. Amazon Linux claims to be like Fedora but has its own packages. */
 export function familyOf(os: MachineFacts['os']): Family {
   const names = [os.id, ...os.like]
   const any = (...ids: string[]): boolean => names.some((name) => ids.includes(name))

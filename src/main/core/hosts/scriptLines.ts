@@ -1,4 +1,4 @@
-/** The lines by their first word. */
+/** Indexes a script's output lines by their first word. */
 export class Lines {
   readonly #lines = new Map<string, string[]>()
 

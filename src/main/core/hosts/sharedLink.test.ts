@@ -1,4 +1,4 @@
-// One connection to a machine carries much at once: what fails of it takes nothing else along.
+// An SSH connection carries many channels, and one failing channel must not affect the others.
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import type { Socket } from 'node:net'
@@ -11,7 +11,7 @@ import { hostAt } from '../../../testing/docker/hostFixture.ts'
 
 const never = new AbortController().signal
 
-it('a terminal lives on when the engine has closed the connections that nobody used', async () => {
+it('a terminal stays open after Docker closes idle sockets', async () => {
   const engine = new FakeEngine(handshake)
   const kept = new Set<Socket>()
   let isStale = false
@@ -28,7 +28,7 @@ it('a terminal lives on when the engine has closed the connections that nobody u
   const host = hostAt(server, folder)
   const { docker } = await host.engine(never)
   const terminal = await docker.getExec('shell').start({ hijack: true, stdin: true, Tty: true })
-  await host.engine(never) // leaves the connection of its ping behind
+  await host.engine(never) // Leaves an idle ping socket in the pool.
   isStale = true
   await host.engine(never)
   terminal.write('still here')

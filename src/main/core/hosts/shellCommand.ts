@@ -1,29 +1,32 @@
-// The command line that runs a script on a machine. It is the same for every script: the script itself comes by stdin, so
-// that no process list ever shows it, and any login shell (fish, csh) can start it.
+// Builds the command line that runs a script on a host. The script is sent through stdin, so it never appears
+// in the process list, and any login shell (fish, csh) can start it.
 import { randomBytes } from 'node:crypto'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
-/** How a script is started, and how its output is told from what the login's own profile prints before. */
+/** Describes how to start a script and how to separate its output from that of the user's shell profile. */
 export interface ShellCommand {
-  /** After `/bin/sh`. No word holds a single quote, a newline or a `!` before a letter, which some shells read differently. */
+  /** Arguments for `/bin/sh`. For portability, none contains a single quote, a newline or a `!` before a letter. */
   readonly words: readonly string[]
-  /** What stdin begins with: the password for sudo, twice, where one is known; the mark; the script, and a text for it. */
+  /** The start of stdin: the sudo password twice (if known), the marker, the script and any text input. */
   readonly preface: string
-  /** What follows on stdin and then ends it; null where stdin stays open until the script has ended. */
+  /** The rest of stdin, which is then closed. If null, stdin stays open until the script exits. */
   readonly stream: string | AsyncIterable<Uint8Array> | null
-  /** Whether the end of stdin ends the script. */
+  /** Whether a watchdog stops the script when stdin closes. */
   readonly lifeline: boolean
-  /** The line after which stdout and stderr are the script's. */
+  /** The line printed to stdout and stderr just before the script starts. */
   readonly started: string
-  /** The line before that: sh runs there, though it may not have become root. */
+  /** An earlier line that shows that sh started, even if sudo then failed. */
   readonly reached: string
 }
 
-/** Becomes root where that is asked for. Its arguments: the inner text, a mark, the lines of the script, how stdin is meant, the lines of a text for it. */
+/**
+ * Switches to root if requested. Arguments: the inner script, the marker, the script's line count, the stdin
+ * mode and the text input's line count.
+ */
 const outer = (asRoot: boolean, hasPassword: boolean): string =>
   [
     'LC_ALL=C; export LC_ALL; s=$1; shift; echo; echo "$1-"; echo >&2; echo "$1-" >&2',
-    // The process group to end is that of this very process, whose place sudo takes.
+    // Pass $$ as the process group to kill. It stays valid because sudo replaces this process through exec.
     ...(asRoot
       ? [
           `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? byPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
@@ -33,9 +36,9 @@ const outer = (asRoot: boolean, hasPassword: boolean): string =>
   ].join('; ')
 
 /**
- * Where sudo asks, it reads the password from stdin, a byte at a time. After a wrong one it asks twice more and would take the
- * script for the answers, so another sudo proves it first. That one is ended as soon as it asks again: the end of its stdin
- * would count as one more wrong password, and accounts are locked after three.
+ * sudo reads the password from stdin one byte at a time. After a wrong password it prompts twice more and would
+ * consume the script, so a separate sudo verifies the password first. That sudo is killed as soon as it prompts
+ * again, because EOF would count as another failure, and three failures lock the account.
  */
 const byPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
@@ -46,13 +49,15 @@ const byPassword = [
 ].join(' ')
 
 /**
- * Reads the script line by line, which takes nothing of what follows it; it begins after the mark, since a sudo that did not
- * ask has left its password unread. `alone` and `text`: nothing follows, or a text that is read likewise; then stdin stays
- * open as a lifeline, and when it ends (the link broke, or the caller gave up) the whole process group gets SIGTERM. sshd by
- * itself would let the script run on. `stream`: what follows is the script's.
+ * Reads the script line by line so that later input is not consumed. It first skips to the marker, because the
+ * password is still unread if sudo did not prompt.
  *
- * A shell that is just starting a program holds signals back until it has, and dies without the program (vfork in dash).
- * SIGHUP finds that one later: a script whose cleaning up takes longer must ignore it.
+ * In `alone` mode (no input) and `text` mode (input read like the script), stdin then stays open for a watchdog.
+ * When stdin closes because the connection dropped or the caller aborted, the process group receives SIGTERM;
+ * sshd would let the script keep running. In `stream` mode, the rest of stdin belongs to the script.
+ *
+ * A shell defers signals while it spawns a child (vfork in dash) and then exits without stopping that child. A
+ * SIGHUP 3 s later catches such orphans, so a script that needs longer to clean up must ignore SIGHUP.
  */
 const inner = [
   'echo "$1+"; echo "$1+" >&2',
@@ -65,16 +70,16 @@ const inner = [
   '[ $3 = text ] && { lines $4; t=${t%$n}; }',
   '[ $3 = stream ] || { exec 3<&0 </dev/null; (trap "" TERM; while read -r l; do :; done; kill -s TERM -- -$g; sleep 3; kill -s HUP -- -$g) <&3 >/dev/null 2>&1 & w=$! ; exec 3<&-; }',
   'if [ $3 = text ]; then printf %s "$t" | (eval "$s"); else (eval "$s"); fi; c=$?',
-  // The watch goes before it takes the end of stdin for a loss; bash would say that it was killed.
+  // Kill the watchdog before stdin closes, and hide the "Killed" message that bash would print.
   'exec 2>/dev/null; [ -z "$w" ] || kill -s KILL $w; exit $c',
 ].join('; ')
 
-/** So much text is held by the shell itself; more, or what is no text, comes as a stream. */
+/** Input up to this size is held in a shell variable. Larger or binary input is streamed. */
 const mostText = 256 * 1024
 
 /**
- * @param options.input what the script reads; null for nothing
- * @param options.password one line, for a sudo that asks; null where none is known
+ * @param options.input the script's stdin, or null for none
+ * @param options.password the single-line sudo password, or null if unknown
  */
 export function shellCommand(
   script: string,
@@ -100,6 +105,6 @@ export function shellCommand(
   }
 }
 
-/** As one line for the login's own shell, whichever that is. */
+/** Formats the command so that any login shell can run it. */
 export const commandLine = (command: ShellCommand): string =>
   `exec /bin/sh ${command.words.map(shellQuote).join(' ')}`

@@ -1,4 +1,4 @@
-// What a script on this machine's own /bin/sh may expect; the same command runs over SSH (hosts.lab.ts).
+// Uses the local /bin/sh. The lab tests run the same command over SSH.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { execFileSync } from 'node:child_process'
 import { tmpdir } from 'node:os'
@@ -21,23 +21,23 @@ beforeEach(async () => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('a script', () => {
-  it('answers with its status and both its outputs', async () => {
+  it('returns its exit code, stdout and stderr', async () => {
     const said = await shell.run('echo out; echo err >&2; exit 3', { signal: never })
     expect(said).toEqual({ code: 3, stdout: 'out\n', stderr: 'err\n' })
   })
-  it('may hold any text: quotes, several lines, here-documents, no line end', async () => {
+  it('can contain quotes, multiple lines and here-documents, with no trailing newline', async () => {
     const script = `a='it''s'\ncat <<'END'\n$a "\\n" !x ü\nEND\nprintf '%s|' "$a" "$#" "$@"`
     expect(await shell.must(script, { signal: never })).toBe('$a "\\n" !x ü\nits|0|')
   })
-  it('finds the programs of /usr/sbin, and speaks no language but C', async () => {
+  it('runs with /usr/sbin in PATH and the C locale', async () => {
     const path = await shell.must('echo "$PATH $LC_ALL"', { signal: never })
     expect(path).toContain(':/usr/sbin:')
     expect(path).toMatch(/ C\n$/)
   })
-  it('has an empty stdin where nothing is fed', async () => {
+  it('has an empty stdin by default', async () => {
     expect(await shell.must('cat; echo end', { signal: never })).toBe('end\n')
   })
-  it('is not shown in any process list, nor is what is fed', async () => {
+  it('does not appear in the process list, and neither does its input', async () => {
     let seen = ''
     const go = join(folder, 'go')
     const script = `read -r line\necho ready\n: a secret of the script\nwhile [ ! -e ${go} ]; do sleep 0.02; done`
@@ -49,10 +49,10 @@ describe('a script', () => {
         writeFileSync(go, '')
       },
     })
-    expect(seen).toContain('while [ $i -lt $1 ]') // the command itself is there
+    expect(seen).toContain('while [ $i -lt $1 ]') // The wrapper command is visible.
     expect(seen).not.toContain('a secret of')
   })
-  it('fails with the end of what it printed', async () => {
+  it('fails with the last line of stderr', async () => {
     await expect(
       shell.must('echo first >&2; echo "no such thing" >&2; exit 4', { signal: never }),
     ).rejects.toMatchObject({
@@ -60,12 +60,12 @@ describe('a script', () => {
       message: expect.stringContaining('status 4: no such thing.'),
     })
   })
-  it('that is no sh fails in words too', async () => {
+  it('fails with host.commandFailed on a syntax error', async () => {
     await expect(shell.must('if then', { signal: never })).rejects.toMatchObject({
       code: 'host.commandFailed',
     })
   })
-  it('tells its output as it comes', async () => {
+  it('reports output as it arrives', async () => {
     const heard: string[] = []
     await shell.run('echo a; echo b >&2', {
       signal: never,
@@ -73,47 +73,47 @@ describe('a script', () => {
     })
     expect(heard.sort()).toEqual(['stderr b\n', 'stdout a\n'])
   })
-  it('is cut at 1 MiB and still read to its end', async () => {
+  it('runs to completion with its output truncated at 1 MiB', async () => {
     const { code, stdout } = await shell.run('head -c 3000000 /dev/zero | tr "\\0" x; exit 5', {
       signal: never,
     })
     expect(code).toBe(5)
     expect(stdout).toHaveLength(1024 * 1024)
   })
-  it('of many lines is run whole', async () => {
+  it('can have thousands of lines', async () => {
     const lines = Array.from({ length: 3000 }, (_, at) => `x=$((x+${at}))`)
     expect(await shell.must([...lines, 'echo $x'].join('\n'), { signal: never })).toBe('4498500\n')
   })
-  it('that ends by a signal of its own has the status that shells give it', async () => {
+  it('returns null if it is killed, and 128 plus the signal if its child is', async () => {
     expect(await shell.run('kill -9 $$', { signal: never })).toMatchObject({ code: null })
     expect(await shell.run('sh -c "kill -9 \\$\\$"', { signal: never })).toMatchObject({ code: 137 })
   })
-  it('that leaves something running is over all the same', async () => {
+  it('finishes even if it leaves a background process running', async () => {
     const said = await shell.run('sleep 60 & echo "$!"; exit 7', { signal: never })
     expect(said.code).toBe(7)
     process.kill(Number(said.stdout))
   })
 })
 
-describe('what is fed', () => {
-  it('is the whole text, without a line end of its own', async () => {
+describe('script input', () => {
+  it('is passed unchanged, without an added newline', async () => {
     expect(await shell.must('od -An -c | tr -d " \\n"', { signal: never, input: 'a\nb%s\\' })).toBe(
       'a\\nb%s\\',
     )
   })
-  it('may be bytes as they come', async () => {
+  it('can be a byte stream', async () => {
     async function* bytes(): AsyncGenerator<Uint8Array> {
       for (let n = 0; n < 50; n += 1) yield new Uint8Array(100_000).fill(n)
     }
     expect(await shell.must('wc -c', { signal: never, input: bytes() })).toMatch(/^\s*5000000\n/)
   })
-  it('need not be read', async () => {
+  it('does not have to be consumed', async () => {
     async function* endless(): AsyncGenerator<Uint8Array> {
       for (;;) yield new Uint8Array(100_000)
     }
     expect(await shell.must('head -c 10 | wc -c', { signal: never, input: endless() })).toMatch(/^\s*10\n/)
   })
-  it('ends the script where it fails', async () => {
+  it('stops the script if it throws', async () => {
     async function* failing(): AsyncGenerator<Uint8Array> {
       yield new Uint8Array(10)
       throw new Error('the file is gone')
@@ -122,8 +122,8 @@ describe('what is fed', () => {
   })
 })
 
-describe('a stream of bytes', () => {
-  it('is whole', async () => {
+describe('streamed output', () => {
+  it('arrives in full', async () => {
     let sum = 0
     for await (const piece of shell.bytes('head -c 9000000 /dev/urandom', { signal: never }))
       sum += piece.length
@@ -138,7 +138,7 @@ describe('a stream of bytes', () => {
     expect(Number(readFileSync(count, { encoding: 'utf8', flag: 'a+' }))).toBeLessThan(5)
     await pieces.return?.()
   })
-  it('fails at its end where the script did', async () => {
+  it('throws at the end if the script failed', async () => {
     const read = async (): Promise<void> => {
       for await (const piece of shell.bytes('echo half; exit 9', { signal: never }))
         expect(piece.length).toBe(5)
@@ -147,7 +147,7 @@ describe('a stream of bytes', () => {
   })
 })
 
-describe('one that is given up', () => {
+describe('an aborted script', () => {
   const running = (mark: string): boolean => {
     return processes()
       .split('\n')
@@ -156,7 +156,7 @@ describe('one that is given up', () => {
   const until = async (holds: () => boolean): Promise<void> => {
     while (!holds()) await new Promise((resolve) => setTimeout(resolve, 20))
   }
-  it('throws the reason and ends there, with all it started', async () => {
+  it('rejects with the abort reason and kills its child processes', async () => {
     const stop = new AbortController()
     const said = shell.run('sleep 4711 | cat', { signal: stop.signal })
     await until(() => running('4711'))
@@ -164,7 +164,7 @@ describe('one that is given up', () => {
     await expect(said).rejects.toThrow('enough')
     await until(() => !running('4711'))
   })
-  it('may clean up first', async () => {
+  it('can clean up before it exits', async () => {
     const stop = new AbortController()
     const mark = join(folder, 'cleaned')
     const said = shell.run(`trap 'echo yes >${mark}; exit' TERM\necho ready\nsleep 4712 & wait`, {
@@ -174,7 +174,7 @@ describe('one that is given up', () => {
     await expect(said).rejects.toThrow()
     await until(() => readFileSync(mark, { encoding: 'utf8', flag: 'a+' }) === 'yes\n')
   })
-  it('ends when its bytes are no longer wanted', async () => {
+  it('stops when the caller stops reading its output', async () => {
     for await (const piece of shell.bytes('echo a; sleep 4713', { signal: never })) {
       expect(piece.length).toBe(2)
       break

@@ -1,4 +1,4 @@
-// Runs scripts over whatever starts a command: an SSH channel, or a process of this machine.
+// Implements Shell on top of any command runner: an SSH channel or a local process.
 import type { Readable, Writable } from 'node:stream'
 import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -9,30 +9,26 @@ import { afterMark } from './afterMark.ts'
 import { commandFailed, unbegun } from './scriptFailure.ts'
 import type { SudoPassword } from './sudoPassword.ts'
 
-/** A command under way. */
 export interface Running {
   readonly stdin: Writable
   readonly stdout: Readable
   readonly stderr: Readable
-  /** Its status as soon as it has ended, though something it left behind may hold its output open. */
+  /** Resolves to the exit code on exit, even if a background process still holds the output open. */
   readonly status: Promise<number | null>
-  /** The same once all its output is there; null where a signal ended it. Rejects where the link broke before. */
+  /** Resolves to the exit code (null if killed) after all output has arrived. Rejects if the connection drops. */
   readonly ended: Promise<number | null>
-  /** Ends it there, and gives its place back. Harmless once it has ended. */
+  /** Stops the command and releases its slot. Safe to call after it has exited. */
   kill(): void
 }
 
-/** @param lasting as in ShellOptions */
+/** @param longRunning see ShellOptions */
 export type Start = (command: ShellCommand, signal: AbortSignal, lasting: boolean) => Promise<Running>
 
 const mostKept = 1024 * 1024
-/** A script that left something running with its output open has ended all the same, so long after its last word. */
+/** If a background process holds the output open after exit, stop waiting this long after the last output. */
 const graceMs = 3000
 
-/**
- * @param login who and where, as in `ops@10.20.0.12`, for messages
- * @param sudo the password for a sudo that asks
- */
+/** @param login the user and host for error messages, for example `ops@10.20.0.12` */
 export function shellOver(login: string, start: Start, sudo: SudoPassword): Shell {
   const runAtOnce = async (script: string, options: ShellOptions): Promise<ShellResult> => {
     const session = await begin(login, start, script, options, sudo)
@@ -94,9 +90,9 @@ interface Session {
   readonly stderr: AsyncIterable<Uint8Array>
   readonly status: Promise<number | null>
   readonly ended: Promise<number | null>
-  /** What `work` gives, unless the signal fires, the link breaks or the input fails before. */
+  /** Awaits `work`, but rejects if the signal aborts, the connection drops or the input fails first. */
   outcome<T>(work: Promise<T>): Promise<T>
-  /** @throws AppError where the script never began */
+  /** @throws AppError if the script never started */
   check(): void
   close(): void
 }
@@ -146,7 +142,7 @@ async function begin(
   }
 }
 
-/** Writes the script and what follows it. A command that ends before it has read all is no fault of the input. */
+/** Writes the script and its input. It is not an error if the command exits without reading everything. */
 async function feed(stdin: Writable, { preface, stream }: ShellCommand, signal: AbortSignal): Promise<void> {
   stdin.on('error', () => {})
   stdin.write(preface)
@@ -159,7 +155,7 @@ async function feed(stdin: Writable, { preface, stream }: ShellCommand, signal: 
   stdin.end()
 }
 
-/** Until more may be written, or nobody listens any more. */
+/** Also resolves if the stream closes or the signal aborts. */
 function drained(stdin: Writable, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
@@ -174,7 +170,7 @@ function drained(stdin: Writable, signal: AbortSignal): Promise<void> {
 }
 const endings = ['drain', 'close', 'error'] as const
 
-/** The text of a stream, at most 1 MiB; what is longer is heard and cut. */
+/** Stores the first 1 MiB of a stream. The rest is still read and passed to `onOutput`. */
 class Text {
   readonly #name: 'stdout' | 'stderr'
   readonly #onOutput: ShellOptions['onOutput']

@@ -1,4 +1,4 @@
-// A machine behind sshd: one SSH connection for its shell and its engine, opened when it is used.
+// An SSH host. Its shell and Docker engine share one connection, which is opened on demand.
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
@@ -15,14 +15,14 @@ import { shellOver } from './shellOver.ts'
 import { SshStanding } from './sshStanding.ts'
 import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
 
-/** A connection that nobody used for so long is let go; the next use opens it again. */
-const idleMs = 15 * 60_000
+/** An idle connection is closed after this time and reopened on the next use. */
+const IDLE_TIMEOUT_MS = 15 * 60_000
 
 export class SshHost implements Host {
   readonly address: string
   readonly overSsh = true
   readonly #standing: Opening<SshStanding>
-  /** Also those that are given to nobody any more, while something runs over them. */
+  /** Includes draining connections, which accept no new work but are still in use. */
   readonly #all = new Set<SshStanding>()
   readonly #shell: Shell
   #closed = false
@@ -46,7 +46,7 @@ export class SshHost implements Host {
           endpoint,
           deps,
           () => this.#standing.lost(standing),
-          options.idleMs ?? idleMs,
+          options.idleMs ?? IDLE_TIMEOUT_MS,
         )
         this.#all.add(standing)
         void standing.ended.then(() => this.#all.delete(standing))
@@ -105,4 +105,4 @@ export class SshHost implements Host {
   }
 }
 
-const gone = (): AppError => new AppError('cancelled', 'The link to the machine was closed.')
+const gone = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')

@@ -1,4 +1,4 @@
-// What a command over SSH may expect of a server that is quicker than we are.
+// Race conditions and session limits when running commands over SSH.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-/** A machine behind a server that answers each command with what `says` makes of the mark before a script's output. */
+/** Starts an SSH server that builds each command's result by calling `respond` with the output marker. */
 async function machine(
   says: (mark: string) => { stdout: string; stderr: string; status: number },
   refused = 0,
@@ -28,7 +28,7 @@ async function machine(
   return hostAt(server, folder)
 }
 
-it('a command that fails before anybody could listen has failed by itself, not by a broken link', async () => {
+it('an immediate command failure is not reported as a lost connection', async () => {
   const host = await machine((mark) => ({
     stdout: `\n${mark}-\n`,
     stderr: `\n${mark}-\nthere is no sudo\n`,
@@ -42,7 +42,7 @@ it('a command that fails before anybody could listen has failed by itself, not b
   await host.close()
 })
 
-it('a server that still counts sessions which have ended is asked again', async () => {
+it('retries while the server still counts closed sessions', async () => {
   const host = await machine(
     (mark) => ({ stdout: `\n${mark}-\n${mark}+\nhere\n`, stderr: `\n${mark}-\n${mark}+\n`, status: 0 }),
     3,
@@ -52,22 +52,22 @@ it('a server that still counts sessions which have ended is asked again', async 
   await host.close()
 })
 
-it('a server that allows no session fails each script, and keeps none of the next from trying', async () => {
+it('releases script slots if the server rejects every session', async () => {
   const host = await machine(() => ({ stdout: '', stderr: '', status: 0 }), Number.POSITIVE_INFINITY)
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
-    // More at once than may run at once.
+    // Fill every script slot.
     const all = await Promise.allSettled(Array.from({ length: 5 }, () => shell.must(':', { signal: never })))
     for (const each of all)
       expect(each).toMatchObject({
         status: 'rejected',
-        reason: { message: expect.stringContaining('takes no further session') },
+        reason: { message: expect.stringContaining('does not allow more sessions') },
       })
   }
   await host.close()
 })
 
-it('a reader that stops in the middle leaves its place to the next', async () => {
+it('releases the slot when a reader stops early', async () => {
   const host = await machine((mark) => ({
     stdout: `\n${mark}-\n${mark}+\n${'here '.repeat(100_000)}`,
     stderr: `\n${mark}-\n${mark}+\n`,
@@ -75,7 +75,7 @@ it('a reader that stops in the middle leaves its place to the next', async () =>
   }))
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
-    // One at a time may last.
+    // Only one long-running script can run at a time.
     const stop = AbortSignal.timeout(4000)
     for await (const piece of shell.bytes('yes here', { signal: stop, lasting: true })) {
       expect(Buffer.from(piece).toString()).toMatch(/^here/)

@@ -1,4 +1,4 @@
-// One script on a machine over an SSH channel.
+// Starts a script over an SSH channel.
 import { AppError } from '../../../shared/errors.ts'
 import type { Channel } from '../ssh/hopClient.ts'
 import { isRefused, type SshLink } from '../docker/sshLink.ts'
@@ -6,9 +6,11 @@ import { commandLine, type ShellCommand } from './shellCommand.ts'
 import type { Running } from './shellOver.ts'
 
 /**
- * @param name who and where, for messages
- * @param silence aborts once nothing is heard from there: that ends it here, and over there as soon as it hears again
- * @param release called once its session is free again, or was not to be had @throws AppError link.lost, or the signal's reason
+ * @param name the user and host for error messages
+ * @param silence aborts when the host stops responding. The command fails locally right away and is stopped on
+ * the host once the connection recovers.
+ * @param release called when the session is free again or could not be opened
+ * @throws AppError link.lost, or the signal's reason
  */
 export async function startOver(
   ssh: SshLink,
@@ -24,8 +26,8 @@ export async function startOver(
   } catch (cause) {
     release()
     if (signal.aborted) throw cause
-    const why = isRefused(cause) ? 'its SSH server takes no further session' : 'the link broke'
-    throw new AppError('link.lost', `No command can be started on ${name}: ${why}.`, { cause })
+    const why = isRefused(cause) ? 'the SSH server does not allow more sessions' : 'the connection was lost'
+    throw new AppError('link.lost', `Could not start a command on ${name}: ${why}.`, { cause })
   }
   let isOver = false
   const status = new Promise<number | null>((resolve) => {
@@ -34,15 +36,15 @@ export async function startOver(
       resolve(code)
     })
   })
-  channel.on('error', () => {}) // what it means is told by `ended`
+  channel.on('error', () => {}) // Failures are reported through `ended`
   channel.stderr.on('error', () => {})
   const ended = new Promise<number | null>((resolve, reject) => {
     const lost = (): void => {
       release()
-      reject(new AppError('link.lost', `The link to ${name} broke while a command ran there.`))
+      reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
     }
     silence.addEventListener('abort', lost, { once: true })
-    // It brings the status again: a command that fails at once has ended before anybody could listen for 'exit'.
+    // 'close' repeats the exit code. A command that fails immediately emits 'exit' before we can listen.
     channel.on('close', (code?: number | null) => {
       silence.removeEventListener('abort', lost)
       isOver = true
@@ -58,11 +60,11 @@ export async function startOver(
     status,
     ended,
     kill: () => {
-      // The end of stdin ends the others. sshd passes the signal on since OpenSSH 7.9, as long as stdin is open.
+      // Commands with a watchdog stop when stdin closes. OpenSSH 7.9+ forwards signals while stdin is open.
       if (!isOver && !command.lifeline) channel.signal('TERM')
       channel.close()
-      // What is left unread would keep the channel from closing, and its session taken. A reader that stopped in the middle
-      // still listens, and nothing flows while one does.
+      // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'
+      // listener behind, which prevents the stream from flowing.
       for (const output of [channel, channel.stderr]) {
         output.removeAllListeners('readable')
         output.on('data', () => {})

@@ -1,4 +1,4 @@
-// What runs over one SSH connection to a machine while it stands: scripts, and its engine.
+// Manages the scripts, terminals and Docker engine that share one open SSH connection.
 import type { Duplex } from 'node:stream'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
@@ -20,25 +20,25 @@ import { StandingEngine } from './standingEngine.ts'
 import type { HostTerminal } from './host.ts'
 
 /**
- * sshd allows 10 sessions a connection (MaxSessions): 5 for scripts, 1 for a lasting one, 3 for the engine's dial-stdio, 1 for
- * its ping.
+ * sshd allows 10 sessions per connection (MaxSessions): 5 for scripts, 1 for a long-running script, 3 for
+ * Docker's dial-stdio and 1 for its ping.
  */
 const scripts = 5
 const lastingScripts = 1
 const dialStdio = 3
-/** How long it stands after a lasting script, if nothing else needs it; milliseconds. */
+/** The shorter idle timeout that applies after a long-running script exits. */
 const afterLastingMs = 60_000
-/** Of the same, where the connection to the cluster runs over this SSH connection, too, and takes the others. */
+/** Lower limits for when the cluster connection shares this SSH connection and uses the other sessions. */
 const crowded = { scripts: 3, dialStdio: 1 }
-/** Terminals take the places of scripts, and leave two of them. */
+/** Terminals use script slots but must leave this many free. */
 const besideTerminals = 2
-/** A build, a pull or an upload outlives a silence of so many milliseconds. */
+/** How long builds, pulls and uploads survive while the host is not responding. */
 const transfersMs = 60_000
 const lookEveryMs = 500
 
 /**
- * When the machine falls silent, whoever comes next opens another connection. Terminals and forwarded ports cannot move there:
- * they wait on this one until TCP gives up, as with the ssh command.
+ * When the host stops responding, the next caller opens a new connection. Terminals and forwarded ports cannot
+ * be moved, so they stay on this connection until TCP times out, as they would with the ssh command.
  */
 export class SshStanding {
   readonly #ssh: SshLink
@@ -53,31 +53,30 @@ export class SshStanding {
   readonly #onResume: LinkDeps['onResume']
   readonly #stopIdleCheck: () => void
   #stopHeartbeat = (): void => {}
-  /** Aborts when the machine falls silent. */
+  /** Aborts when the host stops responding. */
   readonly #silence = new AbortController()
-  /** Of terminals and forwarded ports. */
+  /** The streams of terminals and forwarded ports. */
   readonly #streams = new Set<Duplex>()
-  /** Resolves when it stands no longer. */
+  /** Resolves when the connection closes. */
   readonly ended: Promise<void>
   #tellEnd = (): void => {}
   #isLeft = false
   #isOver = false
-  /** Scripts that run or wait, and engines asked for. */
+  /** The number of running or queued scripts and pending engine requests. */
   #busy = 0
   #usedAt = performance.now()
-  /** How long it stands without use. */
   #patienceMs: number
   #terminals = 0
 
   /**
-   * @param onLeft called once when it is to be given to nobody any more
-   * @param idleMs so long after its last use it is let go
+   * @param onDrain called once, when the connection stops accepting new work
+   * @param idleMs how long the connection stays open after its last use
    */
   constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onLeft: () => void, idleMs: number) {
     this.#ssh = ssh
     this.#endpoint = endpoint
     this.#onLeft = onLeft
-    // Whoever had to fetch a code for it is not to be asked for another after a break.
+    // Stay connected if the login needed a one-time code, so that the user is not prompted again.
     this.#idleMs = ssh.costsAnswer ? Number.POSITIVE_INFINITY : idleMs
     this.#log = deps.log
     this.#onResume = deps.onResume
@@ -90,7 +89,7 @@ export class SshStanding {
     })
     this.#engine = new StandingEngine((signal) =>
       withinAttempt(
-        `Looking for the engine on ${endpoint.host}`,
+        `Looking for Docker on ${endpoint.host}`,
         { signal, onStep: () => {}, ask: null },
         (attempt) => engineOver(ssh, endpoint, deps, attempt, places.dialStdio),
       ),
@@ -99,7 +98,7 @@ export class SshStanding {
       if (this.#isIdle()) this.#end(false)
     })
     ssh.onLost(() => {
-      this.#log('info', 'the link to a machine was lost', { to: hopName(endpoint) })
+      this.#log('info', 'connection to host lost', { to: hopName(endpoint) })
       this.#end(true)
     })
     this.#listen()
@@ -119,7 +118,7 @@ export class SshStanding {
         () => {
           release()
           done()
-          // Whoever read its figures has gone: a hundred machines are not to be held for that alone.
+          // Nobody is viewing metrics anymore, so avoid keeping a connection to every node open.
           if (lasting && Number.isFinite(this.#idleMs))
             this.#patienceMs = Math.min(this.#idleMs, afterLastingMs)
         },
@@ -171,7 +170,7 @@ export class SshStanding {
       if (signal.aborted) throw cause
       throw new AppError(
         'port.closed',
-        `Nothing answers on port ${port}, or the SSH server forwards no ports.`,
+        `Nothing is listening on port ${port}, or the SSH server does not allow port forwarding.`,
         {
           cause,
         },
@@ -179,7 +178,7 @@ export class SshStanding {
     }
   }
 
-  /** The engine there, as it answers now. @throws AppError docker.* */
+  /** Returns the engine after checking that it responds. @throws AppError docker.* */
   async engine(signal: AbortSignal): Promise<Engine> {
     const done = this.#use()
     try {
@@ -189,7 +188,7 @@ export class SshStanding {
     }
   }
 
-  /** Counts as use until it is ended. */
+  /** Keeps the connection in use until the returned function is called. */
   async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
     const done = this.#use()
     try {
@@ -204,7 +203,7 @@ export class SshStanding {
     }
   }
 
-  /** Gives it to nobody any more: it ends once nothing runs over it. */
+  /** Stops accepting new work and closes the connection once it is no longer in use. */
   leave(): void {
     if (this.#isLeft) return
     this.#isLeft = true
@@ -241,11 +240,11 @@ export class SshStanding {
 
   #fallSilent(): void {
     if (this.#isOver) return
-    this.#log('info', 'a machine does not answer', { to: hopName(this.#endpoint) })
+    this.#log('info', 'host is not responding', { to: hopName(this.#endpoint) })
     this.leave()
-    this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} does not answer.`))
+    this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
     this.#tellSilence(true)
-    // What was asked there fails now, and is no use any more in a moment.
+    // Give pending requests a tick to fail before checking whether the connection is still in use.
     setImmediate(() => this.#isInUse() || this.#end(true))
     const since = performance.now()
     const heard = this.#ssh.bytesRead
@@ -253,7 +252,7 @@ export class SshStanding {
       const speaks = this.#ssh.bytesRead !== heard
       if (!speaks && !this.#isOver) {
         if (performance.now() - since > transfersMs)
-          this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} does not answer.`))
+          this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
         return
       }
       stop()
@@ -305,7 +304,7 @@ export class SshStanding {
     this.#stopIdleCheck()
     this.leave()
     this.#tellEnd()
-    this.#engine.close(new AppError('link.lost', 'The link to the machine was closed.'))
+    this.#engine.close(new AppError('link.lost', 'The connection to the host was closed.'))
     if (abrupt) this.#ssh.destroy()
     else this.#ssh.close()
   }

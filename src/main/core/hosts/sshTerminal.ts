@@ -1,4 +1,3 @@
-// A program with a terminal on a machine behind sshd.
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -6,8 +5,9 @@ import type { SshLink } from '../docker/sshLink.ts'
 import type { HostTerminal } from './host.ts'
 
 /**
- * @param name who and where, for messages
- * @param release called once, when its session is free again @throws AppError link.lost, or the signal's reason
+ * @param name the user and host for error messages
+ * @param release called once, when the session is free again
+ * @throws AppError link.lost, or the signal's reason
  */
 export async function terminalOver(
   ssh: SshLink,
@@ -20,14 +20,14 @@ export async function terminalOver(
   const line = `exec /bin/sh ${words.map(shellQuote).join(' ')}`
   const channel = await ssh.terminal(line, size, signal).catch((cause: unknown) => {
     if (signal.aborted) throw cause
-    throw new AppError('link.lost', `${name} opened no terminal.`, { cause })
+    throw new AppError('link.lost', `Could not open a terminal on ${name}.`, { cause })
   })
-  channel.on('error', () => {}) // what it means is told by `ended`
+  channel.on('error', () => {}) // Failures are reported through `ended`
   const ended = new Promise<number | null>((resolve, reject) => {
     channel.on('close', (code?: number | null) => {
       release()
       if (code !== undefined) resolve(code)
-      else reject(new AppError('link.lost', `The link to ${name} broke.`))
+      else reject(new AppError('link.lost', `The connection to ${name} was lost.`))
     })
   })
   ended.catch(() => {})
@@ -35,7 +35,7 @@ export async function terminalOver(
     stream: channel,
     setSize: channel.setSize === undefined ? null : (next) => channel.setSize?.(next),
     ended,
-    // sshd hangs up on what runs in the terminal once its channel is closed.
+    // sshd sends SIGHUP to the terminal's processes when the channel closes.
     close: () => {
       channel.close()
       channel.resume()

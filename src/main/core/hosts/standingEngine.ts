@@ -1,4 +1,4 @@
-// The engine of one machine: found once, asked whether it is still there before each use, and found anew where it is not.
+// Caches a host's Docker connection, pings it before each use and reconnects if the ping fails.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -10,7 +10,7 @@ const lookEveryMs = 1000
 
 export class StandingEngine {
   readonly #opening: Opening<EngineLink>
-  /** Given to nobody any more, but terminals, builds or pulls still run over them. */
+  /** Connections that accept no new work but are still used by terminals, builds or pulls. */
   readonly #left = new Set<EngineLink>()
 
   constructor(open: (signal: AbortSignal) => Promise<EngineLink>) {
@@ -21,7 +21,7 @@ export class StandingEngine {
     return this.#links().some((link) => link.inUse())
   }
 
-  /** The engine as it answers now. @throws AppError docker.*, or the signal's reason */
+  /** @throws AppError docker.*, or the signal's reason */
   async get(signal: AbortSignal): Promise<Engine> {
     const known = this.#opening.current
     if (known) {
@@ -31,18 +31,18 @@ export class StandingEngine {
     return (await this.#opening.get(signal)).engine
   }
 
-  /** Gives it to nobody any more: it closes once nothing runs over it. Resolves then. */
+  /** Stops handing out the current connection. Resolves once it is idle and has been closed. */
   async leave(): Promise<void> {
     const { current } = this.#opening
     if (current) await this.#leave(current)
   }
 
-  /** Whether nothing is heard from the machine. Questions end then, terminals are told, and all else waits. */
+  /** See EngineLink.setSilent. Pending reads fail, terminals are notified and other requests keep waiting. */
   setSilent(isSilent: boolean): void {
     for (const link of this.#links()) link.setSilent(isSilent)
   }
 
-  /** Ends all requests; terminals stay. */
+  /** Terminals stay open. */
   endRequests(reason: AppError): void {
     for (const link of this.#links()) link.endRequests(reason)
   }
@@ -68,8 +68,8 @@ export class StandingEngine {
 }
 
 /**
- * One ping; where its answer is late but something else arrives, as behind a big download, the engine counts as there.
- * A caller who gives up meanwhile gets the signal's reason thrown.
+ * A ping that times out still counts as a success if other data arrived, for example during a large download.
+ * Throws the signal's reason if the caller aborts.
  */
 async function answersStill(link: EngineLink, signal: AbortSignal): Promise<boolean> {
   const heard = link.bytesRead()

@@ -1,4 +1,4 @@
-// How a script becomes root where sudo asks for a password; a script stands in for sudo, hosts.lab.ts has the real one.
+// Uses a fake sudo script. The lab tests cover the real sudo.
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -46,7 +46,7 @@ const tried = (): string[] =>
     ? readFileSync(join(folder, 'tried'), 'utf8').split('\n').slice(0, -1)
     : []
 
-/** @param password what sudo takes @param sudo what Swarmdeck knows */
+/** @param password the password that sudo accepts @param sudo the password that Swarmdeck sends */
 function shellWith(password: string, sudo: string | null): Promise<Shell> {
   writeFileSync(join(folder, 'password'), password)
   const deps = {
@@ -58,7 +58,7 @@ function shellWith(password: string, sudo: string | null): Promise<Shell> {
 
 describe('a script that needs root', () => {
   it.each(['hunter2', ` it's "$HOME" \\n %s \`id\` !x * `, 'ā é 漢字 🔑', '-n'])(
-    'gets it with the password %j, and reads what is fed to it whole',
+    'authenticates with the password %j and receives all of its input',
     async (password) => {
       const shell = await shellWith(password, password)
       expect(await shell.must('cat; echo done', { ...asRoot, input: 'fed\n' })).toBe('fed\ndone\n')
@@ -69,13 +69,13 @@ describe('a script that needs root', () => {
       expect(new Set(tried())).toEqual(new Set([password]))
     },
   )
-  it('leaves the password unread where sudo does not ask', async () => {
+  it('does not receive the password if sudo does not prompt', async () => {
     writeFileSync(join(folder, 'free'), '')
     const shell = await shellWith('hunter2', 'hunter2')
     expect(await shell.run('cat; echo done', asRoot)).toEqual({ code: 0, stdout: 'done\n', stderr: '' })
     expect(tried()).toEqual([])
   })
-  it('says that the password is wrong after one try, however many scripts wait for it', async () => {
+  it('tries a wrong password only once, even with concurrent scripts', async () => {
     const shell = await shellWith('hunter2', 'hunter3')
     const all = await Promise.allSettled(['a', 'b', 'c'].map((word) => shell.run(`echo ${word}`, asRoot)))
     for (const each of all)
@@ -83,25 +83,25 @@ describe('a script that needs root', () => {
         status: 'rejected',
         reason: {
           code: 'host.rootNeeded',
-          message: expect.stringMatching(/sudo did not take the password\.$/),
+          message: expect.stringMatching(/sudo rejected the password\.$/),
           details: { sudo: 'refused' },
         },
       })
     expect(tried()).toEqual(['hunter3'])
     await expect(shell.run(':', asRoot)).rejects.toMatchObject({ details: { sudo: 'refused' } })
-    // Allowed without one meanwhile.
+    // Enable passwordless sudo.
     writeFileSync(join(folder, 'free'), '')
     expect(await shell.run('echo done', asRoot)).toMatchObject({ stdout: 'done\n' })
     expect(tried()).toEqual(['hunter3'])
   })
-  it('names what is missing where no password is known', async () => {
+  it('reports that a password is required if none is known', async () => {
     const shell = await shellWith('hunter2', null)
     await expect(shell.run(':', asRoot)).rejects.toMatchObject({
       message: expect.stringContaining('sudo: a password is required'),
       details: { sudo: 'missing' },
     })
   })
-  it('shows the password in no command line, no environment and no output', async () => {
+  it('does not expose the password in arguments, the environment or output', async () => {
     const shell = await shellWith('hunter2', 'hunter2')
     const said = await shell.run('env; set', asRoot)
     const seen = `${readFileSync(join(folder, 'seen'), 'utf8')}${JSON.stringify(said)}`
@@ -110,45 +110,45 @@ describe('a script that needs root', () => {
   })
 })
 
-describe('a password that sudo called wrong', () => {
+describe('a password that sudo rejected', () => {
   const refusal = (sudo?: 'refused'): AppError =>
     new AppError('host.rootNeeded', 'No.', { details: sudo === undefined ? {} : { sudo } })
-  it('is not offered by the next login either, but another is, and the same elsewhere', () => {
+  it('is withheld on later logins, but only for the same password and host', () => {
     const wrong = new WrongPasswords()
     new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal('refused'))
     expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBeNull()
     expect(new SudoPassword('hunter2', 'ops@a', wrong).password).toBe('hunter2')
     expect(new SudoPassword('hunter3', 'ops@b', wrong).password).toBe('hunter3')
   })
-  it('is told from one that sudo did not get to: somebody may allow the login since', () => {
+  it('is not remembered if sudo failed for another reason', () => {
     const wrong = new WrongPasswords()
     new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal())
     expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBe('hunter3')
   })
 })
 
-describe('the password for sudo', () => {
+describe('the sudo password', () => {
   const byPassword = sshTo(1, { user: 'ops', auth: { kind: 'password' } })
   const byKey = sshTo(1, { user: 'ops', auth: { kind: 'key', path: '~/.ssh/id' } })
   const of = (endpoint: typeof byKey, secrets: EndpointSecrets) => sudoPasswordOf(endpoint, secrets)
 
-  it('is that of the login, unless another was given; never the passphrase of a key', () => {
+  it('defaults to the SSH password, but never to a key passphrase', () => {
     expect(of(byPassword, { hops: ['swarm'] })).toBe('swarm')
     expect(of(byPassword, { hops: ['swarm'], sudo: 'other' })).toBe('other')
     expect(of(byKey, { hops: ['open sesame'] })).toBeNull()
     expect(of(byKey, { hops: ['open sesame'], sudo: 'other' })).toBe('other')
   })
-  it('is none where it has several lines, which sudo would not read', () => {
+  it('is ignored if it has multiple lines', () => {
     expect(of(byPassword, { hops: ['two\nlines'] })).toBeNull()
   })
-  it('is asked for in words that differ', () => {
+  it('is detected as missing from both sudo and sudo-rs messages', () => {
     expect(sudoAsks('sudo: a password is required')).toBe('missing')
     expect(sudoAsks('sudo: interactive authentication is required')).toBe('missing')
     expect(sudoAsks('ops is not in the sudoers file.')).toBeNull()
   })
   it.each([
-    ['is offered at most twice in a quarter of an hour where it is wrong', { sudo: 'refused' }, 10],
-    ['is offered again after a minute where sudo refuses for another reason', {}, 1],
+    ['is tried at most twice in 15 minutes if it is wrong', { sudo: 'refused' }, 10],
+    ['is retried after a minute if sudo failed for another reason', {}, 1],
   ])('%s', (_, details, minutes) => {
     const clock = vi.spyOn(performance, 'now').mockReturnValue(0)
     try {

@@ -1,16 +1,16 @@
-// The password that sudo is given where it asks, and the care that goes with it: wrong ones lock accounts.
+// Manages the sudo password and limits retries, because wrong passwords can lock the account.
 import { createHmac, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { Slots } from '../jobs/slots.ts'
 
-/** Once refused, it is not offered again for so long; milliseconds. */
+/** How long the password is withheld after sudo fails. */
 const restMs = 60_000
-/** The same for a wrong one: pam_faillock locks an account after three within a quarter of an hour. */
+/** A wrong password is withheld longer: pam_faillock locks an account after three failures in 15 minutes. */
 const wrongRestMs = 10 * 60_000
 
-/** The one given for sudo, else that of the login; null where neither is known, or where it is no single line. */
+/** Returns the sudo password, falling back to the SSH password. Null if unknown or not a single line. */
 export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecrets): string | null {
   const isByPassword = endpoint.kind === 'ssh' && endpoint.auth.kind === 'password'
   const password = sudo ?? (isByPassword ? hops[0] : null) ?? null
@@ -18,8 +18,8 @@ export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecre
 }
 
 /**
- * From what sudo said: `missing` where it asks for a password, `refused` where it got a wrong one; null for any other refusal.
- * That of Ubuntu 25.10 (sudo-rs) has words of its own.
+ * Returns `missing` if sudo requires a password, `refused` if the password was wrong, and null for other errors.
+ * Also matches the messages of sudo-rs (Ubuntu 25.10).
  */
 export function sudoAsks(said: string): 'missing' | 'refused' | null {
   if (/incorrect (password|authentication)|try again/i.test(said)) return 'refused'
@@ -28,16 +28,16 @@ export function sudoAsks(said: string): 'missing' | 'refused' | null {
 
 interface Refusal {
   readonly error: AppError
-  /** By `performance.now()` */
+  /** A `performance.now()` timestamp. */
   readonly until: number
 }
 
-/** Passwords that sudo called wrong, for whoever logs in anew meanwhile. Of the passwords themselves it keeps nothing. */
+/** Remembers across logins which passwords sudo rejected. Stores only keyed hashes, never the passwords. */
 export class WrongPasswords {
   readonly #key = randomBytes(32)
   readonly #refusals = new Map<string, Refusal>()
 
-  /** @param login who and where, as in `ops@10.20.0.12` */
+  /** @param login for example `ops@10.20.0.12` */
   get(login: string, password: string): Refusal | null {
     return this.#refusals.get(this.#digest(login, password)) ?? null
   }
@@ -53,7 +53,7 @@ export class WrongPasswords {
   }
 }
 
-/** Has one script try it alone before any others use it. */
+/** Verifies the password with a single script before other scripts may use it. */
 export class SudoPassword {
   readonly #given: string | null
   readonly #login: string
@@ -62,7 +62,7 @@ export class SudoPassword {
   #isProven = false
   #refused: Refusal | null = null
 
-  /** @param login who and where, as in `ops@10.20.0.12` */
+  /** @param login for example `ops@10.20.0.12` */
   constructor(password: string | null, login: string, wrong: WrongPasswords) {
     this.#given = password
     this.#login = login
@@ -70,18 +70,21 @@ export class SudoPassword {
     this.#refused = password === null ? null : wrong.get(login, password)
   }
 
-  /** What sudo is offered now; null where none is known, and while the one that it refused rests. */
+  /** Null if the password is unknown or is in its cooldown after a rejection. */
   get password(): string | null {
     return this.#refusal() === null ? this.#given : null
   }
 
-  /** @param attempt runs anything as root @throws AppError `host.rootNeeded`, also the one from before, while it rests */
+  /**
+   * @param attempt runs any command as root
+   * @throws AppError `host.rootNeeded`; during the cooldown, the original error is rethrown
+   */
   async prove(attempt: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
     if (this.#given === null || this.#isProven) return
     const release = await this.#alone.take(signal)
     const refusal = this.#refusal()
     try {
-      // Without the password meanwhile: somebody may have allowed sudo without one since.
+      // During the cooldown this runs without the password, in case passwordless sudo has been enabled.
       if (!this.#isProven) await attempt()
       this.#isProven = true
       this.#refused = null
@@ -92,7 +95,7 @@ export class SudoPassword {
     }
   }
 
-  /** What a script failed with: the password may have been changed there since. */
+  /** Starts the cooldown after a sudo failure. Even a verified password may have been changed on the server. */
   heed(error: unknown): void {
     if (this.#given === null || !needsRoot(error) || this.#refusal() !== null) return
     this.#isProven = false

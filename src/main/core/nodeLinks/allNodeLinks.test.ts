@@ -1,4 +1,3 @@
-// The links of a connection as they are used and watched: opened once for all, closed and opened anew with their connection.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -23,7 +22,7 @@ afterEach(async () => {
 })
 
 describe('a host', () => {
-  it('is opened once for all who want it', async () => {
+  it('is opened once and shared by all callers', async () => {
     const [first, second] = await Promise.all([
       ground.links.host(id, 'n2', never),
       ground.links.host(id, 'n2', never),
@@ -31,7 +30,7 @@ describe('a host', () => {
     expect(first).toBe(second)
     expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('is not asked for its login again by what the program does unasked, once that was refused', async () => {
+  it('is not retried in the background after its credentials were rejected', async () => {
     ground.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
     const refused = expect.objectContaining({ code: 'ssh.authFailed' })
     await expect(ground.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
@@ -42,7 +41,7 @@ describe('a host', () => {
     await ground.links.test(id, 'n2', never)
     expect((await ground.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
   })
-  it('is asked for its login again a minute after it hung up without a decision, as a machine does that boots', async () => {
+  it('is retried a minute after an inconclusive login failure, such as during boot', async () => {
     vi.useFakeTimers({ toFake: ['Date'] })
     const hungUp = new AppError('ssh.authFailed', 'It hung up.', { details: { undecided: true } })
     ground.machines.set('ops@10.0.0.12', hungUp)
@@ -53,10 +52,10 @@ describe('a host', () => {
     vi.setSystemTime(Date.now() + 60_000)
     expect((await ground.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
   })
-  it('is the connection’s own for the node it leads to', async () => {
+  it('is shared with the cluster connection for the connected node', async () => {
     expect(await ground.links.host(id, 'n1', never)).toBe(await ground.links.connectedHost(id, never))
   })
-  it('is had for its shell where the engine is down, once the way has proven itself', async () => {
+  it('provides a shell while Docker is down if the route has worked before', async () => {
     await ground.links.host(id, 'n2', never)
     ground.machines.set('ops@10.0.0.12', new AppError('docker.notRunning', 'The engine is not running.'))
     await ground.restart()
@@ -67,11 +66,11 @@ describe('a host', () => {
       error: { code: 'docker.notRunning' },
     })
   })
-  it('is not had by a way that never led there while its engine is down', async () => {
+  it('is unavailable while Docker is down if the route has never worked', async () => {
     ground.machines.set('ops@10.0.0.12', new AppError('docker.notRunning', 'The engine is not running.'))
     await expect(ground.links.host(id, 'n2', never)).rejects.toMatchObject({ code: 'docker.notRunning' })
   })
-  it('is not handed out of a connection that the user disconnected, and is closed then', async () => {
+  it('is closed and unavailable after the user disconnects', async () => {
     await ground.links.host(id, 'n2', never)
     ground.way = { ...ground.way, parked: true }
     await ground.tellChange()
@@ -80,18 +79,18 @@ describe('a host', () => {
       code: 'connection.notConnected',
     })
   })
-  it('is opened anew once the connection leads elsewhere', async () => {
+  it('is reopened when the connection’s endpoint changes', async () => {
     await ground.links.host(id, 'n2', never)
     ground.way = { ...ground.way, endpoint: ssh({ host: '10.0.0.11', user: 'root' }) }
     ground.machines.set('root@10.0.0.12', { nodeId: 'n2' })
-    await ground.links.watch(id, never).next() // who looks meanwhile must not hide the move
+    await ground.links.watch(id, never).next() // A watcher must not consume the endpoint change.
     await ground.tellChange()
     expect(ground.opened[0]?.host.closed).toBe(true)
     expect((await ground.links.host(id, 'n2', never)).address).toBe('root@10.0.0.12')
   })
 })
 
-it('shows all links, and again with each change', async () => {
+it('emits all node connections initially and after each change', async () => {
   const stop = new AbortController()
   const shown: string[][] = []
   const watching = (async () => {
@@ -107,7 +106,7 @@ it('shows all links, and again with each change', async () => {
   expect(shown.at(-1)).toEqual(['untested', 'ready', 'untested'])
 })
 
-it('lets a test be given up, and the link is then as it was', async () => {
+it('restores the previous state when a test is aborted', async () => {
   ground.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
   ground.engines.get('n2')!.stub('/info', { body: { Name: 'x', Swarm: { NodeID: 'n2' } } })
   const stop = new AbortController()
@@ -120,7 +119,7 @@ it('lets a test be given up, and the link is then as it was', async () => {
   }
 })
 
-it('tries a node again once the swarm says that it is back', async () => {
+it('retries a node when the swarm reports it as ready again', async () => {
   const back = ground.machines.get('ops@10.0.0.12')!
   ground.machines.set('ops@10.0.0.12', new AppError('ssh.unreachable', 'It does not answer.'))
   expect((await ground.one('n2')).state.state).toBe('failed')
@@ -134,25 +133,25 @@ it('tries a node again once the swarm says that it is back', async () => {
   for await (const [, second] of ground.links.watch(id, never)) if (second?.state.state === 'ready') break
 })
 
-describe('a machine that asks for a code', () => {
+describe('a node that prompts for a one-time code', () => {
   const stateOf = async (wanted: string): Promise<NodeLink['state']> => {
     for await (const [, second] of ground.links.watch(id, never))
       if (second?.state.state === wanted) return second.state
-    throw new Error('the links are closed')
+    throw new Error('the watch ended early')
   }
   beforeEach(() => ground.machines.set('ops@10.0.0.12', { nodeId: 'n2', code: '42' }))
 
-  it('gets it from the user who tests its link', async () => {
+  it('prompts the user during a connection test', async () => {
     const testing = ground.links.test(id, 'n2', never, true)
     const state = await stateOf('asking')
-    if (state.state !== 'asking') throw new Error('it asks nothing')
+    if (state.state !== 'asking') throw new Error('expected a prompt')
     expect(state.prompts).toEqual([{ text: 'Code:', echo: false }])
     ground.links.answer(id, 'n2', 'another question', ['7'])
     ground.links.answer(id, 'n2', state.askId, ['42'])
     expect((await testing)[0]?.state.state).toBe('ready')
     expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('is as before where the user stops waiting', async () => {
+  it('returns to its previous state if the user aborts', async () => {
     const stop = new AbortController()
     const testing = ground.links.test(id, 'n2', stop.signal, true)
     await stateOf('asking')
@@ -160,7 +159,7 @@ describe('a machine that asks for a code', () => {
     await expect(testing).rejects.toThrow('enough')
     await stateOf('untested')
   })
-  it('asks nobody when the program connects it by itself, and only once for each connection', async () => {
+  it('is connected automatically only once per connection, without prompting', async () => {
     ground.machines.set('ops@10.0.0.13', new AppError('ssh.authFailed', 'Refused.'))
     const clusters = {
       all: () => [{ id }],

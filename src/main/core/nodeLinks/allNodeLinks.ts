@@ -1,4 +1,4 @@
-// The links to the nodes of every connection.
+// Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
 import { changesOf } from '../jobs/changesOf.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -13,7 +13,6 @@ import type { KnownNode, NodeLinks, NodesSeen, OtherManager } from './nodeLinks.
 import type { PresentWay } from './nodeWays.ts'
 import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
 
-/** What the links need of the connections. */
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
   way(id: string): PresentWay
@@ -59,24 +58,24 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /**
-   * The first to answer of the other managers of a connection's swarm; null where none is known. A login that was refused is
-   * not tried again. Throws `NoOtherManager`.
+   * Returns the first fallback manager that responds, or null if none is known. Rejected credentials are not
+   * retried. Throws `NoFallbackManagerError` if all of them fail.
    */
   async otherManager(connectionId: string, signal: AbortSignal): Promise<OtherManager | null> {
     return this.#links(connectionId).otherManager(signal)
   }
 
-  /** Tests the ways to the managers that were never reached, so that one of them can take over later. */
+  /** Tests the routes to managers that have never been reached, so that they are ready for failover. */
   proveManagers(connectionId: string): void {
     this.#quietly(this.#links(connectionId).proveManagers())
   }
 
-  /** Whether the managers that the saved address does not lead to are a majority. */
+  /** Whether the other managers have quorum without the manager at the saved address. */
   couldLead(connectionId: string): boolean {
     return this.#links(connectionId).otherManagers().length >= 2
   }
 
-  /** Host name of the manager that the saved address leads to; null where it was never seen. */
+  /** Returns the hostname of the manager at the saved address, or null if it has never been seen. */
   savedName(connectionId: string): string | null {
     return this.#links(connectionId).savedName()
   }
@@ -106,8 +105,8 @@ export class AllNodeLinks implements NodeLinks {
   }
 
   /**
-   * Connects the nodes that the swarm says are there, where the connection's own login and known host keys do. Asks nothing, and
-   * offers no login that was refused. Each link tells how it went.
+   * Connects to all ready nodes with the cluster connection's credentials and known host keys. Never prompts the
+   * user or retries rejected credentials. The result appears in each node connection's state.
    */
   connectAll(connectionId: string): void {
     this.#quietly(this.#links(connectionId).connectAll())
@@ -185,7 +184,7 @@ export class AllNodeLinks implements NodeLinks {
     return links
   }
 
-  /** A connection in use keeps its nodes known; one that was removed takes its links with it. */
+  /** Updates the known nodes of active connections and cleans up after removed connections. */
   #follow(): void {
     const ids = new Set(this.#clusters.all().map(({ id }) => id))
     for (const id of this.#of.keys()) if (!ids.has(id)) this.#quietly(this.forget(id))
@@ -198,7 +197,7 @@ export class AllNodeLinks implements NodeLinks {
 
   #quietly(work: Promise<void>): void {
     work.catch((error: unknown) =>
-      this.#linkDeps.log('warn', 'The node links could not be kept up to date', { error: String(error) }),
+      this.#linkDeps.log('warn', 'Failed to update the node connections', { error: String(error) }),
     )
   }
 }

@@ -1,13 +1,13 @@
-// Connects the nodes of a cluster by themselves as soon as its connection stands, and again after it was lost.
+// Connects to a cluster's nodes automatically whenever the cluster connects or reconnects.
 import { isLive } from '../../../shared/model/connection.ts'
 import type { AllNodeLinks, LinkedClusters } from './allNodeLinks.ts'
 
-/** Returns how to stop. */
+/** Returns a function that stops watching. */
 export function connectNodes(
   clusters: Pick<LinkedClusters, 'all' | 'picture' | 'onChange'>,
   links: Pick<AllNodeLinks, 'connectAll'>,
 ): () => void {
-  /** Since when the connection stands for which the nodes were connected. */
+  /** Maps each connection ID to the `since` timestamp for which its nodes were last connected. */
   const done = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {

@@ -1,4 +1,4 @@
-// The links of one connection: which nodes there are, how each is reached, and the machines that are open.
+// The node connections of one cluster: its known nodes, their routes and the open hosts.
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
 import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
@@ -30,21 +30,19 @@ export interface ConnectionParts {
   readonly secrets: Secrets
   readonly openHost: OpenHost
   readonly linkDeps: LinkDeps
-  /** How the connection goes now. Errors: `connection.notFound`. */
+  /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
   way(): PresentWay
   picture(): NodesSeen | null
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
-/** A manager that is to take over is given up after so long: without a leader it answers after 20 s. Milliseconds. */
+/** Must exceed the 20 s that a manager takes to respond when the swarm has no leader. */
 const takeOverMs = 25_000
-/** With a leader it answers by then. */
+/** A manager responds within this time if the swarm has a leader. */
 const soonMs = 1_500
-/** So many nodes are tried at once. */
 const together = 12
-/** A test that nobody waits for ends by then, milliseconds. */
 const retryMs = 60_000
-/** A machine that boots hangs up on every login; one that was not decided is offered again after so many milliseconds. */
+/** A booting server drops every login, so an inconclusive failure is retried after this delay. */
 const undecidedMs = 60_000
 
 type Failed = Extract<NodeLinkState, { state: 'failed' }>
@@ -54,11 +52,12 @@ const isRefused = ({ error, testedAt }: Failed): boolean =>
     !(isUndecided(error) && Date.now() - Date.parse(testedAt) >= undecidedMs)) ||
   error.code === 'ssh.secretNeeded'
 
-/** Only a manager that takes part in the swarm can show it. */
+/** Only an active manager can report the state of the swarm. */
 function refuseIdle(name: string, { state, manager }: Standing): void {
-  if (state === 'locked') throw new AppError('swarm.locked', `${name} is locked since its engine started.`)
+  if (state === 'locked')
+    throw new AppError('swarm.locked', `${name} has been locked since Docker restarted.`)
   if (state === 'active' && manager) return
-  throw new AppError('swarm.notManager', `${name} does not work as a manager now.`)
+  throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
 }
 
 export class ConnectionLinks {
@@ -73,7 +72,7 @@ export class ConnectionLinks {
   readonly #slots = new Slots(together)
   #connected: Host | null = null
   #nodesSeen: NodesSeen['nodes'] | null = null
-  /** Not ready, as the swarm last said. */
+  /** Nodes that were not ready in the last snapshot. */
   #away: ReadonlySet<string> = new Set()
 
   constructor(parts: ConnectionParts) {
@@ -104,8 +103,8 @@ export class ConnectionLinks {
   }
 
   /**
-   * Takes over what changed: the live picture, another way to the engine, a reader who disconnected. What is known is
-   * known at once; the promise ends when what is no longer wanted is closed.
+   * Applies changes to the cluster state, the endpoint or the manual-disconnect flag. State is updated
+   * synchronously; the promise resolves once obsolete connections are closed.
    */
   async follow(): Promise<void> {
     const closing: Array<Promise<void>> = []
@@ -117,7 +116,7 @@ export class ConnectionLinks {
     await Promise.all(closing)
   }
 
-  /** All links, by host name. */
+  /** Sorted by hostname. */
   links(): Promise<NodeLink[]> {
     return this.#describe(this.#known.all())
   }
@@ -125,7 +124,7 @@ export class ConnectionLinks {
   async link(node: string): Promise<NodeLink> {
     const row = this.#known.get(node)
     const [link] = await this.#describe([row])
-    if (!link) throw new AppError('internal', `The link to ${row.hostname} has no description.`)
+    if (!link) throw new AppError('internal', `The connection to ${row.hostname} has no description.`)
     return link
   }
 
@@ -141,19 +140,19 @@ export class ConnectionLinks {
     return this.host(node, signal)
   }
 
-  /** The machine that the connection leads to at this moment. */
+  /** Returns the host that the cluster connection currently uses, which may be a fallback manager. */
   async connectedHost(signal: AbortSignal): Promise<Host> {
     const { other } = this.#parts.way()
     return other === null ? this.#savedHost() : this.host(other.nodeId, signal)
   }
 
-  /** Known managers but the one that the saved address leads to. */
+  /** Returns all known managers except the one at the saved address. */
   otherManagers(): readonly LinkRow[] {
     const saved = this.#savedNode()
     return this.#known.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
   }
 
-  /** As NodeLinks.otherManager. */
+  /** See AllNodeLinks.otherManager. */
   async otherManager(signal: AbortSignal): Promise<OtherManager | null> {
     const others = this.otherManagers()
     if (others.length === 0) return null
@@ -166,8 +165,8 @@ export class ConnectionLinks {
         return { nodeId, name, endpoint, secrets }
       } catch (thrown) {
         const error = limit.aborted
-          ? new AppError('timeout', `${name} did not answer within ${takeOverMs / 1000} s.`)
-          : toAppError(thrown, `Reaching ${name}`)
+          ? new AppError('timeout', `${name} did not respond within ${takeOverMs / 1000} s.`)
+          : toAppError(thrown, `Connecting to ${name}`)
         failed.push({ nodeId, name, error: error.toData() })
         throw error
       }
@@ -180,19 +179,19 @@ export class ConnectionLinks {
     }
   }
 
-  /** As NodeLinks.proveManagers. */
+  /** Tests the routes to managers that have never been reached. */
   async proveManagers(): Promise<void> {
     const unproven = this.#known.all().filter(({ manager, way }) => manager && way === null)
     for (const { nodeId } of unproven) {
       if (this.#nodes.has(nodeId)) continue
-      // Its state tells why it failed.
+      // The error is recorded in the node's state.
       await this.hostUnlessRefused(nodeId, AbortSignal.timeout(retryMs)).catch(() => {})
     }
   }
 
   /**
-   * The way that led to a manager before, where its engine answers; null where none did. It is not asked which node it is:
-   * without a leader that takes 20 s.
+   * Checks that Docker responds on the route that last reached this manager. Returns null if there is no such
+   * route. Skips the node identity check, which takes 20 s without a leader.
    */
   async #provenWay(row: LinkRow, signal: AbortSignal): Promise<Candidate | null> {
     const way = (await this.#ways.to(row)).find(
@@ -218,17 +217,17 @@ export class ConnectionLinks {
     const host = await this.hostUnlessRefused(nodeId, signal)
     refuseIdle(hostname, await readStanding(await host.engine(signal), signal))
     const way = this.#nodes.get(nodeId)?.candidate
-    if (!way) throw new AppError('link.lost', `The link to ${hostname} was closed.`)
+    if (!way) throw new AppError('link.lost', `The connection to ${hostname} was closed.`)
     return way
   }
 
-  /** Host name of the node that the saved address leads to; null where it was never seen. */
+  /** Returns the hostname of the node at the saved address, or null if it has never been seen. */
   savedName(): string | null {
     const saved = this.#savedNode()
     return (saved !== null && this.#known.find(saved)?.hostname) || null
   }
 
-  /** The node that the saved address leads to, whichever manager is in use. */
+  /** Returns the ID of the node at the saved address, even during a failover. */
   #savedNode(): string | null {
     return this.#parts.way().nodeId ?? this.#known.connected
   }
@@ -264,7 +263,7 @@ export class ConnectionLinks {
     this.#nodes.get(this.#known.get(node).nodeId)?.answer(askId, answers)
   }
 
-  /** As AllNodeLinks.connectAll. */
+  /** See AllNodeLinks.connectAll. */
   async connectAll(): Promise<void> {
     const isMissing = (nodeId: string): boolean => {
       const state = this.#nodes.get(nodeId)?.state
@@ -272,7 +271,7 @@ export class ConnectionLinks {
       return (
         state === undefined ||
         state.state === 'untested' ||
-        // A question may be spared by the session that the connection has opened since.
+        // Retry logins that needed a prompt: the cluster connection may have opened a reusable session since.
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }
@@ -281,7 +280,7 @@ export class ConnectionLinks {
     await Promise.all(
       missing.map(async ({ id }) => {
         const release = await this.#slots.take(new AbortController().signal)
-        // Its state tells why it failed.
+        // The error is recorded in the node's state.
         await this.host(id, AbortSignal.timeout(retryMs)).catch(() => {})
         release()
       }),
@@ -296,7 +295,7 @@ export class ConnectionLinks {
     await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(retryMs))))
   }
 
-  /** Tests first. A secret that is left out is that of the same login before, or of the connection's own way. */
+  /** Tests before saving. Omitted secrets come from the same login in the previous route or the cluster's route. */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)
@@ -315,13 +314,13 @@ export class ConnectionLinks {
     return this.link(row.nodeId)
   }
 
-  /** As NodeLinks.setLogin. */
+  /** See NodeLinks.setLogin. */
   async setLogin(name: string, given: SshHop, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     if (this.#simulated.has(row.nodeId))
       throw new AppError(
         'nodeLink.none',
-        'The machines of the demo swarm are simulated: nobody can log in there.',
+        'You cannot log in to the nodes of the demo swarm because they are simulated.',
       )
     const present = this.#parts.way()
     const straight: Endpoint = { ...given, kind: 'ssh', jump: [], socket: '' }
@@ -379,7 +378,7 @@ export class ConnectionLinks {
     const node = new OneNode(nodeId, {
       candidates: () => this.#ways.to(this.#known.get(nodeId)),
       open: ({ way, endpoint, secrets }) => {
-        // However a demo is connected to, nobody is at its made-up addresses.
+        // Demo nodes have fake addresses, regardless of the endpoint used to reach the demo.
         if (this.#simulated.has(nodeId))
           return simulatedHost(hostAddress(endpoint), nodeId, this.#parts.engine)
         if (way === 'connection') return this.#savedHost()
@@ -419,7 +418,7 @@ export class ConnectionLinks {
     return closing
   }
 
-  /** Tests those again that could not be reached, once the swarm says that they are back. */
+  /** Retests unreachable nodes when the swarm reports them as ready again. */
   #retryReturned({ nodes }: NodesSeen): Array<Promise<void>> {
     if (nodes === this.#nodesSeen) return []
     this.#nodesSeen = nodes
@@ -441,7 +440,7 @@ export class ConnectionLinks {
 
   #refuseParked(): void {
     if (this.#parts.way().parked)
-      throw new AppError('connection.notConnected', 'This connection was disconnected by hand.')
+      throw new AppError('connection.notConnected', 'This connection was disconnected manually.')
   }
 
   #tell(): void {

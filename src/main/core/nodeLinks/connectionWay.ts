@@ -1,4 +1,4 @@
-// How a connection goes, with what ~/.ssh/config adds: what the ways to its other nodes are guessed from.
+// Resolves a cluster connection against ~/.ssh/config. Routes to the other nodes are derived from the result.
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { configuredWay } from '../ssh/configuredWay.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'

@@ -1,4 +1,4 @@
-// Looks whether a machine is the node it is taken for, and what can be done there.
+// Verifies that a host is the expected node and checks which privileges the user has on it.
 import { AppError } from '../../../shared/errors.ts'
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
@@ -13,7 +13,7 @@ export interface NodeFacts {
   readonly root: 'root' | 'sudo' | 'none'
 }
 
-/** What a machine turned out to be. `shellOnly`: its engine does not answer, for this reason; commands can be run. */
+/** `shellOnly` means that commands work but Docker is not responding; `error` gives the reason. */
 export type Finding =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }
@@ -24,10 +24,10 @@ const infoRecord = z.object({
 })
 
 /**
- * GET /info, a ping, and who one is there.
- * @param proven whether this very way led to the node before: then an engine that is down or locked is no reason to doubt
- * @param onStep says in words what is being done
- * @throws AppError `nodeLink.otherMachine`, and what the host throws
+ * Checks the node's identity, latency and root access.
+ * @param verified whether this route has reached the node before. If so, a stopped or locked engine is tolerated.
+ * @param onStep reports progress text
+ * @throws AppError `nodeLink.otherMachine`, or any error from the host
  */
 export async function inspectNode(
   host: Host,
@@ -42,13 +42,13 @@ export async function inspectNode(
     engine = await confirmNode(host, nodeId, proven, signal)
   } catch (error) {
     if (signal.aborted) throw error
-    const told = toAppError(error, `Reaching ${host.address}`)
+    const told = toAppError(error, `Connecting to ${host.address}`)
     if (!proven || !told.code.startsWith('docker.')) throw told
     const shell = await host.shell(signal)
     await shell.run(':', { signal })
     return { kind: 'shellOnly', error: told }
   }
-  onStep('Asking what this login may do there')
+  onStep('Checking permissions')
   return {
     kind: 'node',
     facts: {
@@ -60,8 +60,8 @@ export async function inspectNode(
 }
 
 /**
- * The engine there, once it has said that it is this node's.
- * @throws AppError `nodeLink.otherMachine`, and what the host throws
+ * Returns the host's engine after verifying its node ID.
+ * @throws AppError `nodeLink.otherMachine`, or any error from the host
  */
 export async function confirmNode(
   host: Host,
@@ -70,23 +70,23 @@ export async function confirmNode(
   signal: AbortSignal,
 ): Promise<Engine> {
   const engine = await host.engine(signal)
-  const answer = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
-  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, answer, 'itself')
+  const answer = await askJson(engine, { path: '/info', about: 'system information' }, signal)
+  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, answer, 'system information')
   const found = swarm?.NodeID ?? ''
-  // A node that waits for its key, or whose part in the swarm does not run, does not say which one it is.
+  // A node does not report its ID while it is locked, pending or in an error state.
   const isSilent = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
   if (found === nodeId || (proven && isSilent)) return engine
-  const machine = name === '' ? 'the machine' : name
+  const machine = name === '' ? 'a server' : name
   throw new AppError(
     'nodeLink.otherMachine',
     found === ''
-      ? `${host.address} leads to ${machine}, which is not in this swarm.`
-      : `${host.address} leads to ${machine}, which is another node.`,
+      ? `${host.address} connects to ${machine}, which is not in this swarm.`
+      : `${host.address} connects to ${machine}, which is a different node.`,
     { details: { name, nodeId: found, state: swarm?.LocalNodeState ?? '' } },
   )
 }
 
-/** The second of two, because the first one may open a socket. */
+/** Measures the second ping, because the first one may have to open a socket. */
 async function latencyOf(engine: Engine): Promise<number | null> {
   try {
     await engine.docker.ping()

@@ -1,4 +1,3 @@
-// Which nodes are known of a connection, and when they are forgotten with their links.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
@@ -17,8 +16,8 @@ beforeEach(async () => {
 })
 afterEach(() => ground.close())
 
-describe('the nodes', () => {
-  it('stay known while nobody leads the swarm, and over a restart', async () => {
+describe('known nodes', () => {
+  it('are kept without a leader and across restarts', async () => {
     await ground.links.test(id, undefined, never)
     ground.picture = null
     await ground.restart()
@@ -29,7 +28,7 @@ describe('the nodes', () => {
     ])
     expect((await ground.one('n1')).way).toBe('connection')
   })
-  it('follow a change of address, and are forgotten with their links once removed', async () => {
+  it('track address changes and are deleted with their connections when removed', async () => {
     await ground.links.set(id, 'n3', own, never)
     const moved = pictureOf('n1', 'n2')
     ground.picture = {
@@ -44,7 +43,7 @@ describe('the nodes', () => {
     expect(ground.store.secrets.one(`node:${id}:n3`)).toBeNull()
     expect(ground.opened[0]?.host.closed).toBe(true)
   })
-  it('are not forgotten for a picture that is old or lacks a swarm', async () => {
+  it('are kept if the snapshot is stale or reports an error', async () => {
     await ground.links.test(id, undefined, never)
     ground.picture = { ...pictureOf('n1'), problem: new AppError('swarm.noQuorum', 'No leader.').toData() }
     await ground.tellChange()
@@ -52,7 +51,7 @@ describe('the nodes', () => {
     await ground.tellChange()
     expect(ground.links.known(id)).toHaveLength(3)
   })
-  it('tell the address that a manager has among managers where theirs means nothing', async () => {
+  it('fall back to the manager address if the node address is 0.0.0.0', async () => {
     const base = pictureOf('n1')
     const node = sampleNode({
       id: 'n1',
@@ -63,7 +62,7 @@ describe('the nodes', () => {
     await ground.tellChange()
     expect(ground.links.known(id)).toMatchObject([{ address: 'fd00::5' }])
   })
-  it('go with their connection', async () => {
+  it('are deleted with their cluster connection', async () => {
     await ground.links.set(id, 'n3', own, never)
     ground.ids.length = 0
     ground.store.connections.remove(id)

@@ -1,11 +1,11 @@
-// The nodes of one connection as last seen, and how each was reached: kept true by the live picture, kept in the database.
+// Persists a cluster's last known nodes and their routes, and keeps them in sync with the live cluster state.
 import { byName } from '../../../shared/text/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeWay } from '../../../shared/model/nodeLink.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 
-/** A node that the set-up told of may take so long to appear among the nodes; milliseconds. */
+/** How long a node registered during setup may take to appear in the node list. */
 const graceMs = 60_000
 
 export class KnownNodes {
@@ -20,7 +20,7 @@ export class KnownNodes {
     this.#rows = new Map(table.of(connectionId).map((row) => [row.nodeId, row]))
   }
 
-  /** By host name. */
+  /** Sorted by hostname. */
   all(): readonly LinkRow[] {
     return [...this.#rows.values()].sort(byHostname)
   }
@@ -29,16 +29,16 @@ export class KnownNodes {
     return this.#rows.get(nodeId) ?? null
   }
 
-  /** @param node its id, or a host name that only one has. Errors: `engine.notFound`. */
+  /** @param node a node ID or a unique hostname. Errors: `engine.notFound`. */
   get(node: string): LinkRow {
     const row = this.#rows.get(node)
     if (row) return row
     const named = this.all().filter(({ hostname }) => hostname === node)
     if (named.length === 1 && named[0]) return named[0]
-    throw new AppError('engine.notFound', `No node ${node} has been seen in this swarm.`)
+    throw new AppError('engine.notFound', `Node ${node} was not found in this swarm.`)
   }
 
-  /** The node that the connection led to when it was last asked; null where that is not known. */
+  /** The ID of the node that the cluster connection last reached, or null if unknown. */
   get connected(): string | null {
     return this.all().find(({ way }) => way === 'connection')?.nodeId ?? null
   }
@@ -48,7 +48,6 @@ export class KnownNodes {
     this.#rows.set(row.nodeId, row)
   }
 
-  /** This way led to the node. */
   worked(nodeId: string, way: NodeWay): void {
     const row = this.#rows.get(nodeId)
     if (!row || row.way === way) return
@@ -64,8 +63,8 @@ export class KnownNodes {
   }
 
   /**
-   * Takes over a whole picture of the swarm's nodes: new ones are noted, removed ones forgotten.
-   * @returns the ids of the forgotten ones; null where nothing changed
+   * Applies the complete node list, adding new nodes and deleting removed ones.
+   * @returns the IDs of the removed nodes, or null if nothing changed
    */
   see(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
     if (nodes === this.#seen) return null
@@ -101,7 +100,7 @@ export class KnownNodes {
   }
 }
 
-/** Where a node is reached, as the swarm has it: a manager that says 0.0.0.0 tells its address to the other managers. */
+/** A manager may report 0.0.0.0 as its address. In that case, use the address from its manager status. */
 export function addressIn(node: Pick<SwarmNode, 'address' | 'manager'>): string {
   if (node.address !== '' && node.address !== '0.0.0.0' && node.address !== '::') return node.address
   const [, address = ''] = /^\[?(.*?)\]?:\d+$/.exec(node.manager?.address ?? '') ?? []

@@ -1,4 +1,4 @@
-// The certificate by which a node is known in its swarm, read on the node itself. Its key is never touched.
+// Reads a node's swarm TLS certificate from the node itself. The private key is never read.
 import { X509Certificate } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -11,8 +11,8 @@ export interface CertificateDates {
 }
 
 /**
- * Reads swarm/certificates/swarm-node.crt under the engine's root folder, which only root may.
- * @throws AppError `host.rootNeeded`, `engine.notFound` where there is none, `engine.failed` where it is no certificate
+ * Reads swarm/certificates/swarm-node.crt in Docker's data directory, which requires root.
+ * @throws AppError `host.rootNeeded`; `engine.notFound` if the file is missing; `engine.failed` if it is invalid
  */
 export async function readNodeCertificate(
   shell: Shell,
@@ -25,15 +25,15 @@ export async function readNodeCertificate(
   return certificateDates(stdout, path)
 }
 
-/** @param pem one or more certificates; the first is the node's own @param where for messages */
+/** @param pem a certificate chain that starts with the node's certificate @param path used in error messages */
 export function certificateDates(pem: string, where: string): CertificateDates {
   try {
     const certificate = new X509Certificate(pem)
     return { from: iso(certificate.validFrom), until: iso(certificate.validTo) }
   } catch (cause) {
-    throw new AppError('engine.failed', `What is at ${where} is not a certificate.`, { cause })
+    throw new AppError('engine.failed', `${where} is not a valid certificate.`, { cause })
   }
 }
 
-/** Node gives `Jan 31 10:00:00 2026 GMT`. */
+/** Node.js formats certificate dates as `Jan 31 10:00:00 2026 GMT`. */
 const iso = (date: string): string => new Date(date).toISOString()

@@ -1,4 +1,4 @@
-// What is kept of the links between runs: the table node_links. Secrets are kept apart, under `owners.node`.
+// Persists node connections in the node_links table. Secrets are stored separately, under `owners.node`.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
@@ -7,22 +7,22 @@ import { inStore } from '../store/database.ts'
 import type { KnownNode } from './nodeLinks.ts'
 
 export interface LinkRow extends KnownNode {
-  /** The way that worked last. */
+  /** The last route that worked. */
   readonly way: NodeWay | null
-  /** What was given for this node; without secrets. */
+  /** The custom endpoint for this node, without secrets. */
   readonly own: Endpoint | null
-  /** ISO time of the last change of what is known of it. */
+  /** When this row last changed, as an ISO time. */
   readonly seenAt: string
 }
 
-/** Every function throws `store.failed` where SQLite does. */
+/** All functions throw `store.failed` on SQLite errors. */
 export interface NodeLinkTable {
   of(connectionId: string): LinkRow[]
-  /** A node's host name, whichever connection it was seen over; null where it is not known. */
+  /** Looks up a node's hostname across all connections. Returns null if unknown. */
   readonly nameOf: (nodeId: string) => string | null
   put(connectionId: string, rows: readonly LinkRow[]): void
   remove(connectionId: string, nodeIds: readonly string[]): void
-  /** After the connection leads elsewhere: no way is known to work. */
+  /** Clears the remembered routes, except custom ones. Call it after the connection's endpoint changes. */
   forgetWays(connectionId: string): void
 }
 
@@ -50,14 +50,14 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
     })
   return {
     of: (connectionId) =>
-      inStore('read the node links', () =>
+      inStore('read the node connections', () =>
         database
           .prepare('SELECT * FROM node_links WHERE connection_id = ? ORDER BY hostname, node_id')
           .all(connectionId)
           .map(readRow),
       ),
     nameOf: (nodeId) =>
-      inStore('read the node links', () => {
+      inStore('read the node connections', () => {
         const found = database
           .prepare(
             `SELECT * FROM node_links WHERE node_id = ? AND hostname <> '' ORDER BY seen_at DESC LIMIT 1`,
@@ -67,7 +67,7 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
       }),
     put: (connectionId, rows) => {
       if (rows.length === 0) return
-      together('save the node links', () => {
+      together('save the node connections', () => {
         const insert = database.prepare(
           `INSERT OR REPLACE INTO node_links (connection_id, node_id, hostname, address, manager, way, own, seen_at)
            VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -81,13 +81,13 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
     },
     remove: (connectionId, nodeIds) => {
       if (nodeIds.length === 0) return
-      together('remove node links', () => {
+      together('remove node connections', () => {
         const one = database.prepare('DELETE FROM node_links WHERE connection_id = ? AND node_id = ?')
         for (const nodeId of nodeIds) one.run(connectionId, nodeId)
       })
     },
     forgetWays: (connectionId) =>
-      inStore('save the node links', () => {
+      inStore('save the node connections', () => {
         database
           .prepare(`UPDATE node_links SET way = NULL WHERE connection_id = ? AND way <> 'own'`)
           .run(connectionId)
@@ -97,7 +97,7 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
 
 function readRow(value: unknown): LinkRow {
   const each = row.parse(value)
-  // A way that a later release writes is no reason to lose the node.
+  // Keep the node even if a newer release stored an endpoint that this one cannot parse.
   const own = each.own === null ? null : endpoint.safeParse(JSON.parse(each.own))
   return {
     nodeId: each.node_id,

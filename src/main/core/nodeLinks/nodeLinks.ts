@@ -1,11 +1,11 @@
-// The links to the nodes of each connection: found, tested, remembered; what everything node-local works through.
+// Discovers, tests and stores connections to individual nodes. All node-local operations use them.
 import type { Endpoint, LinkState, SshHop, UnusableManager } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host } from '../hosts/host.ts'
 
-/** What links need to know of a live picture. */
+/** The subset of the cluster state that node connections need. */
 export interface NodesSeen {
   readonly synced: boolean
   readonly problem: unknown
@@ -13,17 +13,17 @@ export interface NodesSeen {
   readonly nodes: ReadonlyMap<string, SwarmNode>
 }
 
-/** A node as it was last seen through this connection: known even while nobody leads the swarm. */
+/** A node as it was last seen. Available even while the swarm has no leader. */
 export interface KnownNode {
   readonly nodeId: string
   readonly hostname: string
   readonly address: string
   readonly manager: boolean
-  /** The connection itself led to it when it was last asked. */
+  /** Set on the node that the cluster connection last reached. */
   readonly connected?: true
 }
 
-/** A manager of the swarm, and a way that has just led to it. */
+/** A fallback manager and a route to it that has just worked. */
 export interface OtherManager {
   readonly nodeId: string
   readonly name: string
@@ -31,7 +31,7 @@ export interface OtherManager {
   readonly secrets: EndpointSecrets
 }
 
-/** Says of each other manager why it could not take over. */
+/** Lists the reason why each fallback manager is unusable. */
 export class NoOtherManager extends Error {
   readonly others: readonly UnusableManager[]
 
@@ -43,24 +43,24 @@ export class NoOtherManager extends Error {
 
 export interface NodeLinks {
   /**
-   * A node's own engine and shell, by the way that worked last, else by the first that works. Checks that it is that very
-   * node (GET /info, Swarm.NodeID); while the engine there does not answer, only `shell` can be had and that check is
-   * left out for a way that worked before. Kept open for others; not to be closed by the caller.
+   * Returns a node's host through the last working route, or else the first route that works. Verifies the node ID
+   * (GET /info, Swarm.NodeID). If Docker is not responding, the check is skipped for a route that has worked
+   * before, and only `shell` is available. The host is shared, so the caller must not close it.
    * Errors: `nodeLink.none`, `nodeLink.otherMachine`, `ssh.*`, `docker.*`, `engine.notFound` for an unknown node.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /**
-   * The same for what nobody asked for by name, as a plan looks at all nodes: a login that was refused is not tried again
-   * before somebody does so on purpose. Machines shut out whoever fails too often. Errors: also the `ssh.authFailed` from then.
+   * Like `host`, for background work such as a plan that checks every node. Rejected credentials are not retried
+   * until the user asks, because servers block repeated failures. Rethrows the earlier `ssh.authFailed` instead.
    */
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
-  /** The machine that the connection itself leads to, in a swarm or not. */
+  /** Returns the host of the cluster connection, whether or not it is in a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
-  /** All links of a connection, again with each change; tests none by itself. Ends when `signal` aborts. */
+  /** Yields all node connections now and after each change, without testing them, until `signal` aborts. */
   watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeLink[]>
   /**
-   * Tries every way to one node, or to each of them at once. A failure is an answer.
-   * @param mayAsk whether the user is there to answer what a machine asks
+   * Tests the routes to one node, or to all nodes concurrently. Failures are returned, not thrown.
+   * @param canPrompt whether the user is available to answer login prompts
    */
   test(
     connectionId: string,
@@ -68,24 +68,24 @@ export interface NodeLinks {
     signal: AbortSignal,
     mayAsk?: boolean,
   ): Promise<NodeLink[]>
-  /** Answers what a link that is `asking` asks; null gives up. */
+  /** Answers the prompt of a node in the `asking` state; null cancels it. */
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
-  /** Tests first; saves only what leads to that very node. Secrets in the endpoint are kept as a connection's are. */
+  /** Saves a custom endpoint if it reaches the right node. Its secrets are stored like a cluster connection's. */
   set(connectionId: string, nodeId: string, endpoint: Endpoint, signal: AbortSignal): Promise<NodeLink>
-  /** The same with a login: at that address, else there through the manager in use. */
+  /** Like `set`, for an SSH login. Tries the address directly, then through the current manager. */
   setLogin(connectionId: string, nodeId: string, login: SshHop, signal: AbortSignal): Promise<NodeLink>
   clear(connectionId: string, nodeId: string): Promise<NodeLink>
-  /** What the set-up knows already, so that the links of a new cluster are ready. */
+  /** Saves the endpoint used during setup, so that a new cluster's node connections work immediately. */
   remember(
     connectionId: string,
     node: KnownNode,
     own: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
   ): Promise<void>
-  /** The nodes as last seen, from the database where there is no live picture. */
+  /** Returns the last known nodes, from the database if there is no live cluster state. */
   known(connectionId: string): readonly KnownNode[]
-  /** After a host key was trusted: tests those once more that wait for one. */
+  /** Retests nodes that failed with an unknown host key. Call it after the user trusts a key. */
   retryUntrusted(): void
-  /** Forgets links and secrets of a connection that is removed. */
+  /** Deletes the node connections and secrets of a removed cluster connection. */
   forget(connectionId: string): Promise<void>
   close(): Promise<void>
 }

@@ -1,4 +1,4 @@
-// Which ways lead to the nodes of one connection as it goes now, and how each link reads.
+// Derives the routes to a cluster's nodes from its current connection and describes them for the UI.
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
@@ -12,22 +12,22 @@ import type { OneNode } from './oneNode.ts'
 import type { OwnWays } from './ownWays.ts'
 import { waysTo, waysWith, type Candidate, type ConnectionWay } from './ways.ts'
 
-/** How a connection goes. `parked`: the user disconnected it. */
+/** The current route of a cluster connection. `parked` means that the user disconnected it. */
 export interface PresentWay {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
   readonly parked: boolean
-  /** The node that this endpoint leads to, as far as it was seen in this run; null where it was not. */
+  /** The node at this endpoint, or null if it has not been reached since Swarmdeck started. */
   readonly nodeId: string | null
-  /** The manager that stands in while that one does not answer. */
+  /** The fallback manager in use while the saved endpoint is not responding. */
   readonly other: OtherManager | null
 }
 
 export interface WaysParts {
   readonly linkDeps: LinkDeps
-  /** How the connection goes now. Errors: `connection.notFound`. */
+  /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
   way(): PresentWay
-  /** The node that the connection leads to, as far as is known. */
+  /** Returns the ID of the node at the cluster connection's endpoint, if known. */
   readonly connected: () => string | null
   readonly own: OwnWays
 }
@@ -41,26 +41,26 @@ export class NodeWays {
     this.#parts = parts
   }
 
-  /** Whether the connection leads elsewhere, or with other secrets, than when this was last asked. */
+  /** Whether the endpoint or secrets have changed since the last call. */
   moved(): boolean {
     const before = this.#seen
     this.#seen = keyOf(this.#parts.way())
     return before !== null && before !== this.#seen
   }
 
-  /** @throws AppError `nodeLink.none` where no way can even be guessed */
+  /** @throws AppError `nodeLink.none` if no route can be derived */
   async to(row: LinkRow): Promise<readonly Candidate[]> {
     const ways = this.#guess(row, await this.#connection())
     if (ways.length === 0) throw noWay(row, this.#parts.way().endpoint)
     return ways
   }
 
-  /** With a login that was given for one node. */
+  /** Returns the routes for a node's custom SSH login. */
   async withLogin(login: SshHop, secret: string | null): Promise<readonly Candidate[]> {
     return waysWith(login, secret, { ...(await this.#connection()), standIn: this.#parts.way().other })
   }
 
-  /** @param nodeOf what is open, and how it stands */
+  /** @param nodeOf returns the node's live connection, if any */
   async describe(
     rows: readonly LinkRow[],
     nodeOf: (nodeId: string) => OneNode | undefined,
@@ -102,10 +102,12 @@ export class NodeWays {
 
 const keyOf = ({ endpoint, secrets }: PresentWay): string => JSON.stringify([endpoint, secrets])
 
-/** Why nothing can even be guessed. */
 function noWay({ hostname }: LinkRow, { kind }: Endpoint): AppError {
   const name = hostname === '' ? 'this node' : hostname
   if (kind === 'tls')
-    return new AppError('nodeLink.none', `A TLS connection leads to one node only; it is not ${name}.`)
-  return new AppError('nodeLink.none', `The swarm gives no address under which ${name} is reached.`)
+    return new AppError(
+      'nodeLink.none',
+      `A TLS connection only reaches a single node, so it cannot reach ${name}.`,
+    )
+  return new AppError('nodeLink.none', `The swarm does not report a usable address for ${name}.`)
 }

@@ -1,4 +1,4 @@
-// The link to one node: opened by whichever way leads there, tested, and opened again once it no longer does.
+// The connection to a single node. It uses the first working route and reconnects when that route fails.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
@@ -10,20 +10,19 @@ import { confirmNode, inspectNode, type Finding } from './inspectNode.ts'
 import { reachNode, type Reached } from './reachNode.ts'
 import type { Candidate } from './ways.ts'
 
-/** What the connection does for the link to one of its nodes. */
 export interface NodeSurroundings {
   candidates(): Promise<readonly Candidate[]>
   open(candidate: Candidate): Host
-  /** Closes a host that is not wanted any more, unless others share it. */
+  /** Closes a host that is no longer needed, unless it is shared. */
   release(candidate: Candidate, host: Host): Promise<void>
-  /** The same, but lets what runs over it end first. */
+  /** Like `release`, but waits for active work to finish. */
   leave(candidate: Candidate, host: Host): Promise<void>
   isProven(candidate: Candidate): boolean
   worked(candidate: Candidate): void
   changed(): void
 }
 
-/** A node that answered so lately is not asked again who it is; milliseconds. */
+/** A node's identity is not verified again within this time. */
 const freshMs = 5_000
 
 export class OneNode {
@@ -32,9 +31,9 @@ export class OneNode {
   readonly #opening: Opening<Reached>
   #state: NodeLinkState = { state: 'untested' }
   #confirmedAt = 0
-  /** Former ways, over which something still runs. */
+  /** Previous connections that are still in use. */
   readonly #left = new Set<Reached>()
-  /** Tests whose user answers questions. */
+  /** The number of running operations that may prompt the user. */
   #listeners = 0
   #hasAsked = false
   #question: { readonly askId: string; readonly answer: (answers: readonly string[] | null) => void } | null =
@@ -53,25 +52,24 @@ export class OneNode {
     return this.#state
   }
 
-  /** What it is open by. */
+  /** The route of the open connection. */
   get candidate(): Candidate | null {
     return this.#opening.current?.candidate ?? null
   }
 
-  /** @throws AppError what keeps every way from leading there */
+  /** @throws AppError if no route works */
   async host(signal: AbortSignal): Promise<Host> {
     const { current } = this.#opening
     if (current && (await this.#stillLeadsThere(current, signal))) return current.host
     return (await this.#opening.get(signal)).host
   }
 
-  /** Who answers what the machine asks: the user, while one waits for this node. */
+  /** Returns the prompt handler while a user is waiting for this node, and null otherwise. */
   readonly asker = (): Ask | null => (this.#listeners > 0 ? (question) => this.#ask(question) : null)
 
-  /** Whether the user who waits was asked. */
   readonly hasAsked = (): boolean => this.#listeners > 0 && this.#hasAsked
 
-  /** Does something for which the user waits, and may be asked. */
+  /** Runs a user-initiated operation, during which login prompts are allowed. */
   async withUser<T>(work: () => Promise<T>): Promise<T> {
     const before = this.#state
     this.#listeners += 1
@@ -89,7 +87,7 @@ export class OneNode {
     if (this.#question?.askId === askId) this.#question.answer(answers)
   }
 
-  /** Tries anew, by what is open first. Throws only where the signal fires. */
+  /** Retests the node, starting with the open connection. Throws only if the signal aborts. */
   async test(signal: AbortSignal): Promise<void> {
     const { current } = this.#opening
     try {
@@ -103,16 +101,16 @@ export class OneNode {
     }
   }
 
-  /** Takes a way that has just led there in place of the present one. */
+  /** Replaces the current connection with a newly verified one. */
   async take(reached: Reached): Promise<void> {
     const before = this.#opening.put(reached)
     this.#found(reached.finding)
     if (before) this.#leave(before)
   }
 
-  /** Closes what is open; nobody knows then how the link stands. */
+  /** Closes all connections and resets the state to `untested`. */
   async drop(): Promise<void> {
-    const before = this.#opening.close(new AppError('cancelled', 'The way to this node changed.'))
+    const before = this.#opening.close(new AppError('cancelled', 'The route to this node changed.'))
     this.#become({ state: 'untested' })
     const all = before ? [before, ...this.#left] : [...this.#left]
     await Promise.all(all.map(({ candidate, host }) => this.#around.release(candidate, host)))
@@ -138,13 +136,13 @@ export class OneNode {
       this.#found(reached.finding)
       return reached
     } catch (error) {
-      if (!signal.aborted) this.#failed(toAppError(error, 'Reaching the node'))
+      if (!signal.aborted) this.#failed(toAppError(error, 'Connecting to the node'))
       else if (this.#state.state === 'testing' || this.#state.state === 'asking') this.#become(before)
       throw error
     }
   }
 
-  /** The open way looked at once more; null where it leads there no longer. */
+  /** Rechecks the open connection. Returns null if it no longer reaches the node. */
   async #inspect(current: Reached, signal: AbortSignal): Promise<Finding | null> {
     const before = this.#state
     try {
@@ -164,12 +162,12 @@ export class OneNode {
     try {
       await confirmNode(current.host, this.#nodeId, true, signal)
       this.#confirmedAt = performance.now()
-      // Its engine is back: what else is there is looked at anew.
+      // Docker has recovered, so refresh the node's details.
       if (this.#state.state === 'failed') await this.test(signal)
       return true
     } catch (thrown) {
       if (signal.aborted) throw thrown
-      const error = toAppError(thrown, `Reaching ${current.host.address}`)
+      const error = toAppError(thrown, `Connecting to ${current.host.address}`)
       if (error.code.startsWith('docker.')) {
         const hasShell = await current.host.shell(signal).then(
           (shell) => shell.run(':', { signal }).then(() => true),
@@ -186,7 +184,7 @@ export class OneNode {
     }
   }
 
-  /** One request that failed is no reason to end what others run over it. */
+  /** Drains instead of closing, because one failed request should not interrupt other work. */
   #leave(reached: Reached): void {
     this.#opening.lost(reached)
     this.#left.add(reached)

@@ -1,4 +1,3 @@
-// Ways that the user or a set-up gave for one node: tested first, kept with their secrets, forgotten on request.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -19,8 +18,8 @@ beforeEach(async () => {
 })
 afterEach(() => ground.close())
 
-describe('a way of its own', () => {
-  it('is tested first, saved with its secret sealed, and used from then on', async () => {
+describe('a custom route', () => {
+  it('is tested, saved with its secret encrypted and used from then on', async () => {
     const link = await ground.links.set(id, 'n3', own, never)
     expect(link).toMatchObject({ way: 'own', address: 'root@nat', state: { state: 'ready', root: 'root' } })
     expect(JSON.stringify(link)).not.toContain('own secret')
@@ -29,7 +28,7 @@ describe('a way of its own', () => {
     expect((await ground.links.host(id, 'n3', never)).address).toBe('root@nat')
     expect(ground.opened.at(-1)?.secrets.hops).toEqual(['own secret'])
   })
-  it('that leads to another machine is refused and not saved', async () => {
+  it('is rejected and not saved if it reaches a different node', async () => {
     ground.machines.set('root@nat', { nodeId: 'n2' })
     await expect(ground.links.set(id, 'n3', own, never)).rejects.toMatchObject({
       code: 'nodeLink.otherMachine',
@@ -37,18 +36,18 @@ describe('a way of its own', () => {
     expect(await ground.one('n3')).toMatchObject({ way: 'direct', own: null })
     expect(ground.opened[0]?.host.closed).toBe(true)
   })
-  it('keeps the password of the same login where none is given anew', async () => {
+  it('keeps the saved password for the same login if none is given', async () => {
     await ground.links.set(id, 'n3', own, never)
     await ground.links.set(id, 'n3', ssh({ host: 'nat', user: 'root' }), never)
     expect(ground.opened.at(-1)?.secrets.hops).toEqual(['own secret'])
   })
-  it('takes the manager’s password for the manager as its jump host, and for nobody else', async () => {
+  it('reuses the manager’s password only for the manager as a jump host', async () => {
     const jump = [{ host: '10.0.0.11', port: 22, user: 'ops', auth: { kind: 'password' as const } }]
     ground.machines.set('ops@inner through ops@10.0.0.11', { nodeId: 'n3' })
     await ground.links.set(id, 'n3', ssh({ host: 'inner', user: 'ops', jump }), never)
     expect(ground.opened.at(-1)?.secrets.hops).toEqual([null, 'secret'])
   })
-  it('of a login alone leads there straight, else through the manager in use', async () => {
+  it('for a login is tried directly, then through the current manager', async () => {
     const login = {
       host: '10.0.0.13',
       port: 22,
@@ -63,7 +62,7 @@ describe('a way of its own', () => {
     expect((await ground.links.host(id, 'n3', never)).address).toBe('root@10.0.0.13 through ops@10.0.0.11')
     expect(ground.opened.at(-1)?.secrets.hops).toEqual(['p', 'secret'])
   })
-  it('of a login that is refused is not saved', async () => {
+  it('is not saved if its credentials are rejected', async () => {
     ground.machines.set('root@10.0.0.13', new AppError('ssh.authFailed', 'Refused.'))
     const login = { host: '10.0.0.13', port: 22, user: 'root', auth: { kind: 'agent' } } as const
     await expect(ground.links.setLogin(id, 'n3', login, never)).rejects.toMatchObject({
@@ -71,7 +70,7 @@ describe('a way of its own', () => {
     })
     expect(await ground.one('n3')).toMatchObject({ way: 'direct', own: null })
   })
-  it('is forgotten with its secret, and the usual ways are tried again', async () => {
+  it('can be cleared with its secret, which restores the default routes', async () => {
     await ground.links.set(id, 'n3', own, never)
     expect(await ground.links.clear(id, 'n3')).toMatchObject({
       way: 'direct',
@@ -81,7 +80,7 @@ describe('a way of its own', () => {
     expect(ground.store.secrets.one(`node:${id}:n3`)).toBeNull()
     expect((await ground.one('n3')).address).toBe('ops@10.0.0.13')
   })
-  it('that the set-up remembers is there before anything was seen', async () => {
+  it('from setup is available before the first snapshot', async () => {
     ground.picture = null
     const node = { nodeId: 'n2', hostname: 'node2', address: '10.0.0.12', manager: true }
     await ground.links.remember(id, node, { endpoint: own, secrets: { hops: ['from set-up'] } })

@@ -1,4 +1,4 @@
-// What was given for a node itself: its endpoint with what is known of the node, its secrets in the secret store.
+// Stores custom routes to nodes. The endpoint goes in the node's row and its secrets go in the secret store.
 import { sudoHop, type Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopsOf, keepsSecret, strangersOn } from '../store/endpointSecrets.ts'
@@ -48,9 +48,7 @@ export class OwnWays {
   }
 }
 
-/**
- * The secrets of an endpoint: those given, and where one is left out, that of the same login in one of these places.
- */
+/** Fills in omitted secrets from the same login in one of the saved routes. */
 export function completed(
   endpoint: Endpoint,
   given: EndpointSecrets,

@@ -1,4 +1,3 @@
-// Testing the links of a connection: ways tried one after the other, nodes told apart, and what is said where none leads.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
@@ -10,8 +9,8 @@ beforeEach(async () => {
 })
 afterEach(() => ground.close())
 
-describe('testing', () => {
-  it('reaches each node by its first way that works, with the connection’s secret', async () => {
+describe('a node connection test', () => {
+  it('reaches each node by its first working route, using the connection’s secret', async () => {
     ground.machines.delete('ops@10.0.0.12')
     ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
     const found = await ground.links.test(id, undefined, never)
@@ -27,27 +26,30 @@ describe('testing', () => {
       'secret',
     ])
   })
-  it('says what the login may do there', async () => {
+  it('reports the user’s root access', async () => {
     expect((await ground.one('n2')).state).toMatchObject({
       state: 'ready',
       engineVersion: '26.1',
       root: 'sudo',
     })
   })
-  it('goes on where another machine answers at the node’s address', async () => {
+  it('tries the next route if a different node responds at the address', async () => {
     ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
     ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
     expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
     expect(ground.opened.find(({ address }) => address === 'ops@10.0.0.12')?.host.closed).toBe(true)
   })
-  it('says that it is another machine where no other way is left', async () => {
+  it('reports the wrong node if no other route is left', async () => {
     ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
     expect((await ground.one('n2')).state).toMatchObject({
       state: 'failed',
-      error: { code: 'nodeLink.otherMachine', message: 'ops@10.0.0.12 leads to n3, which is another node.' },
+      error: {
+        code: 'nodeLink.otherMachine',
+        message: 'ops@10.0.0.12 connects to n3, which is a different node.',
+      },
     })
   })
-  it('does not offer a refused password once more through the manager', async () => {
+  it('does not retry a rejected password through the manager', async () => {
     ground.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
     expect((await ground.one('n2')).state).toMatchObject({
       state: 'failed',
@@ -55,7 +57,7 @@ describe('testing', () => {
     })
     expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('stops at a host key that is to be trusted, and gives its fingerprint', async () => {
+  it('stops at an unknown host key and reports its fingerprint', async () => {
     const details = { host: '10.0.0.12', port: 22, fingerprint: 'SHA256:x', key: 'ssh-ed25519 AAAA' }
     ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.', { details }))
     expect((await ground.one('n2')).state).toMatchObject({
@@ -64,12 +66,12 @@ describe('testing', () => {
     })
     expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('does not wait for a way that stays silent where another leads there', async () => {
+  it('does not wait for an unresponsive route if another one works', async () => {
     ground.machines.set('ops@10.0.0.12', 'silent')
     ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
     expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
   })
-  it('is done once more by itself after a host key was trusted', async () => {
+  it('is repeated automatically after a host key is trusted', async () => {
     ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
     ground.machines.delete('ops@10.0.0.13')
     await ground.links.test(id, undefined, never)
@@ -79,14 +81,14 @@ describe('testing', () => {
     for await (const [, second] of ground.links.watch(id, never)) if (second?.state.state === 'ready') break
     expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('names every way it tried', async () => {
+  it('lists every route that it tried', async () => {
     ground.machines.delete('ops@10.0.0.12')
     const { state } = await ground.one('n2')
     expect(state).toMatchObject({
       error: { details: { tried: [{ way: 'direct' }, { way: 'throughManager' }] } },
     })
   })
-  it('knows no way from a TLS connection but to its own node', async () => {
+  it('reaches only the connected node over TLS', async () => {
     ground.way = {
       ...ground.way,
       endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }),
@@ -100,7 +102,7 @@ describe('testing', () => {
       state: { state: 'failed', error: { code: 'nodeLink.none' } },
     })
   })
-  it('of a node that nobody has seen is refused', async () => {
+  it('rejects an unknown node', async () => {
     await expect(ground.links.test(id, 'n9', never)).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 })

@@ -1,4 +1,4 @@
-// Tries the ways to a node one after the other until one leads there.
+// Tries the routes to a node in order until one works.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
@@ -13,7 +13,6 @@ export interface Reached {
   readonly finding: Finding
 }
 
-/** Nothing answered there. */
 const silences: readonly ErrorCode[] = [
   'ssh.unreachable',
   'ssh.jumpFailed',
@@ -23,13 +22,13 @@ const silences: readonly ErrorCode[] = [
   'docker.unreachable',
 ]
 const silent: ReadonlySet<ErrorCode> = new Set(silences)
-/** The machine was not found there: another route may lead to it. */
+/** The node was not found on this route, but another route may work. */
 const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...silences,
   'ssh.hostKeyChanged',
   'nodeLink.otherMachine',
 ])
-/** It was found and refused us: another login may do. */
+/** Authentication failed, but other credentials may work. */
 const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
@@ -39,17 +38,17 @@ const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.secretNeeded',
 ])
 
-/** A way that has not failed by then is not waited for alone: the next one is tried beside it. Milliseconds. */
+/** If a route takes longer than this, the next one is tried in parallel. */
 const patienceMs = 2500
 
 export interface ReachParts {
   readonly open: (candidate: Candidate) => Host
-  /** Closes the host of a candidate that is not the one. */
+  /** Closes the host of a candidate that was not chosen. */
   readonly release: (candidate: Candidate, host: Host) => Promise<void>
-  /** Whether a candidate led to the node before. */
+  /** Whether a candidate has reached the node before. */
   readonly isProven: (candidate: Candidate) => boolean
   readonly onStep: (step: string) => void
-  /** Whether the user was asked for a login on the way: another way is not tried beside it then. */
+  /** Once the user has been prompted, no further routes are started in parallel. */
   readonly hasAsked: () => boolean
 }
 
@@ -59,8 +58,8 @@ interface Failure {
 }
 
 /**
- * The first way in their order that leads there; where one is slow, whichever of those begun is first.
- * @throws AppError what kept the most telling way from working (`details.tried` names all); the signal's reason
+ * Returns the first route that works. If a route is slow, it races against the next ones.
+ * @throws AppError the most informative failure (`details.tried` lists all of them), or the signal's reason
  */
 export async function reachNode(
   nodeId: string,
@@ -85,15 +84,15 @@ export async function reachNode(
     try {
       const finding = await inspectNode(host, nodeId, parts.isProven(candidate), until, onStep)
       if (!until.aborted) {
-        settled.abort(new AppError('cancelled', 'Another way was faster.'))
+        settled.abort(new AppError('cancelled', 'Another route was faster.'))
         return { candidate, host, finding }
       }
     } catch (thrown) {
-      const error = toAppError(thrown, `Reaching ${hostAddress(candidate.endpoint)}`)
+      const error = toAppError(thrown, `Connecting to ${hostAddress(candidate.endpoint)}`)
       if (!until.aborted) failures.push({ candidate, error })
       if (routeFailures.has(error.code)) deadRoutes.add(routeOf(candidate))
       else if (loginFailures.has(error.code)) refusedLogins.add(loginOf(candidate))
-      else queue.length = 0 // such as a host key to be trusted: every way would end there
+      else queue.length = 0 // Other errors, such as an untrusted host key, would affect every route.
     }
     await parts.release(candidate, host)
     return null
@@ -124,14 +123,17 @@ export async function reachNode(
   throw summary(failures)
 }
 
-/** The last one that found somebody there, else the last one that says why nobody was, else the last one. */
+/** Prefers the last error from a host that responded, then the last specific network error, then any last error. */
 function summary(failures: readonly Failure[]): AppError {
   const telling =
     failures.findLast(({ error }) => !silent.has(error.code)) ??
     failures.findLast(({ error }) => error.code !== 'timeout' && error.code !== 'link.lost') ??
     failures.at(-1)
   if (!telling)
-    return new AppError('nodeLink.none', 'No way to this node can be guessed from this connection.')
+    return new AppError(
+      'nodeLink.none',
+      'Swarmdeck could not determine a route to this node from the cluster connection.',
+    )
   const tried = failures.map(({ candidate, error }) => ({
     way: candidate.way,
     address: hostAddress(candidate.endpoint),

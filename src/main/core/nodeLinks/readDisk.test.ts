@@ -1,4 +1,3 @@
-// What fills a disk, as engines of both shapes and a shell count it.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
@@ -30,7 +29,7 @@ beforeEach(async () => {
 })
 afterEach(() => engine.close())
 
-it('names what takes most of each kind, the largest kind first', async () => {
+it('sorts the categories by size and names the largest item in each', async () => {
   const run = (script: string, asRoot: boolean) => {
     expect([script.includes('/data/docker/containers'), asRoot]).toEqual([true, true])
     return { stdout: `2\t./${id}\n1\t./${'c'.repeat(64)}\n` }
@@ -46,7 +45,7 @@ it('names what takes most of each kind, the largest kind first', async () => {
   expect(notes).toEqual([])
 })
 
-it('says that logs need root, and counts the rest', async () => {
+it('notes that logs require root and measures everything else', async () => {
   const run = () => {
     throw new AppError('host.rootNeeded', 'ops@n may not become root.')
   }

@@ -1,4 +1,4 @@
-// What Docker keeps on a node's disk: counted by its engine, and its logs by a shell there.
+// Measures Docker's disk usage on a node. Log sizes come from the shell and everything else from the Docker API.
 import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -22,13 +22,13 @@ const volumeRecord = z.object({
 })
 const cacheRecord = z.object({ Size: whole, Shared: z.boolean().nullish() })
 
-/** @throws AppError where the engine there does not answer, or the signal's reason */
+/** @throws AppError if Docker is not responding, or the signal's reason */
 export async function readDisk(host: Host, signal: AbortSignal): Promise<NodeDisk> {
   const engine = await host.engine(signal)
   const use = await diskUse(engine, ['image', 'container', 'volume', 'build-cache'], signal)
   const containers = use.containers.map((each) => parseRecord(containerRecord, each, 'a container'))
   const names = new Map(
-    // Of a task without its id: `shop_web.1`.
+    // Strip the task ID from the name, leaving for example `shop_web.1`.
     containers.map(({ Id, Names }) => [
       Id,
       (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '').replace(/\.[a-z0-9]{25}$/, ''),
@@ -39,7 +39,7 @@ export async function readDisk(host: Host, signal: AbortSignal): Promise<NodeDis
   const notes: string[] = []
   const logs = await logSizes(host, names, signal).catch((error: unknown): Sized[] => {
     if (signal.aborted) throw error
-    notes.push(`Container logs: ${toAppError(error, 'Counting the logs').message}`)
+    notes.push(`Container logs: ${toAppError(error, 'Measuring the logs').message}`)
     return []
   })
   const parts: Part[] = [
@@ -50,12 +50,12 @@ export async function readDisk(host: Host, signal: AbortSignal): Promise<NodeDis
     ),
     partOf(
       'volumes',
-      // -1 where it is not counted.
+      // Docker reports -1 if the size is unknown.
       volumes.map(({ Name, UsageData }) => ({ name: Name, bytes: Math.max(0, UsageData?.Size ?? 0) })),
     ),
     {
       kind: 'buildCache',
-      // What is shared with images is counted there.
+      // Shared cache entries are already counted under images.
       bytes: cache.reduce((sum, { Size, Shared }) => sum + (Shared ? 0 : Size), 0),
       largest: null,
     },
@@ -73,7 +73,7 @@ function partOf(kind: Part['kind'], all: readonly Sized[]): Part {
   }
 }
 
-/** Docker keeps nothing else of weight in the folder of a container. */
+/** Measures each container's directory, in which only the logs have a significant size. */
 async function logSizes(
   host: Host,
   names: ReadonlyMap<string, string>,
@@ -82,10 +82,10 @@ async function logSizes(
   const shell = await host.shell(signal)
   const answer = await askJson(
     await host.engine(signal),
-    { path: '/info', about: 'the engine itself' },
+    { path: '/info', about: 'system information' },
     signal,
   )
-  const folder = `${parseRecord(infoRecord, answer, 'itself').DockerRootDir || '/var/lib/docker'}/containers`
+  const folder = `${parseRecord(infoRecord, answer, 'system information').DockerRootDir || '/var/lib/docker'}/containers`
   const said = await shell.must(`cd ${shellQuote(folder)} && du -sk ./* 2>/dev/null; :`, {
     signal,
     asRoot: true,

@@ -1,4 +1,3 @@
-// The facts of a machine, with and without an engine, a shell and root; and the certificates of all nodes.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
@@ -59,8 +58,8 @@ beforeEach(async () => {
 })
 afterEach(() => engine.close())
 
-describe('a machine', () => {
-  it('tells all there is to know', async () => {
+describe('readMachine', () => {
+  it('returns all system details', async () => {
     const machine = await readMachine(fakeHost({ engine: engine.engine, run: shellOf }), never)
     expect(machine).toMatchObject({
       certificate: dates,
@@ -74,7 +73,7 @@ describe('a machine', () => {
       notes: [],
     })
   })
-  it('tells by how much its clock is off', async () => {
+  it('reports the clock offset', async () => {
     const ahead = new Date(Date.now() + 90_000).toISOString()
     engine.stub('/info', { body: { SystemTime: ahead } })
     const { clockOffsetMs } = await readMachine(fakeHost({ engine: engine.engine }), never)
@@ -93,9 +92,9 @@ describe('a machine', () => {
     }
     const machine = await readMachine(fakeHost({ engine: engine.engine, run }), never)
     expect(machine).toMatchObject({ certificate: null, kernel: '6.1.0', uptimeSeconds: 3600.25 })
-    expect(machine.notes).toEqual(['The certificate: ops@n may not become root: there is no sudo.'])
+    expect(machine.notes).toEqual(['Certificate: ops@n may not become root: there is no sudo.'])
   })
-  it('tells what its shell knows while its engine is down', async () => {
+  it('returns the shell’s details while Docker is down', async () => {
     const host = fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.'), run: shellOf })
     const machine = await readMachine(host, never)
     expect(machine).toMatchObject({
@@ -104,9 +103,9 @@ describe('a machine', () => {
       containers: null,
       uptimeSeconds: 3600.25,
     })
-    expect(machine.notes[0]).toBe('The engine: It is not running.')
+    expect(machine.notes[0]).toBe('Docker: It is not running.')
   })
-  it('tells what its engine knows where commands cannot be run', async () => {
+  it('returns Docker’s details if there is no shell', async () => {
     const machine = await readMachine(fakeHost({ engine: engine.engine }), never)
     expect(machine).toMatchObject({
       storageDriver: 'overlay2',
@@ -114,18 +113,18 @@ describe('a machine', () => {
       uptimeSeconds: null,
       certificate: null,
     })
-    expect(machine.notes).toEqual(['Commands on the machine: This machine has no shell.'])
+    expect(machine.notes).toEqual(['Shell access: This machine has no shell.'])
   })
 })
 
-it('takes no other file for a certificate', () => {
+it('rejects an invalid certificate file', () => {
   expect(certificateDates(pem, 'x')).toEqual(dates)
   expect(() => certificateDates('-----BEGIN CERTIFICATE-----\nAAAA\n', '/x.crt')).toThrow(
-    expect.objectContaining({ code: 'engine.failed', message: 'What is at /x.crt is not a certificate.' }),
+    expect.objectContaining({ code: 'engine.failed', message: '/x.crt is not a valid certificate.' }),
   )
 })
 
-describe('the certificates', () => {
+describe('node certificates', () => {
   const tls = (root: string, issuer = root) => ({ TrustRoot: root, CertIssuerPublicKey: issuer })
   const node = (id: string, of: object) => ({ ID: id, Description: { Hostname: id, TLSInfo: of } })
   const read = (links: ReturnType<typeof fakeNodeLinks>, signal: AbortSignal, again = {}) =>
@@ -135,7 +134,7 @@ describe('the certificates', () => {
       signal,
     )
 
-  it('come one after the other; a node without a link says why', async () => {
+  it('are reported as they arrive, with an error for unreachable nodes', async () => {
     engine.stub('/nodes', { body: [node('n2', tls('a')), node('n1', tls('a'))] })
     engine.stub('/swarm', { body: { TLSInfo: tls('a') } })
     const stop = new AbortController()
@@ -160,7 +159,7 @@ describe('the certificates', () => {
       { nodeId: 'n2', until: null, error: { code: 'nodeLink.none' } },
     ])
   })
-  it('are read again once their node is signed anew', async () => {
+  it('are reread when the issuer changes', async () => {
     engine.stub('/nodes', { body: [node('n1', tls('old'))] })
     engine.stub('/swarm', { body: { TLSInfo: tls('old', 'new') } })
     let reads = 0
@@ -176,11 +175,11 @@ describe('the certificates', () => {
     expect(seen.find(({ until }) => until !== null)?.currentRoot).toBe(false)
     expect(seen.at(-1)).toMatchObject({ currentRoot: true, error: { code: 'engine.notFound' } })
   })
-  it('are read again after a while, sooner where that failed, though nobody signed anew', async () => {
+  it('are reread periodically, and sooner after a failure', async () => {
     engine.stub('/nodes', { body: [node('n1', tls('a'))] })
     engine.stub('/swarm', { body: { TLSInfo: tls('a') } })
     let reads = 0
-    // Away at first, then there, then away again.
+    // Only the second read succeeds.
     const run = () => ((reads += 1) === 2 ? { stdout: pem } : { code: 1 })
     const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
     const seen: string[] = []
@@ -197,7 +196,7 @@ describe('the certificates', () => {
     }
     expect(reads).toBe(2)
   })
-  it('are not to be had from a manager that names no nodes', async () => {
+  it('are unavailable if the manager cannot list the nodes', async () => {
     engine.stub('/nodes', errorResponse(503, 'The swarm does not have a leader.'))
     await expect(read(fakeNodeLinks(), never).next()).rejects.toMatchObject({ code: 'swarm.noQuorum' })
   })

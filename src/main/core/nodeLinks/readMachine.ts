@@ -1,4 +1,4 @@
-// What only the machine of a node knows: read from its engine and its shell. What cannot be read is left open, with a note.
+// Reads a node's system details from Docker and the shell. Unavailable values are null and explained in `notes`.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
@@ -24,8 +24,8 @@ type Info = z.infer<typeof infoRecord>
 const usualRootDir = '/var/lib/docker'
 
 /**
- * GET /info, then /proc/uptime, df and the node's certificate over its shell.
- * @throws AppError where neither the engine nor a shell can be had, or the signal's reason
+ * Calls GET /info, then reads /proc/uptime, df and the node certificate through the shell.
+ * @throws only if the signal aborts
  */
 export async function readMachine(host: Host, signal: AbortSignal): Promise<NodeMachine> {
   const notes: string[] = []
@@ -39,10 +39,10 @@ export async function readMachine(host: Host, signal: AbortSignal): Promise<Node
       return null
     }
   }
-  const engine = await attempt('The engine', () => host.engine(signal))
-  const shell = await attempt('Commands on the machine', () => host.shell(signal))
-  const asked = engine && (await attempt('The engine', () => timedInfo(engine, signal)))
-  const info = asked?.info ?? null
+  const engine = await attempt('Docker', () => host.engine(signal))
+  const shell = await attempt('Shell access', () => host.shell(signal))
+  const timed = engine && (await attempt('Docker', () => timedInfo(engine, signal)))
+  const info = timed?.info ?? null
   const rootDir = info?.DockerRootDir || usualRootDir
   const facts = await attempt('Disk and uptime', async () =>
     shell !== null
@@ -52,7 +52,7 @@ export async function readMachine(host: Host, signal: AbortSignal): Promise<Node
         : null,
   )
   const certificate =
-    shell && (await attempt('The certificate', () => readNodeCertificate(shell, rootDir, signal)))
+    shell && (await attempt('Certificate', () => readNodeCertificate(shell, rootDir, signal)))
   return {
     certificate,
     kernel: info?.KernelVersion || facts?.kernel || null,
@@ -61,7 +61,7 @@ export async function readMachine(host: Host, signal: AbortSignal): Promise<Node
     dockerRootDir: info?.DockerRootDir || null,
     disk: facts?.disk ?? null,
     uptimeSeconds: facts?.uptimeSeconds ?? null,
-    clockOffsetMs: asked?.clockOffsetMs ?? facts?.clockOffsetMs ?? null,
+    clockOffsetMs: timed?.clockOffsetMs ?? facts?.clockOffsetMs ?? null,
     containers:
       typeof info?.Containers === 'number' && typeof info.ContainersRunning === 'number'
         ? { running: info.ContainersRunning, total: info.Containers }
@@ -70,16 +70,16 @@ export async function readMachine(host: Host, signal: AbortSignal): Promise<Node
   }
 }
 
-/** The engine says what time it is there; half the round trip is how far that may be off. */
+/** Derives the clock offset from Docker's system time. It is accurate to half the round-trip time. */
 async function timedInfo(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await askJson(engine, { path: '/version', about: 'the engine itself' }, signal) // opens the socket
+  await askJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket.
   const asked = Date.now()
-  const answer = await askJson(engine, { path: '/info', about: 'the engine itself' }, signal)
+  const answer = await askJson(engine, { path: '/info', about: 'system information' }, signal)
   const between = (asked + Date.now()) / 2
-  const info = parseRecord(infoRecord, answer, 'itself')
+  const info = parseRecord(infoRecord, answer, 'system information')
   const there = Date.parse(info.SystemTime)
   return { info, clockOffsetMs: Number.isNaN(there) ? null : Math.round(there - between) }
 }
@@ -88,14 +88,18 @@ const simulatedRecord = z.object({
   machine: z.object({ uptimeSeconds: z.number(), diskUsed: z.number(), diskTotal: z.number() }),
 })
 
-/** The demo's machines have no shell, and tell it all the same. */
+/** Demo nodes have no shell, so their values come from the simulated counters. */
 function simulatedFacts(answer: unknown): ShellFacts {
-  const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(simulatedRecord, answer, 'its counters').machine
+  const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(
+    simulatedRecord,
+    answer,
+    'the simulated counters',
+  ).machine
   const disk = { totalBytes: diskTotal, freeBytes: diskTotal - diskUsed }
   return { kernel: null, ipvs: null, uptimeSeconds: Math.floor(uptimeSeconds), disk, clockOffsetMs: null }
 }
 
-/** Loaded, loadable, built in; or told by the kernel's own configuration. Silent where nothing tells. */
+/** Checks whether IPVS is loaded, loadable or built in, then tries the kernel config. Prints nothing if unknown. */
 const lookForIpvs = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
 conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
 if [ -d /sys/module/ip_vs ]; then echo ipvs:yes
@@ -126,7 +130,7 @@ ${lookForIpvs}`,
       ?.slice(name.length + 1) ?? null
   const number = (value: string | undefined | null): number | null =>
     value && Number.isFinite(Number(value)) ? Number(value) : null
-  // POSIX: Filesystem 1024-blocks Used Available Capacity Mounted-on; a file system's name may hold spaces.
+  // POSIX columns: Filesystem 1024-blocks Used Available Capacity Mounted-on. The first may contain spaces.
   const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(one('df') ?? '') ?? []
   const now = number(one('now'))
   return {
@@ -134,7 +138,7 @@ ${lookForIpvs}`,
     ipvs: one('ipvs') === null ? null : one('ipvs') === 'yes',
     uptimeSeconds: number(one('uptime')?.split(' ')[0]),
     disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
-    // Whole seconds: on average half of one has passed.
+    // `date` truncates to whole seconds, so add 500 ms on average.
     clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - between),
   }
 }

@@ -1,4 +1,4 @@
-// How long each node's certificate lasts, read on all nodes at once, and which are signed by the swarm's present root.
+// Watches when each node's certificate expires and whether it is signed by the swarm's current root CA.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { byName } from '../../../shared/text/byName.ts'
@@ -24,19 +24,17 @@ const nodesRecord = list(
 const swarmRecord = z.object({ TLSInfo: tlsInfo })
 const infoRecord = z.object({ DockerRootDir: text })
 
-/** How long until something is looked at again, milliseconds. */
 const usual = {
-  /** Who signed the nodes: a rotation of the root takes seconds to minutes. */
+  /** How often issuers are checked. A root CA rotation takes seconds to minutes. */
   signersMs: 5_000,
-  /** A certificate that could not be read: its node may be back, or have a link now. */
+  /** The retry delay after a failed read, because the node may have become reachable. */
   failedMs: 60_000,
-  /** One that was read: nodes renew their own, and the signer stays the same. */
+  /** The refresh interval after a successful read, because nodes renew certificates with the same issuer. */
   readMs: 3_600_000,
 }
 const together = 12
 const usualRootDir = '/var/lib/docker'
 
-/** A node, and who signed its certificate. */
 interface Signed {
   readonly nodeId: string
   readonly hostname: string
@@ -50,11 +48,10 @@ type Found = Pick<NodeCertificate, 'from' | 'until' | 'error'>
 const notYet: Found = { from: null, until: null, error: null }
 
 /**
- * All nodes, again with each answer. GET /nodes and GET /swarm, and each node's certificate over its link: read again once the
- * node is signed anew, each minute where it could not be read, else each hour. A node that cannot be reached has its `error`,
- * one that has not answered yet has nothing.
- * Ends when `signal` aborts.
- * @throws AppError what keeps the manager from naming the nodes
+ * Yields all nodes after each change until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
+ * certificate over the node's connection. A certificate is reread when its issuer changes, every minute after a
+ * failure, and otherwise every hour. Unreachable nodes have an `error`; pending nodes have only null values.
+ * @throws AppError if the manager cannot list the nodes
  */
 export async function* watchCertificates(
   connectionId: string,
@@ -68,7 +65,7 @@ export async function* watchCertificates(
   const slots = new Slots(together)
   const again = { ...usual, ...parts.again }
   const asked = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
-  /** Not ready when the swarm was last asked: what comes back is asked at once. */
+  /** Nodes that were not ready in the last poll. They are read as soon as they recover. */
   const away = new Set<string>()
   const answers = new Map<string, Found>()
   const changed = new Pulse()
@@ -76,7 +73,7 @@ export async function* watchCertificates(
     const question = { issuer, dueAt: Infinity }
     asked.set(nodeId, question)
     const found = await readOne(connectionId, nodeId, parts.links, slots, signal)
-    // One that was signed anew meanwhile is asked again already.
+    // A newer read has started, for example because the issuer changed.
     if (asked.get(nodeId) !== question) return
     const restMs = found.error === null ? again.readMs : again.failedMs
     asked.set(nodeId, { issuer, dueAt: performance.now() + restMs })
@@ -129,22 +126,22 @@ async function readOne(
   }
 }
 
-/** An engine that is down keeps its files where they usually are. */
+/** Falls back to the default directory if Docker is not responding. */
 async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   try {
     const answer = await askJson(
       await host.engine(signal),
-      { path: '/info', about: 'the engine itself' },
+      { path: '/info', about: 'system information' },
       signal,
     )
-    return parseRecord(infoRecord, answer, 'itself').DockerRootDir || usualRootDir
+    return parseRecord(infoRecord, answer, 'system information').DockerRootDir || usualRootDir
   } catch (error) {
     if (signal.aborted) throw error
     return usualRootDir
   }
 }
 
-/** During a rotation the swarm names the new issuer at once and the new root at its end; a node follows each in turn. */
+/** During a rotation, the swarm reports the new issuer first and the new root last. Nodes adopt them in that order. */
 async function readSigned(engine: Engine, signal: AbortSignal): Promise<Signed[]> {
   const [rawNodes, rawSwarm] = await Promise.all([
     askJson(engine, { path: '/nodes', about: 'the nodes' }, signal),

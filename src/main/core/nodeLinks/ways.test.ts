@@ -1,4 +1,3 @@
-// Which ways to a node are guessed from a connection, and in which order.
 import { expect, test } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hostAddress } from '../hosts/address.ts'
@@ -38,7 +37,7 @@ test('the connection’s jump hosts come first, each with its secret', () => {
     'throughManager ops@10.0.0.12 through me@bastion, ops@10.0.0.11 [a,b,a]',
   ])
 })
-test('the way that worked last is tried first, but after what was given for the node', () => {
+test('the custom route is tried first, then the last working route', () => {
   const own = { endpoint: ssh({ host: 'nat', user: 'root' }), secrets: { hops: [null] } }
   expect(waysTo(node({ own, remembered: 'throughManager' }), from()).map(({ way }) => way)).toEqual([
     'own',
@@ -46,19 +45,19 @@ test('the way that worked last is tried first, but after what was given for the 
     'direct',
   ])
 })
-test('the node that the connection leads to is reached by it, and by its address where that is another', () => {
+test('the connected node uses the cluster connection, then its own address if that differs', () => {
   expect(read(waysTo(node({ connected: true, address: '10.0.0.11' }), from()))).toEqual([
     'connection ops@10.0.0.11 [secret]',
   ])
   expect(waysTo(node({ connected: true }), from()).map(({ way }) => way)).toEqual(['connection', 'direct'])
 })
-test('another port than SSH’s own is tried first', () => {
+test('a custom SSH port is tried before port 22', () => {
   expect(read(waysTo(node(), from({ endpoint: ssh({ port: 2201 }) }))).slice(0, 2)).toEqual([
     'direct ops@10.0.0.12:2201 [secret]',
     'direct ops@10.0.0.12 [secret]',
   ])
 })
-test('the keys that an alias has are offered to its fellow nodes too', () => {
+test('the keys of an alias are also offered to the other nodes', () => {
   const connection = from({ endpoint: ssh({ host: 'lab', auth: { kind: 'auto' } }), keyFiles: ['/k/lab'] })
   expect(waysTo(node(), connection).map(({ endpoint }) => endpoint)).toMatchObject([
     { auth: { kind: 'auto' } },
@@ -67,25 +66,22 @@ test('the keys that an alias has are offered to its fellow nodes too', () => {
     { auth: { kind: 'key', path: '/k/lab' } },
   ])
 })
-test('a pinned key of the manager is not taken for that of a node', () => {
+test('the manager’s pinned host key is not applied to other nodes', () => {
   const hostKey = `SHA256:${'A'.repeat(43)}`
   const [direct, through] = waysTo(node(), from({ endpoint: ssh({ hostKey }) }))
   expect(direct?.endpoint).toMatchObject({ hostKey: null })
   expect(through?.endpoint).toMatchObject({ hostKey: null, jump: [{ hostKey }] })
 })
-test('the fellow nodes of a local engine are reached as the OS account', () => {
+test('a local connection logs in to other nodes as the OS user', () => {
   const local = from({ endpoint: { kind: 'local', socket: '/run/docker.sock' }, secrets: { hops: [] } })
   expect(read(waysTo(node(), local))).toEqual(['direct ana@10.0.0.12 []'])
   expect(read(waysTo(node({ connected: true }), local))).toEqual(['connection local /run/docker.sock []'])
 })
-test('TLS leads to one node only', () => {
+test('TLS reaches only one node', () => {
   const tls = from({ endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }) })
   expect(waysTo(node(), tls)).toEqual([])
   expect(waysTo(node({ connected: true }), tls).map(({ way }) => way)).toEqual(['connection'])
 })
-test.each(['', '0.0.0.0', '127.0.0.1', '::1'])(
-  'an address that leads nowhere is not tried: %j',
-  (address) => {
-    expect(waysTo(node({ address }), from())).toEqual([])
-  },
-)
+test.each(['', '0.0.0.0', '127.0.0.1', '::1'])('an unusable address is not tried: %j', (address) => {
+  expect(waysTo(node({ address }), from())).toEqual([])
+})

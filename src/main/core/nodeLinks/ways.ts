@@ -1,4 +1,4 @@
-// Which ways may lead to a node, in the order they are tried. Pure.
+// Pure functions that list the possible routes to a node, in the order in which to try them.
 import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeWay } from '../../../shared/model/nodeLink.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -10,33 +10,33 @@ export interface Candidate {
   readonly secrets: EndpointSecrets
 }
 
-/** How the connection itself goes, with what ~/.ssh/config adds to it. */
+/** The route of the cluster connection, including settings from ~/.ssh/config. */
 export interface ConnectionWay {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
-  /** Its jump hosts, those that the configuration names for an alias too. */
+  /** Includes jump hosts that the SSH config defines for an alias. */
   readonly jumps: readonly SshHop[]
-  /** Key files that the configuration names for its host: the nodes' logins may want them as well. */
+  /** Key files that the SSH config lists for this host. The other nodes may accept them too. */
   readonly keyFiles: readonly string[]
-  /** The OS account, who logs in at the other nodes of a local connection. */
+  /** The local OS user, which a local connection uses to log in to the other nodes. */
   readonly user: string
-  /** The manager to go through where that is not the connection's own: it stands in for that one. */
+  /** During a failover, the manager to use as the jump host instead of the saved one. */
   readonly standIn?: Omit<Candidate, 'way'> | null
 }
 
 export interface NodeToReach {
-  /** Its address in the swarm; empty where none is known. */
+  /** The node's swarm address, or an empty string if unknown. */
   readonly address: string
   readonly own: Omit<Candidate, 'way'> | null
-  /** The way that worked last. */
+  /** The last route that worked. */
   readonly remembered: NodeWay | null
-  /** Whether the connection itself leads to it. */
+  /** Whether the cluster connection points to this node. */
   readonly connected: boolean
 }
 
 const sshPort = 22
 
-/** Empty where nothing can be guessed. */
+/** Returns an empty list if no route can be derived. */
 export function waysTo(node: NodeToReach, connection: ConnectionWay): readonly Candidate[] {
   const guessed = [
     ...(node.connected
@@ -52,7 +52,7 @@ export function waysTo(node: NodeToReach, connection: ConnectionWay): readonly C
 
 function byAddress(node: NodeToReach, connection: ConnectionWay): readonly Candidate[] {
   const { endpoint, secrets } = connection
-  // One simulated engine plays all nodes.
+  // One simulated engine serves all nodes.
   if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
   if (!isUsable(node.address)) return []
   if (endpoint.kind === 'local')
@@ -65,7 +65,7 @@ function byAddress(node: NodeToReach, connection: ConnectionWay): readonly Candi
   return [...straight, ...straight.map((way) => throughManager(way, connection))]
 }
 
-/** With a login that was given for this node: straight to its address, then through the manager in use. */
+/** Returns the routes for a node's custom login: first direct, then through the current manager. */
 export function waysWith(
   login: SshHop,
   secret: string | null,
@@ -74,7 +74,7 @@ export function waysWith(
   const straight = direct(login, login.host, connection, secret)
   const routes =
     connection.endpoint.kind === 'ssh' ? [straight, throughManager(straight, connection)] : [straight]
-  // The password for sudo belongs to the connection's own login.
+  // Omit the sudo password, which belongs to the cluster connection's user.
   return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
 }
 
@@ -87,7 +87,7 @@ function throughManager({ endpoint, secrets }: ReturnType<typeof direct>, connec
   }
 }
 
-/** The jump hosts up to the manager in use, that one included, and their secrets. */
+/** Returns the jump hosts up to and including the current manager, with their secrets. */
 function gateOf({ endpoint, secrets, jumps, standIn }: ConnectionWay): {
   readonly jump: SshHop[]
   readonly secrets: ReadonlyArray<string | null>
@@ -102,7 +102,7 @@ function gateOf({ endpoint, secrets, jumps, standIn }: ConnectionWay): {
   }
 }
 
-/** The connection's own login; at port 22 too where its own is another, and with the keys that its alias has. */
+/** Combines the connection's login with its own port and port 22, and with each key file of its alias. */
 function loginsLike(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
   const login = hopOf(endpoint)
   const keys = endpoint.auth.kind === 'auto' ? keyFiles : []
@@ -143,7 +143,7 @@ const plainLogin = (user: string): SshHop => ({
   hostKey: null,
 })
 
-/** An address that means another machine than the one that says it is of no use. */
+/** Loopback and unspecified addresses do not identify a remote node. */
 const isUsable = (address: string): boolean =>
   address !== '' &&
   address !== '0.0.0.0' &&
@@ -151,12 +151,12 @@ const isUsable = (address: string): boolean =>
   address !== '::1' &&
   !address.startsWith('127.')
 
-/** The same machine over the same hops: where one of these cannot be reached, no other can. */
+/** Candidates with the same key use the same hosts and ports, so if one is unreachable, all are. */
 export const routeOf = ({ endpoint }: Candidate): string =>
   endpoint.kind === 'ssh'
     ? [...endpoint.jump, endpoint].map(({ host, port }) => `${host} ${port}`).join('>')
     : JSON.stringify(endpoint)
 
-/** The same login, proven the same way: where one of these is refused, every other is. */
+/** Candidates with the same key use the same credentials, so if one is rejected, all are. */
 export const loginOf = ({ endpoint }: Candidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

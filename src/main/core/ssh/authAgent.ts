@@ -1,4 +1,4 @@
-// The SSH agent of this account: where it listens, and which keys it holds.
+// Finds the user's SSH agent and lists its keys.
 import { access } from 'node:fs/promises'
 import ssh2, {
   type BaseAgent,
@@ -11,13 +11,12 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { publicKeyOf } from './privateKey.ts'
 import { usualAgent } from './sshSettings.ts'
 
-/** An agent that answered, and the usable keys it holds. */
 export interface FoundAgent {
   readonly agent: BaseAgent
   readonly keys: readonly ParsedKey[]
 }
 
-/** Why there is no agent, as part of a sentence. */
+/** `reason` is a sentence fragment for use in error messages. */
 export interface NoAgent {
   readonly agent: null
   readonly reason: string
@@ -26,29 +25,30 @@ export interface NoAgent {
 const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 
 /**
- * Asks the agent for its keys; waits at most 2 s.
- * @param wanted IdentityAgent: its socket, null for none, or `usualAgent` (SSH_AUTH_SOCK; on Windows also the OpenSSH pipe, then Pageant)
+ * Requests the agent's keys, with a 2 s timeout.
+ * @param identityAgent a socket path, null for no agent, or `DEFAULT_AGENT` (SSH_AUTH_SOCK; on Windows, followed
+ * by the OpenSSH pipe and Pageant)
  */
 export async function findAgent(
   wanted: string | null,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
 ): Promise<FoundAgent | NoAgent> {
-  if (wanted === null) return { agent: null, reason: 'IdentityAgent of the ssh configuration is none' }
+  if (wanted === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
   const address = wanted === usualAgent ? await agentAddress(deps) : wanted
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
   return new Promise((resolve) => {
     const give = (reason: string): void => resolve({ agent: null, reason })
-    const timer = setTimeout(() => give(`the agent at ${address} does not answer`), 2000)
+    const timer = setTimeout(() => give(`the agent at ${address} is not responding`), 2000)
     agent.getIdentities((error, keys) => {
       clearTimeout(timer)
-      if (error) give(`no agent answers at ${address}`)
+      if (error) give(`no agent is listening on ${address}`)
       else resolve({ agent, keys: (keys ?? []).flatMap(parsed) })
     })
   })
 }
 
-/** As ssh2 has agents give them. */
+/** The key formats that ssh2 agents can return. */
 type ListedKey = string | Buffer | ParsedKey | { readonly pubKey: ListedKey }
 
 function parsed(key: ListedKey): ParsedKey[] {
@@ -57,7 +57,7 @@ function parsed(key: ListedKey): ParsedKey[] {
   return read instanceof Error ? [] : [read]
 }
 
-/** The keys of these files that an agent holds, in the files' order, and the files whose keys it does not hold. */
+/** Splits key files into the keys that the agent holds, in file order, and the remaining files. */
 export async function keysOfFiles(
   files: readonly string[],
   found: FoundAgent | NoAgent,
@@ -65,14 +65,14 @@ export async function keysOfFiles(
   if (found.agent === null) return { held: [], others: files }
   const held = new Map<string, ParsedKey>()
   for (const file of files) {
-    const wanted = await publicKeyOf(file)
-    const key = found.keys.find((each) => wanted?.equals(each.getPublicSSH()) === true)
+    const publicKey = await publicKeyOf(file)
+    const key = found.keys.find((each) => publicKey?.equals(each.getPublicSSH()) === true)
     if (key !== undefined) held.set(file, key)
   }
   return { held: [...new Set(held.values())], others: files.filter((each) => !held.has(each)) }
 }
 
-/** An agent that shows only one of its keys, and remembers whether it was asked to sign with it: only accepted keys are. */
+/** Exposes a single agent key and records whether it signed, which only happens if the server accepts the key. */
 export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   readonly #agent: BaseAgent
   readonly #key: ParsedKey

@@ -1,16 +1,16 @@
-// One SSH channel as a socket that node:http can use: it buffers until the channel is open, and dies when told to.
+// Adapts an SSH channel to a socket for node:http. It buffers writes until the channel is open.
 import { Duplex } from 'node:stream'
 import type { Channel } from './hopClient.ts'
 
 const maxStderr = 4096
 
-/** A remote command that ended before it answered, as `docker system dial-stdio` does where it cannot reach the engine. */
+/** A remote command exited without output, as `docker system dial-stdio` does if it cannot reach Docker. */
 export class CommandEnded extends Error {
   readonly exitCode: number | null
   readonly stderr: string
 
   constructor(exitCode: number | null, stderr: string) {
-    super(`the remote command ended with ${exitCode === null ? 'a signal' : `code ${exitCode}`}`)
+    super(`the remote command exited with ${exitCode === null ? 'a signal' : `code ${exitCode}`}`)
     this.name = 'CommandEnded'
     this.exitCode = exitCode
     this.stderr = stderr
@@ -18,8 +18,8 @@ export class CommandEnded extends Error {
 }
 
 /**
- * ssh2's own channel is no socket: its destroy() waits for the other side, and it lacks what node:http calls.
- * `open` is asked for the channel at once; its signal fires when the socket is destroyed before.
+ * An ssh2 channel cannot be used directly: its destroy() waits for the peer, and it lacks methods that node:http
+ * calls. `open` is called immediately, and its signal aborts if the socket is destroyed first.
  */
 export class ChannelSocket extends Duplex {
   readonly #abandon = new AbortController()
@@ -36,7 +36,7 @@ export class ChannelSocket extends Duplex {
     )
   }
 
-  // What node:http calls on a socket and a channel has no use for.
+  // node:http calls these socket methods, but they do not apply to a channel.
   setKeepAlive(): this {
     return this
   }
@@ -75,7 +75,7 @@ export class ChannelSocket extends Duplex {
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
     this.#abandon.abort()
     this.#channel?.close()
-    this.#channel?.resume() // else what is left unread would keep the channel from closing
+    this.#channel?.resume() // Unread data would keep the channel open.
     done(error)
   }
 
@@ -100,10 +100,10 @@ export class ChannelSocket extends Duplex {
     })
     channel.on('error', (error: Error) => this.destroy(error))
     channel.on('end', () => {
-      // A command's end is judged by its exit code, which comes after.
+      // For a command, wait for the exit code, which arrives later.
       if (channel.type !== 'session') this.push(null)
     })
-    // A command's status comes along; 'exit' may have been there before this listener.
+    // Take the exit code from 'close', because 'exit' may have fired before the listeners were attached.
     channel.on('close', (exitCode?: number | null) => {
       if (this.destroyed) return
       if (exitCode !== undefined && !this.#answered)

@@ -1,4 +1,4 @@
-// The way to a machine as ssh would take it: the addresses behind aliases, and the jump hosts of the configuration.
+// Resolves the route to a host as ssh would, including aliases and jump hosts from the SSH config.
 import { createHash } from 'node:crypto'
 import { sshAuth, type SshEndpoint, type SshHop } from '../../../shared/model/connection.ts'
 import { sshTarget } from '../endpoints/endpoint.ts'
@@ -13,25 +13,25 @@ interface Address {
   readonly port: number
 }
 
-/** One hop, where it really is, and under which name known_hosts holds its key. */
+/** A hop with its resolved address and its name in known_hosts. */
 export interface WayHop extends Address {
   readonly hop: SshHop
-  /** 0 the target, 1… the jump hosts. */
+  /** 0 for the target, 1… for jump hosts. */
   readonly index: number
   readonly knownAs: KnownAs
   readonly settings: SshSettings
-  /** What leads to the first hop instead of a TCP connection. */
+  /** Replaces the TCP connection to the first hop. */
   readonly proxyCommand: string | null
 }
 
 export interface KnownAs extends Address {
-  /** What stands before it, as known_hosts names it; null where the address is reached from here, or is an alias. */
+  /** The known_hosts name of the jump host or proxy in front of it. Null for direct hosts and with HostKeyAlias. */
   readonly gate: string | null
 }
 
 /**
- * Every hop in order, the target last. Jump hosts that the connection names count more than those of the configuration; the
- * first one is reached as the configuration says for it. The user is always the connection's own.
+ * Returns all hops in order, ending with the target. The connection's jump hosts override those in the SSH config,
+ * but the config still determines how the first one is reached. The user always comes from the connection.
  */
 export async function configuredWay(endpoint: SshEndpoint, deps: Facts): Promise<readonly WayHop[]> {
   const given = [...endpoint.jump, endpoint]
@@ -63,12 +63,12 @@ async function locate(hop: SshHop, index: number, deps: Facts): Promise<WayHop> 
 
 function located(hop: SshHop, index: number, settings: SshSettings): WayHop {
   const { hostName: host, port, hostKeyAlias } = settings
-  // As ssh does: the alias stands in known_hosts without a port.
+  // Like ssh, look up a HostKeyAlias in known_hosts without a port.
   const known = hostKeyAlias === null ? { host, port } : { host: hostKeyAlias, port: 22 }
   return { hop, index, host, port, knownAs: { ...known, gate: null }, settings, proxyCommand: null }
 }
 
-/** A jump host of `Host *` stands before itself, too: whoever was on the way already is left out. */
+/** Skips hosts that are already on the route, because a ProxyJump under `Host *` also applies to the jump host. */
 async function jumpsBefore(hop: WayHop, deps: Facts, passed: readonly string[]): Promise<readonly WayHop[]> {
   const seen = [...passed, `${hop.host} ${hop.port}`]
   const jumps = await Promise.all(hop.settings.proxyJump.map((each) => jumpHost(each, deps)))
@@ -77,7 +77,7 @@ async function jumpsBefore(hop: WayHop, deps: Facts, passed: readonly string[]):
   return [...(await jumpsBefore(first, deps, seen)), first, ...others]
 }
 
-/** As in `ops@bastion:2200`; without a login that of the configuration. */
+/** Parses a ProxyJump entry such as `ops@bastion:2200`. The user defaults to the one in the SSH config. */
 async function jumpHost(text: string, deps: Facts): Promise<WayHop> {
   const { host, port, user } = sshTarget(text)
   const settings = await sshSettings({ host, port: port ?? 22, user }, deps)

@@ -1,40 +1,38 @@
-// One logged-in SSH connection, by ssh2 or by the system's ssh.
+// An authenticated SSH connection, implemented with either ssh2 or the system's ssh.
 import type { Duplex, Readable } from 'node:stream'
 import type { Client } from 'ssh2'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { openChannel } from './sshChannel.ts'
 
-/** What is used of ssh2's channels. Both 'exit' and 'close' bring the status of a command. */
+/** The subset of ssh2's channel API that is used. Both 'exit' and 'close' carry a command's exit code. */
 export interface Channel extends Duplex {
   readonly stderr: Readable
-  /** `session` for a command, whose end is told by its status. */
+  /** `session` for a command, which finishes with an exit code. */
   readonly type: string
   close(): void
   signal(name: string): void
 }
 
-/** A command with a terminal of its own. */
 export interface TerminalChannel extends Channel {
-  /** Absent where only `stty` over there can do it. */
+  /** Absent if resizing requires running `stty` on the host. */
   setSize?(size: TerminalSize): void
 }
 
 export interface HopClient {
-  /** A TCP connection from there to another machine. */
+  /** Opens a TCP connection from the remote host. */
   forward(host: string, port: number, signal: AbortSignal): Promise<Duplex>
-  /** A unix socket there (direct-streamlocal@openssh.com). */
+  /** Connects to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
   streamLocal(path: string, signal: AbortSignal): Promise<Channel>
   exec(command: string, signal: AbortSignal): Promise<Channel>
-  /** Starts a command with a terminal. */
+  /** Starts a command with a TTY. */
   terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel>
-  /** Takes connections to 127.0.0.1:`port` there, until the returned function is called. */
+  /** Accepts connections on 127.0.0.1:`port` of the remote host until the returned function is called. */
   listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void>
-  /** Calls back when the server has answered. */
   ping(onAnswer: () => void): void
-  /** May call more than once. */
+  /** The listener may be called more than once. */
   onEnd(listener: () => void): void
   end(): void
-  /** Without a goodbye. */
+  /** Closes without sending a disconnect message. */
   destroy(): void
 }
 
@@ -68,11 +66,11 @@ export function bySsh2(client: Client): HopClient {
         try {
           client.unforwardIn('127.0.0.1', port, () => {})
         } catch {
-          // The connection was lost, and the forwarding with it.
+          // The connection is already closed, which also ended the forwarding.
         }
       }
     },
-    // Every server refuses this request at once, and it needs no channel.
+    // This works as a ping: every server rejects the request immediately, and it needs no channel.
     ping: (onAnswer) => void client.unforwardIn('127.0.0.1', 1, onAnswer),
     onEnd: (listener) => void client.once('close', listener).once('end', listener),
     end: () => void client.end(),

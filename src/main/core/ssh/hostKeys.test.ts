@@ -1,4 +1,3 @@
-// Which host keys are trusted, by known_hosts files as ssh writes them.
 import { createHmac } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -36,14 +35,14 @@ it('reads the fingerprint as ssh-keygen prints it', () => {
   })
 })
 
-describe('a key', () => {
-  it('on record is known: plain, in a list, by pattern, whatever the case', () => {
+describe('a host key', () => {
+  it('is matched by name, list or pattern, ignoring case', () => {
     expect(verdict(`node1 ${first.line}`, first.key)).toBe('known')
     expect(verdict(`a,node1,10.0.0.1 ${first.line} a comment`, first.key, '10.0.0.1')).toBe('known')
     expect(verdict(`*.example ${first.line}`, first.key, 'A.Example')).toBe('known')
     expect(verdict(`node? ${first.line}`, first.key)).toBe('known')
   })
-  it('is known by a hashed name', () => {
+  it('is matched by a hashed name', () => {
     const salt = Buffer.from('0123456789abcdefghij')
     const hashed = (name: string): string =>
       `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`
@@ -51,20 +50,20 @@ describe('a key', () => {
     expect(verdict(`${hashed('node2')} ${first.line}`, first.key)).toBe('unknown')
     expect(verdict(`${hashed('[node1]:2222')} ${first.line}`, first.key, 'node1', 2222)).toBe('known')
   })
-  it('that was never seen is unknown; another one than on record is changed', () => {
+  it('is unknown without an entry, and changed if the entry differs', () => {
     expect(verdict('', first.key)).toBe('unknown')
     expect(verdict(`node2 ${second.line}`, first.key)).toBe('unknown')
     expect(verdict(`node1 ${second.line}`, first.key)).toBe('changed')
     expect(verdict(`node1 ${second.line}\nnode1 ${first.line}`, first.key)).toBe('known')
     expect(verdict(`node1 ${ecdsa.line}`, first.key)).toBe('changed')
   })
-  it('on another port has a record of its own, but the key of port 22 vouches for it', () => {
+  it('is recorded per port, but the entry for port 22 can confirm it', () => {
     expect(verdict(`[node1]:2222 ${first.line}`, first.key, 'node1', 2222)).toBe('known')
     expect(verdict(`[node1]:2222 ${first.line}`, first.key, 'node1', 22)).toBe('unknown')
     expect(verdict(`node1 ${first.line}`, first.key, 'node1', 2222)).toBe('known')
     expect(verdict(`node1 ${second.line}`, first.key, 'node1', 2222)).toBe('unknown')
   })
-  it('marked @revoked is refused even where it is also on record', () => {
+  it('is rejected if marked @revoked, even if another entry matches', () => {
     expect(verdict(`@revoked * ${first.line}\nnode1 ${first.line}`, first.key)).toBe('revoked')
     expect(verdict(`@revoked * ${second.line}`, first.key)).toBe('unknown')
   })
@@ -84,11 +83,11 @@ describe('a private address behind a jump host', () => {
     recordFrom(parseKnownHosts(text, 'kh'), { host: '10.0.0.12', port: 22, gate }).verdict(key).kind
   const met = `10.0.0.12,10.0.0.12/behind/edge-a ${first.line}`
 
-  it('may be another machine than the one met behind another jump host', () => {
+  it('can belong to a different server behind another jump host', () => {
     expect(behind(met, second.key)).toBe('unknown')
     expect(behind(`${met}\n10.0.0.12/behind/edge-b ${second.line}`, second.key)).toBe('known')
   })
-  it('is held to its own key from then on, and to every key that was not met behind a jump host', () => {
+  it('must match its own saved key and any key saved without a jump host', () => {
     expect(behind(met, second.key, 'edge-a')).toBe('changed')
     expect(behind(met, second.key, null)).toBe('changed')
     expect(behind(`10.0.0.12 ${first.line}`, second.key)).toBe('changed')
@@ -96,7 +95,7 @@ describe('a private address behind a jump host', () => {
   })
 })
 
-it('offers the algorithms of keys on record first', () => {
+it('offers the algorithms of known keys first', () => {
   const record = recordFrom(parseKnownHosts(`node1 ${ecdsa.line}`, 'kh'), { host: 'node1', port: 22 })
   expect(record.algorithms[0]).toBe('ecdsa-sha2-nistp256')
   expect(record.algorithms).toContain('ssh-ed25519')
@@ -104,14 +103,14 @@ it('offers the algorithms of keys on record first', () => {
   expect(rsa.algorithms.slice(0, 3)).toEqual(['rsa-sha2-512', 'rsa-sha2-256', 'ssh-rsa'])
 })
 
-describe('a refusal', () => {
+describe('a host key error', () => {
   const refuse = (text: string, pinned: string | null) =>
     refuseHostKey(first.key, recordFrom(parseKnownHosts(text, 'kh'), { host: 'node1', port: 22 }), {
       host: 'node1',
       port: 22,
       pinned,
     })
-  it('of an unknown key holds what is needed to trust it', () => {
+  it('includes the details needed to trust an unknown key', () => {
     expect(refuse('', null)).toMatchObject({
       code: 'ssh.hostKeyUnknown',
       details: {
@@ -123,16 +122,16 @@ describe('a refusal', () => {
       },
     })
   })
-  it('does not come for a pinned key, with or without padding', () => {
+  it('is not raised for a pinned key, with or without padding', () => {
     expect(refuse('', first.key.fingerprint)).toBeNull()
     expect(refuse('', `${first.key.fingerprint}=`)).toBeNull()
   })
-  it('comes for any key but the pinned one, and for the pinned one where known_hosts forbids it', () => {
+  it('is raised if the key differs from the pin or conflicts with known_hosts', () => {
     expect(refuse(`node1 ${first.line}`, second.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
     expect(refuse(`node1 ${second.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
     expect(refuse(`@revoked node1 ${first.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyRevoked')
   })
-  it('names the line on record', () => {
+  it('names the conflicting known_hosts line', () => {
     expect(refuse(`\nnode1 ${second.line}`, null)?.details?.['places']).toEqual(['kh:2'])
   })
 })
@@ -145,7 +144,7 @@ describe('trusting a key', () => {
   beforeEach(() => (home = mkdtempSync(join(tmpdir(), 'swarmdeck-keys-'))))
   afterEach(() => rmSync(home, { recursive: true }))
 
-  it('remembers it in the app’s file, which only this account may read', async () => {
+  it('saves it in the app’s file, readable only by the owner', async () => {
     await trust('Node1', first.line, 'app', 2222)
     const file = join(home, 'app', 'data', 'known_hosts')
     expect(readFileSync(file, 'utf8')).toBe(`[node1]:2222 ${first.line}\n`)
@@ -156,7 +155,7 @@ describe('trusting a key', () => {
     await trust('node1', first.line, 'app', 2222)
     expect(readFileSync(file, 'utf8').split('\n')).toHaveLength(2)
   })
-  it('remembers two machines of one private address, each behind its jump host, and only the first for ssh', async () => {
+  it('scopes servers that share an address to their jump hosts and saves only the first in ~/.ssh', async () => {
     const at = { host: '10.0.0.12', port: 22 }
     await trustHostKey({ ...at, gate: 'edge-a', key: first.line, remember: 'user' }, deps())
     await trustHostKey({ ...at, gate: 'edge-b', key: second.line, remember: 'user' }, deps())
@@ -168,7 +167,7 @@ describe('trusting a key', () => {
     expect([await verdictOf('edge-a', first), await verdictOf('edge-b', second)]).toEqual(['known', 'known'])
     expect([await verdictOf('edge-a', second), await verdictOf(null, second)]).toEqual(['changed', 'changed'])
   })
-  it('appends to the user’s file and keeps what is there, also without a last line break', async () => {
+  it('appends to the user’s file, even if it has no trailing newline', async () => {
     mkdirSync(join(home, '.ssh'))
     writeFileSync(join(home, '.ssh', 'known_hosts'), `other ${second.line}`)
     await trust('node1', first.line, 'user')
@@ -176,12 +175,12 @@ describe('trusting a key', () => {
       `other ${second.line}\nnode1 ${first.line}\n`,
     )
   })
-  it('makes ~/.ssh with the modes that ssh wants', async () => {
+  it('creates ~/.ssh with the permissions that ssh requires', async () => {
     await trust('node1', first.line, 'user')
     expectMode(join(home, '.ssh'), 0o700)
     expectMode(join(home, '.ssh', 'known_hosts'), 0o600)
   })
-  it('is refused where another key is on record, where it is revoked, and for what is not a key', async () => {
+  it('rejects changed, revoked and malformed keys', async () => {
     await trust('node1', first.line, 'app')
     await expect(trust('node1', second.line, 'app')).rejects.toMatchObject({ code: 'ssh.hostKeyChanged' })
     mkdirSync(join(home, '.ssh'))

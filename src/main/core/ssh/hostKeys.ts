@@ -1,4 +1,4 @@
-// Decides whether a server's host key may be trusted, and remembers the keys the user accepted.
+// Verifies SSH host keys and saves the keys that the user accepts.
 import { createHash } from 'node:crypto'
 import { appendFile, chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -12,9 +12,8 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 type Facts = Pick<LinkDeps, 'homeDir' | 'dataDir' | 'platform'>
 
 export interface HostKey {
-  /** As in `ssh-ed25519`. */
+  /** For example `ssh-ed25519`. */
   readonly type: string
-  /** The whole key, base64. */
   readonly base64: string
   /** `SHA256:` and 43 characters, as ssh-keygen -l prints it. */
   readonly fingerprint: string
@@ -23,20 +22,20 @@ export interface HostKey {
 export type HostKeyVerdict =
   | { readonly kind: 'known' }
   | { readonly kind: 'unknown' }
-  /** Another key is on record for this host, at these places (`file:line`). */
+  /** known_hosts has a different key for this host. `places` lists the entries as `file:line`. */
   | { readonly kind: 'changed'; readonly places: readonly string[] }
   | { readonly kind: 'revoked'; readonly places: readonly string[] }
 
-/** What known_hosts says about one host and port; read once before the handshake. */
+/** The known_hosts entries for one host and port, read once before the handshake. */
 export interface HostKeyRecord {
   verdict(key: HostKey): HostKeyVerdict
-  /** Key algorithms to offer, those of keys on record first, so that a known key is not missed for another type. */
+  /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
-  /** Whether fingerprints vouch for this host: their keys may be of a type that the server does not show first. */
+  /** Whether other connections pin this host. A pinned key may not be the type that the server presents first. */
   readonly vouched: boolean
 }
 
-/** The public key as the server sent it (RFC 4253, 6.6: its first string is the type). */
+/** Parses a public key in wire format, whose first string is the type (RFC 4253, 6.6). */
 export function hostKeyOf(raw: Buffer): HostKey {
   const length = raw.length >= 4 ? raw.readUInt32BE(0) : 0
   return {
@@ -50,18 +49,18 @@ export function hostKeyOf(raw: Buffer): HostKey {
 export const fingerprintOf = (raw: Buffer): string =>
   `SHA256:${createHash('sha256').update(raw).digest('base64').replace(/=+$/, '')}`
 
-/** Where known_hosts looks. */
+/** Identifies a host in known_hosts. */
 export interface HostKeyPlace {
   readonly host: string
   readonly port: number
-  /** `knownName` of the first jump host, where the address means something only behind it. */
+  /** The known_hosts name of the first jump host, if the address is only meaningful behind it. */
   readonly gate?: string | null | undefined
 }
 
 /**
- * Reads the user's, the machine's and the app's known_hosts for one host. Files that are missing hold nothing.
- * @param vouching fingerprints that were accepted for this host elsewhere: they vouch for a key, but never against one
- * @param files those that ssh reads for this host; the usual ones then only vouch for a key, too
+ * Reads the user's, the system's and Swarmdeck's known_hosts files for one host. Missing files count as empty.
+ * @param otherPins fingerprints accepted for this host by other connections. They can confirm a key but never reject it.
+ * @param files the files that ssh uses for this host. If set, the default files can likewise only confirm a key.
  */
 export async function readHostKeyRecord(
   at: HostKeyPlace,
@@ -77,7 +76,7 @@ export async function readHostKeyRecord(
   return recordFrom(entries, at, vouching, aside)
 }
 
-/** The same from entries that are read already; those `aside` vouch for a key, but never against one. */
+/** `fallbackEntries` can confirm a key but never reject it. */
 export function recordFrom(
   entries: readonly KnownHost[],
   { host, port, gate = null }: HostKeyPlace,
@@ -87,7 +86,7 @@ export function recordFrom(
   const name = knownName(host, port)
   const routed = gate === null ? null : nameBehind(name, gate)
   const here = entries.filter((entry) => entry.matches(name) || (routed !== null && entry.matches(routed)))
-  // As ssh does: a key on record for the host without a port vouches for other ports too, but never against.
+  // Like ssh, let an entry without a port confirm a key on other ports, but never reject one.
   const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(knownName(host, 22)))
   const types = [...here, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
   return {
@@ -99,7 +98,7 @@ export function recordFrom(
       if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.place) }
       const onRecord = here.filter((entry) => !entry.revoked)
       if (onRecord.some(same)) return { kind: 'known' }
-      // Private addresses come again behind other jump hosts: what was met behind one of those says nothing against this key.
+      // Private addresses are reused across networks, so ignore keys recorded behind a different jump host.
       const against = onRecord.filter((entry) => routed === null || !entry.isBehind || entry.matches(routed))
       if (against.length > 0) return { kind: 'changed', places: against.map((entry) => entry.place) }
       const vouched =
@@ -112,9 +111,9 @@ export function recordFrom(
 }
 
 /**
- * Judges the key a server presented; null where it may be trusted.
- * A pinned fingerprint vouches for an unknown key, but never against known_hosts, and another key than the pinned one
- * counts as changed. Details of the error: fingerprint, key (`type base64`), keyType, host, port, gate, places.
+ * Returns null if the server's key is trusted, and an error otherwise. A pinned fingerprint confirms an unknown
+ * key but never overrides known_hosts. A key that differs from the pin counts as changed.
+ * Error details: fingerprint, key (`type base64`), keyType, host, port, gate, places.
  */
 export function refuseHostKey(
   key: HostKey,
@@ -143,42 +142,42 @@ export function refuseHostKey(
   if (verdict.kind === 'changed')
     return new AppError(
       'ssh.hostKeyChanged',
-      `The host key of ${where} is not the one on record${on}: the machine was reinstalled, or somebody is in between.`,
+      `The host key of ${where} does not match the saved key${on}. The server may have been reinstalled, or someone may be intercepting the connection.`,
       {
         details,
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed; only then remove the old line. Where that line is of another machine with the same private address, replace its first word with ${name},${nameBehind(name, 'ITS-JUMP-HOST')} instead.`,
+              hint: `Find out why the key changed before you remove the old line. If that line belongs to another server with the same private address, replace its first field with ${name},${nameBehind(name, 'ITS-JUMP-HOST')} instead.`,
             }),
       },
     )
   if (at.pinned !== null && !samePin(at.pinned, key))
     return new AppError(
       'ssh.hostKeyChanged',
-      `The host key of ${where} is not the one this connection is pinned to (${at.pinned}).`,
+      `The host key of ${where} does not match the fingerprint pinned for this connection (${at.pinned}).`,
       {
         details,
-        hint: 'Find out why the key changed. Only then edit the connection and enter its new fingerprint.',
+        hint: 'Find out why the key changed before you edit the connection and enter the new fingerprint.',
       },
     )
   if (verdict.kind === 'unknown' && at.pinned === null)
     return new AppError(
       'ssh.hostKeyUnknown',
-      `The host key of ${where} is not known here: ${key.type} ${key.fingerprint}.`,
+      `The host key of ${where} is unknown: ${key.type} ${key.fingerprint}.`,
       { details },
     )
   return null
 }
 
-/** Whether a fingerprint, with or without padding, is that of the key. */
+/** Ignores base64 padding in the pinned fingerprint. */
 export const samePin = (pinned: string, key: HostKey): boolean =>
   pinned.replace(/=+$/, '') === key.fingerprint
 
 /**
- * Remembers a host key in the app's own known_hosts, or the user's (~/.ssh 0700, file 0600).
- * @param trust.key as in `ssh-ed25519 AAAA…`
- * @throws AppError ssh.hostKeyChanged, ssh.hostKeyRevoked; input.invalid for what is not a key; store.failed
+ * Saves a host key in Swarmdeck's known_hosts or in the user's (creating ~/.ssh as 0700 and the file as 0600).
+ * @param trust.key for example `ssh-ed25519 AAAA…`
+ * @throws AppError ssh.hostKeyChanged, ssh.hostKeyRevoked, store.failed; input.invalid if the key is malformed
  */
 export async function trustHostKey(
   trust: HostKeyPlace & { readonly key: string; readonly remember: 'app' | 'user' },
@@ -191,18 +190,20 @@ export async function trustHostKey(
     key.base64.replace(/=+$/, '') !== base64.replace(/=+$/, '') ||
     /[\s,|*?!]/.test(`${trust.host}${trust.gate ?? ''}`)
   )
-    throw new AppError('input.invalid', 'This is not a host key as known_hosts holds it.', { field: 'key' })
+    throw new AppError('input.invalid', 'This is not a valid host key in known_hosts format.', {
+      field: 'key',
+    })
   const record = await readHostKeyRecord(trust, deps)
   if (record.verdict(key).kind === 'known') return
   const refusal = refuseHostKey(key, record, { ...trust, pinned: key.fingerprint })
   if (refusal) throw refusal
   const name = knownName(trust.host, trust.port)
   const gate = trust.gate ?? null
-  // A second machine of that address would weaken what is on record for the first, where nothing stands before it.
+  // If another server already uses this address, adding the plain name would make both keys valid for it.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
   const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [nameBehind(name, gate)])]
-  // ssh itself knows nothing of the second name.
+  // ssh does not understand jump-scoped names, so an entry with only that name goes in Swarmdeck's file.
   const folder = trust.remember === 'user' && !isTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
   await append(folder, `${names.join(',')} ${key.type} ${key.base64}\n`)
 }

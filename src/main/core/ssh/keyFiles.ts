@@ -1,9 +1,11 @@
-// The keys of this account, to choose one from.
+/**
+ * Lists the user's key files, such as `~/.ssh/id_ed25519`. If there is no private key file, lists the `.pub`
+ * file instead, because an agent may hold the key.
+ */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
-/** As in `~/.ssh/id_ed25519`; `….pub` where only an agent can hold the private half. */
 export async function keyFiles({ homeDir }: Pick<LinkDeps, 'homeDir'>): Promise<string[]> {
   const names = await readdir(join(homeDir, '.ssh')).catch((): string[] => [])
   return names

@@ -1,18 +1,18 @@
 // Reads the lines of a known_hosts file: plain, hashed and [host]:port names, wildcards, negation, @revoked.
 import { createHmac } from 'node:crypto'
 
-/** One usable line. `keyType` and `key` (base64) are as written; `place` is `file:line`. */
+/** `keyType` and `key` (base64) are copied from the line. `location` is `file:line`. */
 export interface KnownHost {
   readonly revoked: boolean
   readonly matches: (name: string) => boolean
   readonly keyType: string
   readonly key: string
   readonly place: string
-  /** It was met behind a jump host (see `nameBehind`): the same address may be another machine behind another one. */
+  /** Saved for a host behind a jump host (see `toJumpScopedName`). Other networks may reuse the address. */
   readonly isBehind: boolean
 }
 
-/** Every line that names a host key. Comments, broken lines and @cert-authority are left out (sshd(8), SSH_KNOWN_HOSTS). */
+/** Skips comments, malformed lines and @cert-authority entries. See SSH_KNOWN_HOSTS in sshd(8). */
 export function parseKnownHosts(text: string, file: string): KnownHost[] {
   return text.split(/\r?\n/).flatMap((line, index) => {
     const words = line.trim().split(/\s+/)
@@ -34,7 +34,7 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
   })
 }
 
-/** The name under which known_hosts holds a host: lower case, the port in `[host]:port` unless it is 22. */
+/** Returns the lowercase host, as `[host]:port` unless the port is 22. */
 export function knownName(host: string, port: number): string {
   const name = host.replace(/^\[(.*)\]$/, '$1').toLowerCase()
   return port === 22 ? name : `[${name}]:${port}`
@@ -43,9 +43,9 @@ export function knownName(host: string, port: number): string {
 const behind = '/behind/'
 
 /**
- * The name of an address that means something only behind a jump host, as private ones do. No host is called so: ssh leaves such
- * names alone.
- * @param gate `knownName` of the first jump host
+ * Builds a name for an address that is only meaningful behind a jump host, such as a private address. It is not
+ * a valid hostname, so ssh ignores it.
+ * @param jumpHost the known_hosts name of the first jump host
  */
 export const nameBehind = (name: string, gate: string): string => `${name}${behind}${gate}`
 
@@ -55,7 +55,7 @@ function hashedName(field: string): (name: string) => boolean {
   return (name) => createHmac('sha1', Buffer.from(salt, 'base64')).update(name).digest('base64') === hash
 }
 
-/** Comma-separated patterns; a matching negation outweighs every other one. */
+/** Matches comma-separated patterns. A matching negation overrides all other patterns. */
 function namePatterns(field: string): (name: string) => boolean {
   const patterns = field.split(',').map((pattern) => {
     const negated = pattern.startsWith('!')

@@ -1,8 +1,9 @@
-// ssh2 gives its keys to node:crypto anew with each packet. As bytes, that takes Node 24 about 80 µs; as a KeyObject, 8 µs.
+// ssh2 passes its keys to node:crypto for every packet. On Node 24 that takes about 80 µs with a Buffer and
+// 8 µs with a KeyObject.
 import { createSecretKey } from 'node:crypto'
 import type { Client } from 'ssh2'
 
-/** To be called after each key exchange. Does nothing where ssh2 keeps its keys elsewhere. */
+/** Call after each key exchange. Does nothing if ssh2's private fields have changed. */
 export function keepKeyObjects(client: Client): void {
   const protocol = partOf(client, '_protocol')
   for (const cipher of [partOf(protocol, '_cipher'), partOf(protocol, '_decipher')]) {

@@ -1,7 +1,7 @@
-// Host keys that saved connections are pinned to: what was accepted for a machine once counts on every other way to it.
+// A host key pinned by one saved connection is also trusted on every other route to that host.
 import type { Endpoint } from '../../../shared/model/connection.ts'
 
-/** Fingerprints pinned for this host and port, by targets and jump hosts alike. Pure. */
+/** Includes the pins of both targets and jump hosts. */
 export function pinnedKeys(endpoints: readonly Endpoint[], host: string, port: number): string[] {
   const hops = endpoints.flatMap((endpoint) => (endpoint.kind === 'ssh' ? [endpoint, ...endpoint.jump] : []))
   const pins = hops.flatMap((hop) =>

@@ -1,11 +1,10 @@
-// A program or socket of this machine with the ways of an SSH channel.
+// Adapts a local process or socket to the SSH channel interface.
 import { Duplex, PassThrough, type Readable, type Writable } from 'node:stream'
 import type { Channel } from './hopClient.ts'
 
 export class PipeChannel extends Duplex implements Channel {
   readonly stderr: Readable
   readonly type: string
-  /** Received so far. */
   bytesRead = 0
   readonly #readable: Readable
   readonly #writable: Writable
@@ -13,8 +12,8 @@ export class PipeChannel extends Duplex implements Channel {
   #onDestroy: () => void = () => {}
 
   /**
-   * @param pipe.ended with the exit status of a command; a socket has none
-   * @param pipe.end ends the program or socket
+   * @param pipe.ended resolves to the exit code of a process, or undefined for a socket
+   * @param pipe.end stops the process or closes the socket
    */
   constructor(pipe: {
     readonly readable: Readable
@@ -35,7 +34,7 @@ export class PipeChannel extends Duplex implements Channel {
       if (!this.push(chunk)) pipe.readable.pause()
     })
     pipe.readable.once('close', () => this.push(null))
-    // What an error means is told by the end that follows.
+    // Failures are reported through `ended`.
     pipe.readable.on('error', () => {})
     pipe.writable.on('error', () => {})
     void this.#closeAfter(pipe.ended)
@@ -44,7 +43,7 @@ export class PipeChannel extends Duplex implements Channel {
   async #closeAfter(ended: Promise<number | null | undefined>): Promise<void> {
     const status = await ended
     if (status !== undefined) this.emit('exit', status)
-    // What it said last is read before.
+    // Let the remaining output be read before closing.
     if (!this.destroyed && !this.readableEnded)
       await new Promise<void>((resolve) => {
         this.#onDestroy = resolve
@@ -58,7 +57,7 @@ export class PipeChannel extends Duplex implements Channel {
     this.#end()
   }
 
-  /** A program here can only be ended. */
+  /** Signals cannot be forwarded, so any signal stops the process. */
   signal(): void {
     this.#end()
   }

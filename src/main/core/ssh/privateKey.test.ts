@@ -1,4 +1,3 @@
-// Key files of every kind, usable or not.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,26 +25,26 @@ const code = (path: string, passphrase: string | null = null) =>
   )
 
 describe('a private key', () => {
-  it('opens, encrypted with its passphrase', async () => {
+  it('loads with or without encryption', async () => {
     expect(await code(file(plain.private))).toBe('opened')
     expect(await code(file(locked.private), 'right')).toBe('opened')
   })
-  it('that is encrypted says whether the passphrase is missing or wrong', async () => {
+  it('reports whether its passphrase is missing or wrong', async () => {
     expect(await code(file(locked.private))).toEqual({ code: 'ssh.passphraseNeeded', wrong: false })
     expect(await code(file(locked.private), 'wrong')).toEqual({ code: 'ssh.passphraseNeeded', wrong: true })
   })
-  it('says which hop it was for and never the passphrase', async () => {
+  it('reports the hop in errors, but never the passphrase', async () => {
     const error: unknown = await openPrivateKey(file(locked.private), 'my guess', 2).catch(
       (caught: unknown) => caught,
     )
     expect(error).toMatchObject({ details: { hop: 2 } })
     expect(JSON.stringify(error)).not.toContain('my guess')
   })
-  it('that is missing, a folder, public or nonsense cannot be read', async () => {
+  it('is unreadable if it is missing, a folder, a public key or invalid', async () => {
     for (const path of [join(folder, 'none'), folder, file(plain.public), file('hello'), file('')])
       expect(await code(path)).toMatchObject({ code: 'ssh.keyUnreadable' })
   })
-  it('of a security key is left to ssh before a passphrase is asked for; its public half, or a certificate, is no key', async () => {
+  it('is unsupported if it is a security key, and unreadable if it is a public key or certificate', async () => {
     const body = Buffer.from(
       `openssh-key-v1\0…aes256-ctr…bcrypt…\0\0\0\x1ask-ssh-ed25519@openssh.com…`,
       'latin1',

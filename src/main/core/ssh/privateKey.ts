@@ -1,4 +1,4 @@
-// Opens a private key file and says exactly why it cannot be used where it cannot.
+// Loads private key files and reports the specific reason if a key cannot be used.
 import { readFile } from 'node:fs/promises'
 import ssh2, { type ParsedKey } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
@@ -8,8 +8,8 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 /**
  * Reads and decrypts a private key (OpenSSH, PEM or PuTTY format).
  * @param path absolute path of the file
- * @param hop which secret to ask for, for `details.hop`: 0 is the target, 1… the jump hosts
- * @throws AppError ssh.keyUnreadable, ssh.keyUnsupported, ssh.passphraseNeeded (`details.wrong`: one was given)
+ * @param hop reported as `details.hop` to identify the secret: 0 for the target, 1… for jump hosts
+ * @throws AppError ssh.keyUnreadable, ssh.keyUnsupported, ssh.passphraseNeeded (`details.wrong` if it was incorrect)
  */
 export async function openPrivateKey(
   path: string,
@@ -30,37 +30,33 @@ export async function openPrivateKey(
     if (parsed.isPrivateKey()) return parsed
     throw new AppError(
       'ssh.keyUnreadable',
-      `The file ${path} holds a public key; the private one is needed.`,
+      `The file ${path} contains a public key. Choose the private key instead.`,
       {
         details: { path, hop },
       },
     )
   }
   if (/no passphrase given/i.test(parsed.message))
-    throw new AppError('ssh.passphraseNeeded', `The key ${path} is encrypted and needs its passphrase.`, {
+    throw new AppError('ssh.passphraseNeeded', `The key ${path} is encrypted and requires a passphrase.`, {
       details: { path, hop, wrong: false },
     })
   if (/bad passphrase|integrity check/i.test(parsed.message))
-    throw new AppError('ssh.passphraseNeeded', `The passphrase given does not open the key ${path}.`, {
+    throw new AppError('ssh.passphraseNeeded', `The passphrase for the key ${path} is incorrect.`, {
       details: { path, hop, wrong: true },
-      hint: 'Enter the right passphrase of the key, or add the key to your SSH agent.',
+      hint: 'Enter the correct passphrase, or add the key to your SSH agent.',
     })
   const code =
     /^Unsupported/i.test(parsed.message) && data.includes('PRIVATE KEY')
       ? 'ssh.keyUnsupported'
       : 'ssh.keyUnreadable'
-  throw new AppError(
-    code,
-    `The file ${path} is not a private key that can be read: ${lowerFirst(parsed.message)}.`,
-    {
-      details: { path, hop },
-    },
-  )
+  throw new AppError(code, `The file ${path} is not a readable private key: ${lowerFirst(parsed.message)}.`, {
+    details: { path, hop },
+  })
 }
 
 /**
- * The public half of a key file, in SSH's own format: from the file itself, else from the one with `.pub` beside it. Null
- * where neither tells it without a passphrase.
+ * Returns the public key in SSH wire format, from the key file or else its `.pub` file. Returns null if neither
+ * can be read without a passphrase.
  */
 export async function publicKeyOf(path: string): Promise<Buffer | null> {
   for (const file of [path, `${path}.pub`]) {
@@ -76,9 +72,9 @@ export async function publicKeyOf(path: string): Promise<Buffer | null> {
 function parse(data: Buffer, passphrase: string | null): ParsedKey | Error {
   try {
     const parsed: unknown = ssh2.utils.parseKey(data, passphrase ?? undefined)
-    // Typed as one key, documented as several: the OpenSSH format allows more, only one is ever written.
+    // Despite its type, parseKey may return an array. The OpenSSH format allows several keys but only uses one.
     const key: unknown = Array.isArray(parsed) ? parsed[0] : parsed
-    return key instanceof Error || isParsedKey(key) ? key : new Error('the file holds no key')
+    return key instanceof Error || isParsedKey(key) ? key : new Error('the file does not contain a key')
   } catch (error) {
     return error instanceof Error ? error : new Error('the file is damaged')
   }
@@ -87,15 +83,15 @@ function parse(data: Buffer, passphrase: string | null): ParsedKey | Error {
 const isParsedKey = (value: unknown): value is ParsedKey =>
   typeof value === 'object' && value !== null && 'isPrivateKey' in value
 
-/** What ssh2 cannot use, recognised before it is decrypted: the OpenSSH format names the type in the open. */
+/** Detects keys that ssh2 cannot use before decrypting. The OpenSSH format stores the key type unencrypted. */
 function unusableKind(
   text: string,
 ): { code: 'ssh.keyUnsupported' | 'ssh.keyUnreadable'; why: string } | null {
-  const sk = 'is a FIDO security key, which only ssh itself can use'
+  const sk = 'is a FIDO security key, which only the ssh command can use'
   if (/^(?:sk-|ssh-|ecdsa-)\S*-cert-v0\d@openssh\.com\s/.test(text))
-    return { code: 'ssh.keyUnreadable', why: 'is a certificate; choose the private key beside it' }
+    return { code: 'ssh.keyUnreadable', why: 'is a certificate; choose the matching private key instead' }
   if (/^(?:ssh-(?:rsa|ed25519|dss)|ecdsa-sha2-\S+|sk-(?:ssh|ecdsa)-\S+) AAAA/.test(text))
-    return { code: 'ssh.keyUnreadable', why: 'is a public key; the private one is needed' }
+    return { code: 'ssh.keyUnreadable', why: 'is a public key; choose the private key instead' }
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([\s\S]+?)-----END/.exec(text)?.[1]
   const open = body === undefined ? '' : Buffer.from(body, 'base64').subarray(0, 400).toString('latin1')
   return /sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com/.test(open)
@@ -105,8 +101,8 @@ function unusableKind(
 
 function reasonOf(cause: unknown): string {
   const code = cause instanceof Error && 'code' in cause ? cause.code : null
-  if (code === 'ENOENT') return 'there is no such file'
-  if (code === 'EACCES' || code === 'EPERM') return 'this account may not read it'
+  if (code === 'ENOENT') return 'the file does not exist'
+  if (code === 'EACCES' || code === 'EPERM') return 'permission denied'
   if (code === 'EISDIR') return 'it is a folder'
   return errorMessage(cause)
 }

@@ -1,4 +1,4 @@
-// A ProxyCommand of the ssh configuration: a program of this machine whose stdin and stdout lead to the SSH server.
+// Runs a ProxyCommand from the SSH config: a local process whose stdin and stdout connect to the SSH server.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
@@ -8,13 +8,13 @@ import { PipeChannel } from './pipeChannel.ts'
 
 export interface Proxy {
   readonly channel: PipeChannel
-  /** Why nothing came of it, where the program has just ended by itself. */
+  /** Returns the error if the process has just exited on its own, and null otherwise. */
   readonly failure: () => Promise<AppError | null>
 }
 
 /**
- * Starts the command as ssh does. It has no terminal: what would ask there for a password fails instead of waiting.
- * @throws AppError ssh.jumpFailed where a name in it could be read as something else by the shell
+ * Starts the command as ssh does. It has no TTY, so a password prompt fails instead of hanging.
+ * @throws AppError ssh.jumpFailed if the host or user name contains characters that are unsafe in a shell
  */
 export function openProxy(
   command: string,
@@ -25,7 +25,7 @@ export function openProxy(
   if (!/^[\w.:%[\]][\w.:%[\]-]*$/.test(to.host) || !/^[\w.@+][\w.@+-]*$/.test(to.user))
     throw new AppError(
       'ssh.jumpFailed',
-      `The ProxyCommand for ${where} cannot be given this host name and login.`,
+      `The ProxyCommand for ${where} cannot be run because the hostname or username contains unsupported characters.`,
     )
   const child = startProcess({ shell: deps.platform === 'win32' ? command : `exec ${command}` }, deps)
   let said = ''
@@ -50,15 +50,15 @@ export function openProxy(
   return {
     channel: new PipeChannel({ readable: child.stdout, writable: child.stdin, ended, end }),
     failure: async () => {
-      // Its output ends a moment before itself.
+      // The output closes slightly before the process exits.
       if ((await Promise.race([ended, pause(500, null)])) === null) return null
       const reason = said.trim().split(/\r?\n/).at(-1) ?? ''
       return new AppError(
         'ssh.jumpFailed',
-        `The ProxyCommand of the ssh configuration for ${where} ended${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
+        `The ProxyCommand for ${where} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
         {
-          hint: `Run ssh ${to.name} in a terminal: it shows what the command asks or lacks.`,
-          // What an ssh in it reports when sshd refuses a connection (MaxStartups).
+          hint: `Run ssh ${to.name} in a terminal to see the command’s prompts and errors.`,
+          // A nested ssh prints this when sshd drops the connection because of MaxStartups.
           details: { hungUp: /kex_exchange_identification/.test(said) },
         },
       )

@@ -1,4 +1,4 @@
-// Asks the user once for all ways that need the same login: whoever comes later uses the session that the answer opened.
+// Prompts the user only once per login. Other connections that need the same login reuse the session.
 import { AppError } from '../../../shared/errors.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { WayHop } from './configuredWay.ts'
@@ -8,22 +8,21 @@ import type { SshSession } from './sshSession.ts'
 
 type Outcome = 'over' | 'gaveUp'
 
-/** By place. */
+/** Keyed by `getSessionKey`. */
 const open = new Map<string, SshSession>()
-/** The logins for which the user is being asked. */
+/** Logins that are waiting for the user to answer a prompt. */
 const asking = new Map<string, Promise<Outcome>>()
 
 interface Wanted {
-  /** The hops up to this login, itself the last. */
+  /** The hops up to and including this login. */
   readonly way: readonly WayHop[]
-  /** Their passwords and passphrases, as far as they are known. */
+  /** The password or passphrase of each hop, or null if unknown. */
   readonly secrets: ReadonlyArray<string | null>
 }
 
-/** Whether the key that this hop showed may be trusted. */
 type Trusts = (hop: WayHop, key: HostKey) => Promise<boolean>
 
-/** One login, unless another asks the same question or has had it answered. */
+/** Logs in, or joins another connection that has completed or is prompting for the same login. */
 export class SharedLogin {
   readonly ask: Ask | null
   readonly #place: string
@@ -31,7 +30,7 @@ export class SharedLogin {
   readonly #trustsKey: Trusts
   readonly #attempt: Attempt
   #tell: ((outcome: Outcome) => void) | null = null
-  /** What another opened while this login was at its question. */
+  /** A session that another connection opened while this login was about to prompt. */
   #instead: SshSession | null = null
 
   constructor(wanted: Wanted, trusts: Trusts, attempt: Attempt) {
@@ -45,7 +44,8 @@ export class SharedLogin {
       (async (question) => {
         if (this.#tell === null) {
           this.#instead = await this.#join(true)
-          if (this.#instead) throw new AppError('cancelled', 'Another connection has logged in there.')
+          if (this.#instead)
+            throw new AppError('cancelled', 'Another connection has already logged in to this server.')
         }
         const answers = await ask(question)
         if (answers === null) this.#tell?.('gaveUp')
@@ -53,14 +53,14 @@ export class SharedLogin {
       })
   }
 
-  /** The session of others, one use of it; null where there is none that answers. */
+  /** Takes a reference to an existing shared session. Returns null if none is responding. */
   async present(): Promise<SshSession | null> {
     const known = open.get(this.#place)
     if (known === undefined || !(await this.#trusts(known)) || !(await known.answers())) return null
     return known.join() ? known : null
   }
 
-  /** That of others, waiting for the answer they are asked for, else the one that `logIn` opens. */
+  /** Joins a shared session, waiting for its prompt if necessary, or else calls `logIn`. */
   async open(logIn: () => Promise<SshSession>): Promise<SshSession> {
     const others = await this.#join(false)
     if (others) return others
@@ -71,7 +71,7 @@ export class SharedLogin {
     } catch (error) {
       if (this.#attempt.signal.aborted) this.#instead?.leave()
       else if (this.#instead) return this.#instead
-      // Nobody could answer here, or the server lost its patience while others were asked.
+      // This attempt could not prompt, or the server timed out while another connection was prompting.
       else if (this.#tell === null && asking.has(this.#place)) {
         const answered = await this.#join(false)
         if (answered) return answered
@@ -90,7 +90,10 @@ export class SharedLogin {
     })
   }
 
-  /** @param claim where nobody is at it, this login is from now on @throws AppError cancelled, or the signal's reason */
+  /**
+   * @param claim whether to take ownership of the prompt if no other login has it
+   * @throws AppError cancelled, or the signal's reason
+   */
   async #join(claim: boolean): Promise<SshSession | null> {
     for (;;) {
       const known = open.get(this.#place)
@@ -103,10 +106,11 @@ export class SharedLogin {
         return null
       }
       const name = this.#name()
-      this.#attempt.onStep(`Waiting for your answer to ${name}`)
+      this.#attempt.onStep(`Waiting for you to answer the login prompt for ${name}`)
       const wait = (): Promise<Outcome> => until(others, this.#attempt.signal)
       const outcome = await (this.#attempt.ask ? this.#attempt.unhurried(wait) : wait())
-      if (outcome === 'gaveUp') throw new AppError('cancelled', `The questions of ${name} were not answered.`)
+      if (outcome === 'gaveUp')
+        throw new AppError('cancelled', `The login prompt for ${name} was not answered.`)
     }
   }
 
@@ -136,7 +140,7 @@ export class SharedLogin {
   }
 }
 
-/** The same machine by the same way, and the same login proven alike. */
+/** Sessions are shared only if the route, users and credentials all match. */
 const placeOf = ({ way, secrets }: Wanted): string =>
   JSON.stringify(
     way.map(({ host, port, hop, proxyCommand }, at) => [

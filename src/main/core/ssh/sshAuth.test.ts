@@ -1,4 +1,4 @@
-// Which keys a login offers, with an agent that holds many.
+// Tests which keys are offered when the agent holds many.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { tmpdir } from 'node:os'
@@ -30,7 +30,6 @@ const parsed = (pair: { readonly private: string }) => {
 }
 const publicOf = (line: string): string => line.split(' ')[1] ?? ''
 
-/** An agent on a socket of its own that holds these keys. */
 async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Promise<string> {
   const keys = pairs.map(parsed)
   const server = net.createServer((socket) => {
@@ -50,7 +49,7 @@ async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Pr
   return path
 }
 
-/** Logs in where only `right` is taken; answers the keys that were offered, in order. */
+/** Logs in to a server that accepts only `accepted`, and returns the offered keys in order. */
 async function offered(right: { readonly public: string }, agent: string): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
@@ -79,11 +78,11 @@ async function offered(right: { readonly public: string }, agent: string): Promi
 const others = Array.from({ length: 7 }, () => keyPair())
 const mine = keyPair()
 
-it('are all of the agent’s, as it has them', async () => {
+it('offers all agent keys by default', async () => {
   expect(await offered(mine, await agentWith([...others, mine]))).toHaveLength(8)
 })
 
-it('are the configured ones first, held by the agent or not: a server hangs up after a few', async () => {
+it('offers configured keys first, whether or not the agent holds them', async () => {
   write('config', 'Host 127.*\n IdentityFile ~/.ssh/held\n IdentityFile ~/.ssh/mine\n')
   const [held = mine, ...rest] = others
   write('held.pub', held.public)
@@ -93,13 +92,13 @@ it('are the configured ones first, held by the agent or not: a server hangs up a
   )
 })
 
-it('are those of the IdentityAgent', async () => {
+it('uses the agent set by IdentityAgent', async () => {
   const agent = await agentWith([mine])
   write('config', `Host 127.*\n IdentityAgent "${agent}"\n`)
   expect(await offered(mine, join(home, 'none'))).toEqual([publicOf(mine.public)])
 })
 
-it('are the configured ones alone with IdentitiesOnly, each once, whether the agent holds them or not', async () => {
+it('offers only the configured keys, once each, with IdentitiesOnly', async () => {
   write('config', 'Host 127.*\n IdentityFile ~/.ssh/held\n IdentityFile ~/.ssh/mine\n IdentitiesOnly yes\n')
   const [held = mine, ...rest] = others
   write('held', 'its private half lies in the agent')

@@ -1,4 +1,4 @@
-// How to log in at one hop: which proofs are offered in which order, and what a refusal means.
+// SSH authentication for one hop: which credentials are offered in which order, and how failures are reported.
 import { basename } from 'node:path'
 import type { AnyAuthMethod, AuthenticationType, ParsedKey, Prompt } from 'ssh2'
 import { AppError, assertNever } from '../../../shared/errors.ts'
@@ -11,54 +11,56 @@ import { openPrivateKey } from './privateKey.ts'
 import { namedIdentities, type SshSettings } from './sshSettings.ts'
 import { onlyForSsh } from './systemSsh.ts'
 
-/** The proofs of one login, given to ssh2 one after the other. */
+/** Supplies the credentials of one login to ssh2, one at a time. */
 export interface Login {
-  /** What to offer next; false when nothing is left. `accepted` is null before the server said what it takes. */
+  /** Returns the next method, or false if none is left. `accepted` is null until the server lists its methods. */
   next(
     accepted: readonly AuthenticationType[] | null,
     partial: boolean,
   ): AnyAuthMethod | false | Promise<AnyAuthMethod | false>
-  /** Why it failed, once nothing is left, or once the server has hung up after too many keys. */
+  /** Builds the error after all methods have failed, or after the server disconnected because of too many keys. */
   refusal(hungUp?: boolean): AppError
-  /** How many keys were offered of which the server wanted none. */
+  /** The number of keys offered, or 0 if the server accepted one. */
   keysRefused(): number
-  /** Aborts when the user gives up, or nobody is there to answer: nothing more is to be said to the server. */
+  /** Aborts if the user cancels or cannot be prompted. Nothing more should be sent to the server. */
   readonly givenUp: AbortSignal
-  /** What only the system's ssh can offer, tried before the user is asked for a password. Null for nothing, or after that try. */
+  /**
+   * Returns the credentials that only the system's ssh supports, which are tried before prompting for a password.
+   * Null if there are none or they have already been tried.
+   */
   leftToSsh(): Promise<LeftToSsh | null>
 }
 
 export interface LeftToSsh {
-  /** Login and host as the user named them. */
+  /** `user@host` as the user entered it. */
   readonly name: string
-  /** In words. */
+  /** Descriptions for error messages. */
   readonly proofs: readonly string[]
   readonly settings: SshSettings
   readonly ask: Ask | null
-  /** Whether a question can only be the second step after a key. */
+  /** True if a prompt can only be a second factor after a key. */
   readonly asksNext: boolean
 }
 
 interface Proof {
   readonly name: string
   readonly method: AnyAuthMethod
-  /** Set for a key of the agent. */
   readonly agentKey?: AgentKey
 }
 
 export interface LoginFacts {
-  /** 0 is the target, 1… the jump hosts: which secret is meant. */
+  /** Selects the secret: 0 for the target, 1… for jump hosts. */
   readonly index: number
   readonly secret: string | null
   readonly ask: Ask | null
   readonly settings: SshSettings
-  /** Why the system's ssh could not log in; null before it has tried. */
+  /** The error from the system's ssh, or null if it has not been tried. */
   readonly sshSaid: AppError | null
   readonly deps: Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
 }
 
 /**
- * Gathers what can be offered at a hop before any connection is made.
+ * Collects the credentials for a hop before connecting.
  * @throws AppError ssh.agentMissing, ssh.keyUnreadable, ssh.keyUnsupported, ssh.passphraseNeeded, ssh.secretNeeded
  */
 export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Login> {
@@ -67,9 +69,8 @@ export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Logi
     case 'agent': {
       const found = await findAgent(facts.settings.identityAgent, facts.deps)
       if (found.agent === null)
-        throw new AppError('ssh.agentMissing', `There is no SSH agent to log in with: ${found.reason}.`)
-      if (found.keys.length === 0)
-        throw new AppError('ssh.agentMissing', 'The SSH agent holds no key that can be used.')
+        throw new AppError('ssh.agentMissing', `No SSH agent is available: ${found.reason}.`)
+      if (found.keys.length === 0) throw new AppError('ssh.agentMissing', 'The SSH agent has no usable keys.')
       const { held } = await keysOfFiles(facts.settings.identityFiles, found)
       const others =
         facts.settings.identitiesOnly && held.length > 0
@@ -85,7 +86,7 @@ export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Logi
         return login(hop, alone, [keyProof(username, path, key)])
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        // As ssh does: its public half is enough where the agent holds the key.
+        // Like ssh, accept a public key file if the agent holds the private key.
         const found = await findAgent(facts.settings.identityAgent, facts.deps)
         const { held } = await keysOfFiles([path], found)
         if (held.length > 0) return login(hop, alone, agentProofs(username, found, held))
@@ -96,7 +97,7 @@ export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Logi
     case 'password': {
       const password = facts.secret ?? auth.password ?? null
       if (password === null)
-        throw new AppError('ssh.secretNeeded', `The password of ${hopName(hop)} is not known.`, {
+        throw new AppError('ssh.secretNeeded', `The password for ${hopName(hop)} is required.`, {
           details: { hop: facts.index },
         })
       return login(
@@ -116,9 +117,9 @@ export async function prepareLogin(hop: SshHop, facts: LoginFacts): Promise<Logi
 }
 
 /**
- * Like the ssh command, but that the key files named for the host come before what else the agent holds: a server counts each
- * key, and ends the login after a few. Then what the server asks. Unusable keys are passed over, but a passphrase that is
- * missing is asked for before any password.
+ * Works like the ssh command, except that the host's configured key files come before the agent's other keys,
+ * because servers disconnect after a few failed keys. Interactive prompts come last. Unusable keys are skipped,
+ * but a missing passphrase is requested before any password.
  */
 async function usualLogin(hop: SshHop, facts: LoginFacts): Promise<Login> {
   const { settings, deps } = facts
@@ -151,7 +152,7 @@ async function usualLogin(hop: SshHop, facts: LoginFacts): Promise<Login> {
   return login(hop, facts, proofs, null, problems)
 }
 
-/** A key file that could not be opened here. */
+/** A key file that could not be loaded. */
 interface Problem {
   readonly path: string
   readonly error: AppError
@@ -160,7 +161,7 @@ interface Problem {
 const lockedOf = (problems: readonly Problem[]): AppError | null =>
   (problems.find(({ error }) => error.code === 'ssh.passphraseNeeded') ?? problems[0])?.error ?? null
 
-/** One by one: of several keys offered together, ssh2 does not tell which one the server accepted as a first step. */
+/** Offers agent keys one at a time, because ssh2 does not report which of several was accepted as a first factor. */
 const agentProofs = (
   username: string,
   { agent }: FoundAgent | NoAgent,
@@ -179,9 +180,9 @@ const keyProof = (username: string, path: string, key: ParsedKey): Proof => ({
 })
 
 /**
- * Offers the proofs in order, those the server takes; then, where it is asked for or a second factor is due,
- * keyboard-interactive: one hidden question is answered with the password, all else by the user. `auto` asks too once
- * nothing else is left, for the password where the server takes only that.
+ * Offers the credentials that the server supports, in order. Then tries keyboard-interactive if it was selected
+ * or a second factor is required: a single hidden prompt gets the password, and other prompts go to the user.
+ * `auto` also prompts as a last resort, asking for the password if the server accepts nothing else.
  */
 function login(
   hop: SshHop,
@@ -195,7 +196,7 @@ function login(
   const tried: string[] = []
   let offered: Proof | null = null
   let accepts: readonly AuthenticationType[] = []
-  /** The server wants more after a proof that it accepted. */
+  /** The server accepted one factor and requires another. */
   let isHalfway = false
   const asked = new Set<AuthenticationType>()
   let isPrompted = false
@@ -208,8 +209,8 @@ function login(
   const answersOf = async (question: Omit<Question, 'host'>): Promise<readonly string[] | null> => {
     if (facts.ask === null) {
       givenUp.abort(
-        new AppError('ssh.secretNeeded', `${hopName(hop)} asks for more: ${wordsOf(question)}`, {
-          hint: 'You can answer when you connect.',
+        new AppError('ssh.secretNeeded', `${hopName(hop)} requires additional input: ${wordsOf(question)}`, {
+          hint: 'You will be prompted when you connect.',
           details: { hop: facts.index, isQuestion: true },
         }),
       )
@@ -218,7 +219,7 @@ function login(
     try {
       const answers = await facts.ask({ host: hop.host, ...question })
       if (answers !== null) return answers
-      givenUp.abort(new AppError('cancelled', `The questions of ${hopName(hop)} were not answered.`))
+      givenUp.abort(new AppError('cancelled', `The login prompt for ${hopName(hop)} was not answered.`))
     } catch (error) {
       givenUp.abort(error)
     }
@@ -241,21 +242,20 @@ function login(
     const shown = prompts.map(({ prompt: text, echo }) => ({ text: text.trim(), echo: echo === true }))
     const answers = await answersOf({ title, prompts: shown })
     if (answers === null) return
-    if (!tried.includes('the answers given')) tried.push('the answers given')
+    if (!tried.includes('your answers')) tried.push('your answers')
     finish([...answers])
   }
 
-  /** The password as the user types it. */
   const typedPassword = async (): Promise<AnyAuthMethod | false> => {
     isPrompted = true
-    const prompts = [{ text: `Password of ${hopName(hop)}`, echo: false }]
+    const prompts = [{ text: `Password for ${hopName(hop)}`, echo: false }]
     const [typed] = (await answersOf({ title: '', prompts })) ?? []
     if (typed === undefined) return false
     tried.push('the password')
     return { type: 'password', username: hop.user, password: typed }
   }
 
-  // A key whose passphrase is missing comes first: its own error has that asked for.
+  // A missing passphrase takes priority, because its error makes the UI ask for the passphrase.
   const lastResort = hop.auth.kind === 'auto' && facts.ask !== null && locked?.code !== 'ssh.passphraseNeeded'
 
   const leftToSsh = async (): Promise<LeftToSsh | null> => {
@@ -278,7 +278,6 @@ function login(
     return left
   }
 
-  /** What the user is asked for. */
   const lastOffer = (
     accepted: readonly AuthenticationType[],
   ): AnyAuthMethod | false | Promise<AnyAuthMethod | false> => {
@@ -309,10 +308,10 @@ function login(
   return {
     givenUp: givenUp.signal,
     next(accepted, partial) {
-      // The first offer is no proof at all: the refusal names what the server takes, and costs no attempt.
+      // Start with `none`: the rejection lists the supported methods and does not count as a failed attempt.
       if (accepted === null) return { type: 'none', username: hop.user }
-      // ssh2 does not pass on what the server answers to a key of the agent. A signature that did not log in was the first
-      // step, and the second is nearly always a question; another answer tells what it takes instead.
+      // ssh2 hides the server's response to an agent key. If a key signed but the login continues, it was the
+      // first factor. The second is almost always a prompt; if not, the next response lists the methods.
       const isAgentStep = offered?.agentKey?.hasSigned === true
       offered = null
       isHalfway ||= partial || isAgentStep
@@ -324,7 +323,7 @@ function login(
         const needs = proof.method.type === 'agent' ? 'publickey' : proof.method.type
         if (proof.method.type === 'password') {
           if (accepted.includes('password')) passwordUsed = true
-          else continue // keyboard-interactive below may still take it
+          else continue // The password may still be used for keyboard-interactive.
         } else if (!accepted.includes(needs)) continue
         tried.push(proof.name)
         offered = proof
@@ -340,7 +339,7 @@ function login(
       const keys = keysRefused()
       if (hungUp && keys > 1)
         return new AppError('ssh.authFailed', `${hop.host} closed the connection after ${keys} keys.`, {
-          hint: 'Name the key in ~/.ssh/config (IdentityFile) or choose it here.',
+          hint: 'Set the key with IdentityFile in ~/.ssh/config, or choose it here.',
           details: { hop: facts.index, keys },
         })
       if (locked?.code === 'ssh.passphraseNeeded') return locked
@@ -350,15 +349,16 @@ function login(
       const hint = sshSaid ?? hintFor(hop, asks && !isPrompted)
       if (hop.auth.kind === 'auto' && tried.length === 0 && !isPrompted) {
         if (locked) return locked
-        return new AppError(
-          'ssh.authFailed',
-          `No SSH agent and no key file was found to log in to ${hopName(hop)}.`,
-          { hint: hint ?? noProofHint, details },
-        )
+        return new AppError('ssh.authFailed', `No SSH agent or key file was found for ${hopName(hop)}.`, {
+          hint: hint ?? noProofHint,
+          details,
+        })
       }
       const offer =
-        tried.length > 0 ? `did not accept ${listed(counted(tried))}` : `takes none of what was offered`
-      const only = takes.length > 0 ? `; it takes ${listed(takes)}` : ''
+        tried.length > 0
+          ? `did not accept ${listed(counted(tried))}`
+          : `does not support any of the offered login methods`
+      const only = takes.length > 0 ? `; it accepts ${listed(takes)}` : ''
       return new AppError('ssh.authFailed', `${hopName(hop)} ${offer}${only}.`, {
         ...(hint === null ? {} : { hint }),
         details,
@@ -369,7 +369,7 @@ function login(
 
 const agentName = 'the agent'
 
-/** The agent's keys as one: `the agent (8 keys)`. */
+/** Collapses the agent's keys into one entry, such as `the agent (8 keys)`. */
 function counted(tried: readonly string[]): readonly string[] {
   const keys = tried.filter((name) => name === agentName).length
   const words = `${agentName} (${keys === 1 ? '1 key' : `${keys} keys`})`
@@ -381,10 +381,10 @@ const wordsOf = ({ prompts }: Pick<Question, 'prompts'>): string =>
 
 const noProofHint = 'Start an SSH agent and add a key (ssh-add), or choose a key file or a password.'
 
-/** Where the server would take an answer of the user that nobody was there to give. */
+/** Returns a hint if the server accepts interactive login but the user could not be prompted. */
 const hintFor = (hop: SshHop, unasked: boolean): string | null =>
   hop.auth.kind === 'auto' && unasked
-    ? 'Choose Password under “Log in with”, or add the cluster: you are then asked what the server asks.'
+    ? 'Choose Password under “Log in with”, or add the cluster and answer the server’s prompts when it connects.'
     : null
 
 const listed = (items: readonly string[]): string =>

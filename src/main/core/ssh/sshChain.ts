@@ -1,4 +1,4 @@
-// The way to a machine: every hop in order, each with its host key checked, the next through the one before.
+// Opens an SSH connection hop by hop, tunneling each hop through the previous one.
 import type { Duplex } from 'node:stream'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from 'ssh2'
@@ -21,9 +21,9 @@ import { logInBySystem } from './systemSsh.ts'
 import { openTcp } from './tcp.ts'
 
 /**
- * Connects, checks the host key of every hop, logs in; begins behind the last hop whose session can be shared. When it
- * fails, only a session that cost the user an answer stays open for a while. The session is to be left by the caller.
- * @throws AppError ssh.* (details.hop: 0 the target, 1… the jump hosts), or the reason of `attempt.signal`
+ * Connects, verifies each hop's host key and authenticates, starting after the last hop that has a shared session.
+ * On failure, only sessions that required a prompt stay open for a while. The caller must release the session.
+ * @throws AppError ssh.* (details.hop is 0 for the target, 1… for jump hosts), or the reason of `attempt.signal`
  */
 export async function openChain(
   endpoint: SshEndpoint,
@@ -42,7 +42,7 @@ export async function openChain(
   })
   let { session, next } = await lastPresent(steps)
   try {
-    // A local problem is told before anything is connected.
+    // Prepare all hops first, so that local problems are reported before connecting.
     const left = steps.slice(next)
     const prepared = await Promise.all(left.map(({ prepare }) => prepare(null)))
     for (const [at, { hop, shared, prepare }] of left.entries()) {
@@ -52,17 +52,17 @@ export async function openChain(
       let own: SshSession | null = null
       const open = async (): Promise<SshSession> =>
         (own = await logInBehind(before, hop, login, prepare, deps, attempt))
-      // Connections to many machines may start at this host.
+      // Connections to many servers may go through this host at once.
       const isGate = at < left.length - 1 || hop.proxyCommand !== null
       session = await shared.open(() => (isGate ? inTurn(hop, open, attempt) : open()))
-      // The session of others has its own way there.
+      // A shared session already holds its own reference to a jump host.
       if (session !== own) before?.leave()
     }
   } catch (error) {
     session?.leave(true)
     throw withUnsupported(error, way)
   }
-  if (!session) throw new AppError('internal', 'An SSH link needs at least one hop.')
+  if (!session) throw new AppError('internal', 'An SSH connection needs at least one hop.')
   return session
 }
 
@@ -76,7 +76,7 @@ async function lastPresent(
   return { session: null, next: 0 }
 }
 
-/** Connects to one hop, through the one before where there is one, and logs in. */
+/** Connects to a hop, through the previous hop if there is one, and authenticates. */
 async function logInBehind(
   before: SshSession | null,
   hop: WayHop,
@@ -89,7 +89,7 @@ async function logInBehind(
   let hostKey: HostKey | null = null
   const connect = async (): Promise<Stream> => {
     const name = hostAndPort(hop.host, hop.port, 22)
-    attempt.onStep(before ? `Opening a way to ${name}` : `Connecting to ${name}`)
+    attempt.onStep(before ? `Opening a tunnel to ${name}` : `Connecting to ${name}`)
     const stream = before
       ? { duplex: await forward(before.client, hop, attempt.signal) }
       : await openCarrier(hop, deps, attempt)
@@ -112,7 +112,7 @@ async function trusts(hop: WayHop, key: HostKey, deps: LinkDeps): Promise<boolea
   return refuseHostKey(key, await recordOf(hop, deps), at) === null
 }
 
-/** Names the options of the ssh configuration that ssh would have used there and Swarmdeck does not support. */
+/** Adds a hint if the SSH config uses an unsupported option that could explain the failure. */
 function withUnsupported(error: unknown, way: readonly WayHop[]): unknown {
   if (!(error instanceof AppError)) return error
   const { code, message, hint, details, cause } = error
@@ -125,7 +125,7 @@ function withUnsupported(error: unknown, way: readonly WayHop[]): unknown {
   const settings = way.find(({ index }) => index === details?.['hop'])?.settings
   const options = settings?.notFollowed.filter((option) => wouldHelp[option]) ?? []
   if (options.length === 0) return error
-  const named = `Swarmdeck does not support ${options.join(' and ')}, which your ssh configuration sets.`
+  const named = `Swarmdeck does not support ${options.join(' and ')}, which your SSH config uses.`
   return new AppError(code, message, { hint: `${hint} ${named}`, details, cause })
 }
 
@@ -154,19 +154,18 @@ async function prepareHop(
   }
 }
 
-/** By default sshd refuses connections at random once 10 are logging in (MaxStartups), other users' included. */
+/** By default, sshd randomly drops connections once 10 logins from any users are pending (MaxStartups). */
 const atOnce = 4
 const turns = new Map<string, Slots>()
-/** Before the next try after such a refusal; milliseconds. */
 const pauses = [300, 800, 2000]
 
-/** Logs in to a host that others are reached through: a few at a time, and again after a refusal. */
+/** Limits concurrent logins to a jump host and retries if it drops the connection. */
 async function inTurn<T>(
   { host, port, proxyCommand }: WayHop,
   logInOnce: () => Promise<T>,
   attempt: Attempt,
 ): Promise<T> {
-  // A ProxyCommand differs only in the name of the machine behind it.
+  // Remove the target's name, so that all hosts behind the same ProxyCommand share one limit.
   const gate = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
   const slots = turns.get(gate) ?? new Slots(atOnce)
   turns.set(gate, slots)
@@ -188,7 +187,7 @@ async function inTurn<T>(
 
 interface Stream {
   readonly duplex: Duplex
-  /** Why the ProxyCommand ended. */
+  /** Returns the error if the ProxyCommand exited. */
   readonly failure?: () => Promise<AppError | null>
 }
 
@@ -209,7 +208,7 @@ async function openCarrier(
   return { duplex: channel, carrier: channel, failure }
 }
 
-/** First by ssh2, then by the system's ssh with what ssh2 cannot offer, then with what the user is asked for. */
+/** Tries ssh2, then the system's ssh for credentials that ssh2 does not support, then interactive prompts. */
 async function logInAnyWay(
   login: HopLogin,
   connect: () => Promise<Stream>,
@@ -231,7 +230,7 @@ async function logInAnyWay(
     if (left === null || hostKey === null || attempt.signal.aborted) throw error
     const { duplex } = await connect()
     try {
-      // A security key waits to be touched.
+      // Pause the timeout while the user touches a security key.
       return await attempt.unhurried(() =>
         logInBySystem({ ...login, ...left, hostKey }, duplex, deps, attempt.signal),
       )
@@ -245,7 +244,7 @@ async function logInAnyWay(
 const isLoginRefused = (error: unknown): boolean =>
   error instanceof AppError && (error.code === 'ssh.authFailed' || error.code === 'ssh.keyUnsupported')
 
-/** A pinned key may be of a type the server does not show first: then the others are tried. */
+/** Retries with other host key types, because the pinned key may not be the one that the server presents first. */
 async function withPinRetries(
   hop: HopLogin,
   signal: AbortSignal,
@@ -279,7 +278,7 @@ async function forward(from: HopClient, to: WayHop, signal: AbortSignal): Promis
     const reason = errorMessage(cause).replace(/^\(SSH\) Channel open failure: /, '')
     throw new AppError(
       'ssh.jumpFailed',
-      `The jump host before it could not open a way to ${hostAndPort(to.host, to.port, 22)}: ${reason}.`,
+      `The jump host could not connect to ${hostAndPort(to.host, to.port, 22)}: ${reason}.`,
       { cause, details: { hop: to.index } },
     )
   }

@@ -1,7 +1,6 @@
-// Opens one channel of an SSH client, and forgets it where it comes too late.
+/** Opens an SSH channel. If it opens after the signal has aborted, it is closed immediately. */
 import type { ClientChannel } from 'ssh2'
 
-/** Opens a channel; one that arrives after the signal fired is closed again. */
 export function openChannel(
   signal: AbortSignal,
   open: (done: (error: Error | undefined, channel: ClientChannel) => void) => void,

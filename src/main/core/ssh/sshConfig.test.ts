@@ -1,4 +1,3 @@
-// The text of configuration files, read from real files.
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -21,12 +20,12 @@ const options = async (host: string) => {
 }
 const aliases = async () => (await namedHosts(deps())).map(({ alias }) => alias)
 
-it('names concrete hosts only, each once', async () => {
+it('lists each host once and skips patterns', async () => {
   write('config', 'Host *.example !x one two?\nHost three\nHost one\n')
   expect(await aliases()).toEqual(['one', 'three'])
 })
 
-it('takes the first value found, as ssh does, whatever the case of the keywords', async () => {
+it('uses the first value, like ssh, and ignores keyword case', async () => {
   write('config', 'Host prod\n hostname 10.0.0.1\n USER deploy\nHost *\n User other\n Port 23\n')
   expect(await options('prod')).toEqual({ hostname: ['10.0.0.1'], user: ['deploy'], port: ['23'] })
 })
@@ -41,19 +40,19 @@ it('reads included files: globs, relative to ~/.ssh, nested', async () => {
   expect(await options('elsewhere')).toEqual({ user: ['late'] })
 })
 
-it('survives files that include themselves, and lines that are broken', async () => {
+it('tolerates recursive includes and malformed lines', async () => {
   write('config', 'Include config\nHost "a\nHost good\n HostName 10.0.0.9\n')
   expect(await options('good')).toEqual({ hostname: ['10.0.0.9'] })
 })
 
-it('never runs a command of the configuration', async () => {
+it('never runs commands from the config', async () => {
   const trace = join(home, 'trace')
   write('config', `Match exec "touch ${trace}"\n User evil\n`)
   expect(await options('a')).toEqual({})
   expect(existsSync(trace)).toBe(false)
 })
 
-it('has the login of the configuration where that names one for the host, not for everybody alone', async () => {
+it('returns the configured user unless the host matches only a catch-all', async () => {
   write(
     'config',
     'Host prod\n HostName 10.0.0.1\nHost *.fra\n User fra\nHost bare\n Port 23\nHost * !bare\n User all\n',

@@ -1,4 +1,4 @@
-// The text of ssh's configuration files: the Hosts to offer, which `ssh -G` cannot list, and what stands in for it where there is no ssh.
+// Parses SSH config files to list their hosts, which `ssh -G` cannot do, and as a fallback if ssh is not installed.
 import { glob } from 'node:fs/promises'
 import { homedir, userInfo } from 'node:os'
 import { dirname, isAbsolute, join } from 'node:path'
@@ -10,7 +10,7 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
 
-/** What applies to one host: every value of each option, by its name in lower case. */
+/** All values of each option for one host, keyed by the lowercase option name. */
 export type SshOptions = ReadonlyMap<string, readonly string[]>
 
 export interface NamedHost {
@@ -20,14 +20,14 @@ export interface NamedHost {
 
 const maxIncludeDepth = 16
 
-/** Every alias that the configuration names, without patterns, in the files' order. No command of the configuration is run. */
+/** Lists the host aliases in file order, skipping patterns. Never runs commands from the config. */
 export async function namedHosts(deps: Facts): Promise<readonly NamedHost[]> {
   const config = await readConfig(deps)
   const names = [...new Set(hostPatterns(config).flat())].filter((name) => name !== '' && !/[*?!]/.test(name))
   return names.map((alias) => ({ alias, options: optionsOf(config, alias) }))
 }
 
-/** Whether a Host line means this host in particular: by its name or a pattern, other than one for all hosts. */
+/** Whether a Host line matches this host by name or by a pattern other than a catch-all. */
 export async function isNamedHost(host: string, deps: Facts): Promise<boolean> {
   return hostPatterns(await readConfig(deps)).some((patterns) => {
     const particular = patterns.filter((each) => each.startsWith('!') || !/^[*?]*$/.test(each))
@@ -38,13 +38,13 @@ export async function isNamedHost(host: string, deps: Facts): Promise<boolean> {
   })
 }
 
-/** As `ssh -G` would say it, but for what needs a command or a look-up. */
+/** Equivalent to `ssh -G`, except for options that require a command or a DNS lookup. */
 export const configuredOptions = async (host: string, deps: Facts): Promise<SshOptions> =>
   optionsOf(await readConfig(deps), host)
 
 /**
- * The logins of hosts that a Host of the configuration names, by host; those without one there are left out. `Host *` alone
- * names nobody: what the user chose for all machines counts more.
+ * Maps hosts to their user in the SSH config, omitting hosts without one. A host that matches only `Host *` is
+ * also omitted, so that the username entered for all servers takes precedence.
  */
 export async function configuredUsers(
   hosts: readonly string[],
@@ -58,13 +58,13 @@ export async function configuredUsers(
   return Object.fromEntries(found)
 }
 
-/** The login of this OS account, the default user of ssh. */
+/** Returns the OS username, which is ssh's default user. */
 export function osLogin(deps: Pick<LinkDeps, 'env'>): string {
   const named = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
   return named || (osAccount()?.username ?? 'root')
 }
 
-/** Whether ~ is where ssh looks for it, which goes by the account and not by HOME. */
+/** ssh resolves ~ from the user database, not from HOME, so the two can differ. */
 export const isHomeOfAccount = (homeDir: string): boolean => homeDir === accountHome()
 export const accountHome = (): string => osAccount()?.homedir ?? homedir()
 
@@ -72,7 +72,7 @@ function osAccount(): { readonly username: string; readonly homedir: string } | 
   try {
     return userInfo()
   } catch {
-    return null // an account without an entry in the user database
+    return null // The account has no entry in the user database.
   }
 }
 
@@ -90,7 +90,7 @@ function optionsOf(config: SSHConfig, host: string): SshOptions {
       [value].flat(),
     ]),
   )
-  // Whichever comes first keeps the other from taking effect: `ProxyCommand none` too, `ProxyJump none` not.
+  // The first of ProxyJump and ProxyCommand wins. `ProxyCommand none` counts, but `ProxyJump none` does not.
   if (/^none$/i.test(options.get('proxyjump')?.[0] ?? '')) options.delete('proxyjump')
   const [, second] = [...options.keys()].filter((name) => name === 'proxyjump' || name === 'proxycommand')
   if (second !== undefined) options.delete(second)
@@ -105,7 +105,7 @@ function optionsOf(config: SSHConfig, host: string): SshOptions {
 
 const parsedBefore = new Map<string, SSHConfig>()
 
-/** The user's file and the machine's. The same text is parsed once. */
+/** Reads the user and system config files. Parse results are cached by content. */
 async function readConfig(deps: Facts): Promise<SSHConfig> {
   const files = [join(deps.homeDir, '.ssh', 'config')]
   if (isHomeOfAccount(deps.homeDir)) files.push('/etc/ssh/ssh_config')
@@ -118,7 +118,7 @@ async function readConfig(deps: Facts): Promise<SSHConfig> {
   return config
 }
 
-/** The text of a configuration file with every Include replaced; a missing file is empty. */
+/** Reads a config file and expands its Include directives. A missing file counts as empty. */
 async function readExpanded(path: string, deps: Facts, depth: number): Promise<string> {
   const text = (await readTextFile(path)) ?? ''
   const lines: string[] = []
@@ -133,7 +133,7 @@ async function readExpanded(path: string, deps: Facts, depth: number): Promise<s
       for (const pattern of include.match(/"[^"]+"|[^\s"]+/g) ?? [])
         for (const file of await filesOf(pattern.replaceAll('"', ''), dirname(path), deps))
           lines.push(await readExpanded(file, deps, depth + 1))
-      // What follows the Include belongs to the section it stood in, not to the last one of the included file.
+      // Lines after the Include belong to the enclosing section, not to the included file's last section.
       lines.push(section)
     }
   }
@@ -150,7 +150,7 @@ async function filesOf(pattern: string, folder: string, deps: Facts): Promise<st
   return found.sort()
 }
 
-/** One broken line must not hide all the others: what cannot be parsed by itself is left out. */
+/** Skips lines that cannot be parsed, so that one bad line does not hide the rest. */
 function parseTolerantly(text: string): SSHConfig {
   const parses = (part: string): boolean => {
     try {

@@ -1,4 +1,4 @@
-// The greeting timeout of an SSH login, on a socket in memory and a fake clock.
+// Tests the SSH banner timeout with an in-memory socket and fake timers.
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'

@@ -1,4 +1,4 @@
-// Logs in at one SSH server over a socket that is already open: host key first, then proofs, one outcome.
+// Verifies the host key and authenticates with one SSH server over an already open socket.
 import type { Duplex } from 'node:stream'
 import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,7 +11,7 @@ import type { Login } from './sshAuth.ts'
 export interface HopLogin {
   readonly host: string
   readonly port: number
-  /** Where known_hosts looks for its key; the port and host above, but for a HostKeyAlias. */
+  /** The host and port to look up in known_hosts. Differs from the above only with HostKeyAlias. */
   readonly knownAs: KnownAs
   readonly user: string
   readonly pinned: string | null
@@ -24,21 +24,21 @@ export interface HopLogin {
 /** A server that sends something has this long to identify itself as an SSH server. */
 const greetingMs = 6000
 
-/** Raised inside when the key is of another type than the pinned one: the handshake is tried again without that type. */
+/** Thrown internally if the pinned key may be of another type. The handshake is retried without this type. */
 export class OtherKeyType extends Error {
   readonly keyType: string
   readonly refusal: AppError
   constructor(keyType: string, refusal: AppError) {
-    super('another type of host key')
+    super('unexpected host key type')
     this.keyType = keyType
     this.refusal = refusal
   }
 }
 
 /**
- * Shakes hands and logs in. The socket is destroyed when it fails.
- * @param onHostKey gets the key that was found to be the right one
- * @throws AppError ssh.hostKey…, ssh.authFailed, ssh.protocol and what the login names; OtherKeyType
+ * Performs the handshake and authenticates. Destroys the socket on failure.
+ * @param onHostKey called with the verified host key
+ * @throws AppError ssh.hostKey…, ssh.authFailed, ssh.protocol or an error from the login; KeyTypeMismatchError
  */
 export function logIn(
   hop: HopLogin,
@@ -67,7 +67,8 @@ export function logIn(
     const onAbort = (): void => fail(signal.reason)
     const onGivenUp = (): void => fail(hop.login.givenUp.reason)
 
-    // ssh2 would wait for ever for something else to turn into SSH; silence and a slow key exchange are left to the attempt's timeout.
+    // ssh2 would wait forever for a non-SSH server to send a banner. The attempt timeout covers silent servers
+    // and slow key exchanges.
     const greeting = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
         fail(meaning(new Error('no greeting'), false, hop, where, said()))
@@ -77,7 +78,7 @@ export function logIn(
       authenticating = true
       keepKeyObjects(client)
     })
-    // ssh2 may emit several errors for one failure, and one for each agent that does not answer: the first fatal one counts.
+    // ssh2 may emit several errors for one failure, plus one per unresponsive agent. Use the first fatal one.
     client.on('error', (error) => {
       if (error.level === 'agent') return
       fail(refusal ?? meaning(error, authenticating, hop, where, said()))
@@ -89,7 +90,7 @@ export function logIn(
       fail(
         new AppError(
           'ssh.authFailed',
-          `The password of ${hop.user}@${where} has expired and must be changed there first.`,
+          `The password for ${hop.user}@${where} has expired. Change it on the server first.`,
         ),
       ),
     )
@@ -105,8 +106,8 @@ export function logIn(
       client.connect({
         sock,
         username: hop.user,
-        readyTimeout: 0, // the attempt has its own clock, which stops while the user is asked
-        // The heartbeat of the link notices silence; this ends what still waits, as terminals do, when TCP would give up.
+        readyTimeout: 0, // The attempt has its own timeout, which pauses during prompts.
+        // The heartbeat detects outages. This only closes remaining terminals at about the time TCP would give up.
         keepaliveInterval: 15_000,
         keepaliveCountMax: 60,
         strictVendor: false,
@@ -128,7 +129,7 @@ export function logIn(
         },
         authHandler: (accepted, partial, next) => {
           const offer = (method: AnyAuthMethod | false): void => {
-            // ssh2's types know no way to say "nothing left", its documentation does: false.
+            // ssh2 documents `false` as "no methods left", but its types do not allow it.
             if (method === false) fail(hop.login.refusal())
             else if (!settled) next(method)
           }
@@ -143,20 +144,19 @@ export function logIn(
   })
 }
 
-/** The algorithms left when keys of these types are not wanted. */
 export const withoutKeyTypes = (
   algorithms: readonly ServerHostKeyAlgorithm[],
   types: ReadonlySet<string>,
 ): ServerHostKeyAlgorithm[] => algorithms.filter((algorithm) => !types.has(keyTypeOf(algorithm)))
 
-/** What a server says before it speaks SSH, or in its place: the first line, printable. */
+/** Captures the printable part of the first line that a server sends before or instead of its SSH banner. */
 function firstWords(sock: Duplex): { readonly said: () => string; readonly hasGreeted: () => boolean } {
   let text = ''
   const hear = (chunk: Buffer): void => {
     text += chunk.toString('latin1')
     if (text.length > 200) sock.off('data', hear)
   }
-  // Together with ssh2: the first listener makes the stream flow.
+  // Attach only when ssh2 does, because the first 'data' listener starts the stream flowing.
   const join = (event: string): void => {
     if (event !== 'data') return
     sock.off('newListener', join)
@@ -184,30 +184,35 @@ function meaning(
 ): AppError {
   const text = error.message
   if (error.level === 'client-authentication') return hop.login.refusal()
-  // Some servers say so, others only hang up; one that boots does that after the first key that it accepts.
+  // Some servers report too many keys and others just disconnect. A booting server also disconnects, but
+  // after the first key that it accepts.
   if (/too many authentication failures/i.test(text) || (authenticating && hop.login.keysRefused() > 2))
     return hop.login.refusal(true)
   if (authenticating)
-    return new AppError('ssh.authFailed', `${where} ended the login of ${hop.user} before it was decided.`, {
-      cause: error,
-      details: { hop: hop.index, undecided: true },
-    })
+    return new AppError(
+      'ssh.authFailed',
+      `${where} closed the connection before it accepted or rejected the login for ${hop.user}.`,
+      {
+        cause: error,
+        details: { hop: hop.index, undecided: true },
+      },
+    )
   // OpenSSH 9.8 and later (PerSourcePenalties).
   const isShutOut = /^Not allowed at this time/i.test(said)
   const hungUp = !isShutOut && /closed|lost before handshake|ECONNRESET/i.test(text)
   const reason =
     said !== ''
-      ? `it answers "${said}"`
+      ? `it responded with "${said}"`
       : hungUp
-        ? 'it accepted the connection and closed it at once'
+        ? 'it accepted the connection and closed it immediately'
         : /no matching/i.test(text)
           ? `no common algorithm (${text})`
-          : 'what answers there does not speak SSH'
-  return new AppError('ssh.protocol', `No SSH session with ${where}: ${reason}.`, {
+          : 'the service on that port is not an SSH server'
+  return new AppError('ssh.protocol', `Could not start an SSH session with ${where}: ${reason}.`, {
     cause: error,
     details: { hop: hop.index, hungUp },
     ...(isShutOut && {
-      hint: 'Its SSH server refuses this address for a while, because logins from here failed before. Check the login, wait a few minutes and try again.',
+      hint: 'The SSH server has temporarily blocked your address after failed logins. Check your credentials, wait a few minutes and try again.',
     }),
   })
 }

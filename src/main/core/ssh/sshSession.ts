@@ -1,34 +1,33 @@
-// One login at an SSH server, which carries every way that leads through it.
+// An authenticated SSH session, shared by all routes that go through it.
 import type net from 'node:net'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
 import type { PipeChannel } from './pipeChannel.ts'
 
-/** The TCP connection, or the ProxyCommand, that carries the first login of a way. */
+/** The TCP socket or ProxyCommand underneath the first hop. */
 export type Carrier = net.Socket | PipeChannel
 
 interface SessionParts {
   readonly client: HopClient
-  /** The login at the jump host before it, one use of which passes to this session; null for the first. */
+  /** The previous hop's session, or null for the first hop. This session takes over one reference to it. */
   readonly before: SshSession | null
   readonly carrier: Carrier
   readonly hostKey: HostKey | null
 }
 
-/** After a silence, a session that cost the user an answer is kept for so long: it may speak again. Milliseconds. */
+/** How long to keep an unresponsive session that required a prompt, in case it recovers. */
 const silentMs = 5 * 60_000
-/** A session answers by then; milliseconds. */
 const answerMs = 3000
 
-/** Ends when its last user leaves. */
+/** Reference counted: the session closes when the last reference is released. */
 export class SshSession {
   readonly client: HopClient
   readonly before: SshSession | null
   readonly carrier: Carrier
   readonly hostKey: HostKey | null
-  /** The user answered a question for it: whoever wants the same login uses this one. */
+  /** Set if the login required a prompt. Other connections with the same login then reuse this session. */
   isShared = false
-  /** Whether sockets there were forwarded: requests to the engine then take none of sshd's sessions. */
+  /** Whether socket forwarding works. If so, Docker requests do not count against sshd's MaxSessions. */
   forwardsSockets = false
   readonly #listeners = new Set<() => void>()
   readonly #forgetBefore: () => void
@@ -51,7 +50,7 @@ export class SshSession {
     this.#forgetBefore = before?.onEnd(lost) ?? (() => {})
   }
 
-  /** Another login there, or at a jump host before it, would ask the user again. */
+  /** Whether reconnecting to this host or one of its jump hosts would prompt the user again. */
   get costsAnswer(): boolean {
     return this.isShared || (this.before?.costsAnswer ?? false)
   }
@@ -60,13 +59,13 @@ export class SshSession {
     return this.#isOver
   }
 
-  /** Calls when it, or one that it goes through, has ended. Returns the unsubscribe. */
+  /** The listener is called when this session or a jump host's session ends. Returns an unsubscribe function. */
   onEnd(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
   }
 
-  /** One more user; false where it has ended. */
+  /** Adds a reference. Returns false if the session is closed. */
   join(): boolean {
     if (this.#isOver) return false
     if (this.#silence) clearTimeout(this.#silence)
@@ -75,7 +74,7 @@ export class SshSession {
     return true
   }
 
-  /** @param isSilent nothing is heard from there: no goodbye is said */
+  /** @param isSilent the peer is not responding, so no disconnect message is sent */
   leave(isSilent = false): void {
     this.#uses -= 1
     if (this.#uses > 0) return
@@ -94,7 +93,7 @@ export class SshSession {
           resolve(!this.#isOver)
         })
       } catch {
-        resolve(false) // it is just ending
+        resolve(false) // The session is closing.
       }
     })
   }
@@ -106,7 +105,7 @@ export class SshSession {
     this.#tellEnd()
     if (this.before) return this.before.leave(isSilent)
     if (isSilent) return void this.carrier.destroy()
-    // A dead peer never answers the goodbye: what is still open a moment later is cut.
+    // A dead peer never acknowledges the disconnect, so destroy the socket after a short delay.
     const cut = setTimeout(() => this.carrier.destroy(), 200)
     this.carrier.once('close', () => clearTimeout(cut))
   }

@@ -1,4 +1,3 @@
-// What the output of `ssh -G` means.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
@@ -13,7 +12,7 @@ const settings = (text: string, hop: { port?: number; user?: string | null } = {
     { homeDir: '/home/me', env },
   )
 
-it.skipIf(isWindows)('is the host itself where nothing is configured', () => {
+it.skipIf(isWindows)('uses defaults if nothing is configured', () => {
   const found = settings('')
   expect(found).toMatchObject({ hostName: 'prod', port: 22, user: 'ops', identityAgent: usualAgent })
   expect(found).toMatchObject({
@@ -26,13 +25,13 @@ it.skipIf(isWindows)('is the host itself where nothing is configured', () => {
   expect(namedIdentities(found, '/home/me')).toEqual([])
 })
 
-it('takes the port and the login of the configuration where none was given', () => {
+it('uses the configured port and user unless they are given explicitly', () => {
   const text = 'hostname 10.0.0.1\nport 2200\nuser deploy\n'
   expect(settings(text, { user: null })).toMatchObject({ hostName: '10.0.0.1', port: 2200, user: 'deploy' })
   expect(settings(text, { port: 2022 })).toMatchObject({ port: 2022, user: 'ops' })
 })
 
-it.skipIf(isWindows)('finds key files in their order, with tokens, variables and ~ replaced', () => {
+it.skipIf(isWindows)('lists key files in order and expands tokens, variables and ~', () => {
   const text =
     'hostname real\nidentityfile ~/.ssh/id_rsa\nidentityfile %d/my keys/%r@%h\ncertificatefile ${XDG}/c.pub\nidentitiesonly yes\n'
   const found = settings(text)
@@ -41,7 +40,7 @@ it.skipIf(isWindows)('finds key files in their order, with tokens, variables and
   expect(found).toMatchObject({ certificateFiles: ['/run/user/7/c.pub'], identitiesOnly: true })
 })
 
-it('knows the agent by its path, by a variable, and that there shall be none', () => {
+it('resolves IdentityAgent from a path, a variable or none', () => {
   const agent = (value: string) => settings(`identityagent ${value}\n`).identityAgent
   expect(agent('/home/me/Library/Group Containers/agent.sock')).toBe(
     '/home/me/Library/Group Containers/agent.sock',
@@ -51,19 +50,19 @@ it('knows the agent by its path, by a variable, and that there shall be none', (
   expect(agent('none')).toBeNull()
 })
 
-it.skipIf(isWindows)('splits the known_hosts files of one line, and looks for those of ~ in HOME', () => {
+it.skipIf(isWindows)('splits known_hosts paths and resolves ~ against HOME', () => {
   const text = `userknownhostsfile ${join(accountHome(), '.ssh/known_hosts')} /a b/c\nglobalknownhostsfile /etc/x\n`
   expect(settings(text).knownHostsFiles).toEqual(['/home/me/.ssh/known_hosts', '/a b/c', '/etc/x'])
 })
 
-it('goes through jump hosts, or by a command with its tokens replaced', () => {
+it('parses ProxyJump and expands tokens in ProxyCommand', () => {
   expect(settings('proxyjump edge,ops@inner:2200\n').proxyJump).toEqual(['edge', 'ops@inner:2200'])
   expect(settings('proxyjump none\nproxycommand none\n')).toMatchObject({ proxyJump: [], proxyCommand: null })
   const text = 'hostname i-07\nport 2200\nproxycommand aws ssm --target %h --port %p --as %r %%x\n'
   expect(settings(text).proxyCommand).toBe('aws ssm --target i-07 --port 2200 --as ops %x')
 })
 
-it('names what is not followed', () => {
+it('lists unsupported options', () => {
   expect(settings('gssapiauthentication yes\npkcs11provider none\n').notFollowed).toEqual([
     'GSSAPIAuthentication',
   ])

@@ -1,4 +1,4 @@
-// What `ssh HOST` would do, as `ssh -G` says it: address, keys, agent, jump hosts, known_hosts.
+// Resolves a host's effective SSH settings with `ssh -G`: address, keys, agent, jump hosts and known_hosts files.
 import { isAbsolute, join } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
@@ -16,7 +16,7 @@ import {
 
 type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
 
-/** Whose settings are wanted; without a login the one of the configuration. */
+/** If `user` is null, the user from the SSH config applies. */
 interface Wanted {
   readonly host: string
   readonly port: number
@@ -27,38 +27,38 @@ export interface SshSettings {
   readonly hostName: string
   readonly port: number
   readonly user: string
-  /** In the order in which ssh offers them; the usual ones where the configuration names none. */
+  /** In the order that ssh offers them. Falls back to the default keys if none are configured. */
   readonly identityFiles: readonly string[]
   readonly certificateFiles: readonly string[]
-  /** No other keys are to be offered, whatever the agent holds. */
+  /** If true, other keys in the agent are not offered. */
   readonly identitiesOnly: boolean
-  /** The agent's socket; `usualAgent` without a choice, null for none. */
+  /** The agent's socket path, `DEFAULT_AGENT` if unset, or null if disabled. */
   readonly identityAgent: string | null
-  /** The name under which known_hosts holds the key; null for the host's own. */
+  /** The name to look up in known_hosts, or null to use the hostname. */
   readonly hostKeyAlias: string | null
-  /** Null where there is no ssh to ask: the usual ones. */
+  /** Null if ssh is not installed, in which case the default files apply. */
   readonly knownHostsFiles: readonly string[] | null
-  /** As in `ops@bastion:2200`, in order. */
+  /** Jump hosts in order, for example `ops@bastion:2200`. */
   readonly proxyJump: readonly string[]
-  /** For a shell, with its tokens replaced; null where a jump host or nothing leads there. */
+  /** A shell command with its tokens expanded. Null if unset or if ProxyJump is used. */
   readonly proxyCommand: string | null
-  /** Options that this app does not follow, as the configuration names them. */
+  /** The names of configured options that Swarmdeck does not support. */
   readonly notFollowed: readonly string[]
 }
 
-/** The agent that SSH_AUTH_SOCK names, or Windows has. */
+/** Selects the agent at SSH_AUTH_SOCK, or the default agent on Windows. */
 export const usualAgent = 'SSH_AUTH_SOCK'
 
-/** Key files that ssh tries by itself. */
+/** The key files that ssh tries by default. */
 const usualKeys = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk', 'id_xmss', 'id_dsa']
 
-/** The files that the configuration names, without those that ssh tries anyway. */
+/** Returns the configured key files, excluding the defaults. */
 export const namedIdentities = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
   identityFiles.filter((file) => !usualKeys.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
- * The settings for one hop. A port other than 22 counts as given. An address that no Host names, but to which an alias leads
- * with the same login and port, has the settings of that alias: connections saved by earlier versions hold such addresses.
+ * A port other than 22 is treated as explicit. If no Host line matches the address but an alias resolves to it with
+ * the same user and port, that alias's settings apply, because earlier versions saved the resolved address.
  */
 export async function sshSettings(hop: Wanted, deps: Facts): Promise<SshSettings> {
   const host = bareHost(hop.host)
@@ -78,9 +78,9 @@ async function aliasOf(hop: Wanted, deps: Facts): Promise<string | null> {
   return found?.alias ?? null
 }
 
-/** A command of the configuration (Match exec) may take its time, but not for ever; milliseconds. */
+/** Allows time for `Match exec` commands in the config. */
 const longestMs = 5000
-/** Many machines behind one jump host ask for the same within a moment; milliseconds. */
+/** Servers behind the same jump host request its settings at almost the same time. */
 const keptMs = 1000
 const asked = new Map<string, Promise<SshOptions>>()
 
@@ -116,7 +116,7 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
   return answer
 }
 
-/** The output of `ssh -G`: an option a line, some of them on several lines. Pure. */
+/** Parses the output of `ssh -G`, which has one option per line. Options may repeat. */
 export function parseOptions(text: string): SshOptions {
   const options = new Map<string, string[]>()
   for (const line of text.split(/\r?\n/)) {
@@ -127,7 +127,7 @@ export function parseOptions(text: string): SshOptions {
   return options
 }
 
-/** What the options mean for this hop. Pure but for the name of this account. */
+/** Pure, except that it looks up the OS account. */
 export function settingsFrom(
   options: SshOptions,
   hop: Wanted,
@@ -160,7 +160,7 @@ export function settingsFrom(
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
     const path = expandPath(expand(named), deps.homeDir)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
-    // ssh has put the home of the account for ~, whatever HOME says.
+    // ssh expands ~ to the account's home directory and ignores HOME.
     const home = accountHome()
     return path.startsWith(`${home}/`) ? join(deps.homeDir, path.slice(home.length)) : path
   }
@@ -176,7 +176,7 @@ export function settingsFrom(
     identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
     identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),
     hostKeyAlias,
-    // Several paths on one line, without the quotes that those with spaces had.
+    // `ssh -G` prints all paths on one line and does not quote those that contain spaces.
     knownHostsFiles:
       known.length === 0 ? null : known.flatMap((line) => line.split(/ (?=[/~%$]|[A-Za-z]:)/)).map(file),
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),
@@ -193,7 +193,7 @@ const notFollowed = [
   { option: 'KnownHostsCommand', is: /./ },
 ]
 
-/** `SSH_AUTH_SOCK`, `$NAME` and `none` are ssh's own words beside a path. */
+/** IdentityAgent is a path or one of the special values `SSH_AUTH_SOCK`, `$NAME` and `none`. */
 function agentOf(value: string, file: (path: string) => string, env: Facts['env']): string | null {
   if (value === 'none') return null
   if (value === '' || value === 'SSH_AUTH_SOCK') return usualAgent

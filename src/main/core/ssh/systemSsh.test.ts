@@ -1,4 +1,4 @@
-// Logins at a real sshd on loopback: certificates, FIDO keys, a code after the key, and a jump host with a low MaxStartups.
+// Runs a real sshd on loopback to test certificates, FIDO keys, second factors and a low MaxStartups.
 import { execFileSync, spawn } from 'node:child_process'
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
@@ -28,7 +28,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   const keygen = (...words: string[]): void =>
     void execFileSync('ssh-keygen', ['-q', ...words], { cwd: home })
 
-  /** Starts an sshd with these options and names it in the ssh configuration. */
+  /** Starts an sshd and adds a Host entry for it to the SSH config. */
   async function start(
     name: string,
     options: readonly string[],
@@ -59,7 +59,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     writeFileSync(join(home, '.ssh', 'known_hosts'), `[127.0.0.1]:${port} ${type} ${key}\n`, { flag: 'a' })
   }
 
-  /** The system's own agent, with these keys. */
+  /** Starts a real ssh-agent that holds these keys. */
   async function startAgent(name: string, keys: readonly string[]): Promise<LinkDeps> {
     const socket = join(home, name)
     const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: ['ignore', 'pipe', 'ignore'] })
@@ -102,12 +102,12 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
   const test = (...where: Parameters<typeof to>) =>
     testConnection(to(...where), { hops: [] }, localDeps(home), never)
 
-  it('that accepts only certificates leads to the engine, also as a jump host', async () => {
+  it('reaches Docker with a certificate, directly and through a jump host', async () => {
     for (const jump of [[], [{ host: 'corp', user }]])
       expect(await test('corp', { jump })).toMatchObject({ via: 'ssh-stream', nodeName: 'fake' })
   })
 
-  it('that accepts only certificates runs scripts with input, output and status', async () => {
+  it('runs scripts with input, output and an exit code over a certificate login', async () => {
     const host = openHost(localDeps(home))(to('corp'), { hops: [] })
     const shell = await host.shell(never)
     const input = 'x'.repeat(400_000)
@@ -116,7 +116,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     await host.close()
   })
 
-  it('that accepts only certificates opens a terminal that is hung up when it is closed', async () => {
+  it('opens a terminal over a certificate login and stops its process on close', async () => {
     const host = openHost(localDeps(home))(to('corp'), { hops: [] })
     const terminal = await host.terminal?.(
       ['-c', 'stty sane; tty; echo $$; cat'],
@@ -134,14 +134,14 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     await host.close()
   })
 
-  it('that refuses the certificate, too, is reported with the reason of ssh', async () => {
+  it('reports the error from ssh if the certificate is rejected', async () => {
     await expect(test('corp', { user: 'nobody' })).rejects.toMatchObject({
       code: 'ssh.authFailed',
       hint: expect.stringContaining('the certificate corp-cert.pub: Permission denied'),
     })
   })
 
-  it('that accepts a FIDO key gets it from the agent', async () => {
+  it('authenticates with a FIDO key from the agent', async () => {
     const key = securityKey()
     writeFileSync(join(home, 'finger.pub'), `${skType} ${key.blob.toString('base64')}\n`)
     const agent = net.createServer(key.answer).listen(join(home, 'agent'))
@@ -150,7 +150,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     expect(await test('finger')).toMatchObject({ nodeName: 'fake' })
   })
 
-  describe.skipIf(process.getuid?.() !== 0)('that wants a code after the key', () => {
+  describe.skipIf(process.getuid?.() !== 0)('with a one-time code as the second factor', () => {
     const codes = join('/etc/pam.d', 'swarmdeck-code')
     const agentDeps = (): LinkDeps => ({
       ...localDeps(home),
@@ -158,7 +158,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
     const opened: Array<{ close(): Promise<void> }> = []
     beforeAll(async () => {
-      // sshd takes the name of its program for that of its PAM service.
+      // sshd uses its executable name as the PAM service name.
       const program = join(home, 'swarmdeck-code')
       symlinkSync(sshd, program)
       writeFileSync(
@@ -196,7 +196,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
     afterAll(() => rmSync(codes, { force: true }))
 
-    /** Connects and answers with these codes, one a question. */
+    /** Connects and answers each prompt with the next code. */
     async function connect(target: Endpoint, ...answers: string[]): Promise<EngineConnection> {
       const link = new EngineConnection({ endpoint: target, secrets: { hops: [] }, deps: agentDeps() })
       opened.push(link)
@@ -213,7 +213,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       ['a key file', { host: 'coded', auth: { kind: 'key', path: '~/plain' } }],
       ['a certificate', { host: 'codedCorp' }],
       ['the agent, as a jump host', { host: 'inner', jump: [{ host: 'coded', user }] }],
-    ])('asks once for all, with %s', async (_, { host: name, ...more }) => {
+    ])('prompts only once for all connections, with %s', async (_, { host: name, ...more }) => {
       const target = to(name, more)
       await connect(target, '123456')
       const host = openHost(agentDeps())(target, { hops: [] })
@@ -224,7 +224,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       expect(timesAsked()).toBe(1)
     })
 
-    it('ends what ran on a machine when its host is closed, and the session of the others stays', async () => {
+    it('closing a host stops its scripts but keeps the shared session open', async () => {
       const target = to('coded')
       const link = await connect(target, '123456')
       const host = openHost(agentDeps())(target, { hops: [] })
@@ -238,7 +238,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       expect(timesAsked()).toBe(1)
     })
 
-    it('asks nothing after a silence that the session has outlived', async () => {
+    it('does not prompt again if the session survives a network outage', async () => {
       const line = await startLine(ports.get('coded') ?? 0)
       cleanUp.push(() => line.close())
       const at = { port: line.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
@@ -250,7 +250,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       expect(timesAsked()).toBe(1)
     }, 40_000)
 
-    it('asks again only after the session has ended, and one of two that want the same', async () => {
+    it('prompts again after the session closes, once for two concurrent connections', async () => {
       const target = to('coded')
       const first = await connect(target, '123456')
       await first.close()
@@ -259,13 +259,13 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
   })
 
-  it('that hangs up after 6 of the agent’s keys is reported as such, and takes the one that is named', async () => {
+  it('reports a disconnect after 6 agent keys, and succeeds if the key is specified', async () => {
     const keys = Array.from({ length: 7 }, (_, at) => `spare${at}`)
     const deps = await startAgent('many', [...keys, 'plain'])
     const withAuth = (auth: unknown) => testConnection(to('bastion', { auth }), { hops: [] }, deps, never)
     writeFileSync(join(home, '.ssh', 'only.pub'), readFileSync(join(home, 'plain.pub')))
     expect(await withAuth({ kind: 'key', path: '~/.ssh/only.pub' })).toMatchObject({ nodeName: 'fake' })
-    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile names it
+    expect(await withAuth({ kind: 'agent' })).toMatchObject({ nodeName: 'fake' }) // IdentityFile selects the key.
     await expect(
       testConnection(
         to('127.0.0.1', { port: ports.get('bastion'), user: 'nobody', auth: { kind: 'agent' } }),
@@ -281,13 +281,13 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     })
   })
 
-  it('that accepts three logins at once is a jump host for six', async () => {
+  it('opens six connections through a jump host that allows three concurrent logins', async () => {
     const found = await Promise.all(Array.from({ length: 6 }, () => test('inner')))
     expect(found).toHaveLength(6)
   })
 })
 
-/** A line to a port of this machine that can fall silent, as where a cable is unplugged. */
+/** Starts a TCP proxy to a local port that can simulate an unplugged cable. */
 async function startLine(to: number) {
   const pairs = new Set<readonly [net.Socket, net.Socket]>()
   let isCut = false
@@ -336,7 +336,7 @@ const string = (value: string | Buffer): Buffer => {
   return Buffer.concat([length, Buffer.from(value)])
 }
 
-/** An agent with a FIDO key that is touched at once (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
+/** Simulates an agent with a FIDO key that is touched immediately (PROTOCOL.u2f, draft-ietf-sshm-ssh-agent). */
 function securityKey() {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const raw = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')

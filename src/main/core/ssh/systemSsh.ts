@@ -1,4 +1,4 @@
-// Logs in with the system's ssh where ssh2 cannot: with certificates and FIDO security keys.
+// Uses the system's ssh for credentials that ssh2 does not support: certificates and FIDO security keys.
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { access, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -17,7 +17,7 @@ import { usualAgent, type SshSettings } from './sshSettings.ts'
 
 type Facts = Pick<LinkDeps, 'env' | 'platform'>
 
-/** Credentials that only ssh can offer, in words. Like ssh, it looks for a certificate beside each key. */
+/** Describes the credentials that only ssh can use. Like ssh, looks for a certificate next to each key. */
 export async function onlyForSsh(
   { identityFiles, certificateFiles, identityAgent }: SshSettings,
   securityKeys: readonly string[],
@@ -40,7 +40,7 @@ const isThere = (file: string): Promise<boolean> =>
     () => false,
   )
 
-/** ssh2 does not list the agent's keys that it cannot use. */
+/** Uses ssh-add, because ssh2 omits agent keys that it does not support. */
 async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<readonly string[]> {
   if (agent === null) return []
   const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
@@ -56,7 +56,7 @@ async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<r
 const withAgent = (agent: string, env: Facts['env']): NodeJS.ProcessEnv =>
   agent === usualAgent ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
 
-/** Time to touch a security key; milliseconds. */
+/** Allows time to touch a security key. */
 const longestMs = 30_000
 
 export interface SystemLogin {
@@ -65,19 +65,19 @@ export interface SystemLogin {
   readonly user: string
   readonly index: number
   readonly settings: SshSettings
-  /** The server's key, which was checked a moment ago: ssh accepts no other. */
+  /** The host key that was just verified. ssh is configured to accept only this key. */
   readonly hostKey: HostKey
-  /** What `onlyForSsh` found. */
+  /** The result of `findSystemSshCredentials`. */
   readonly proofs: readonly string[]
-  /** Null where nobody is there to answer. */
+  /** Null if the user cannot be prompted. */
   readonly ask: Ask | null
-  /** Whether a question can only be the second step after a key: else nothing is asked here. */
+  /** True if a prompt can only be a second factor after a key. Otherwise prompts are disabled. */
   readonly asksNext: boolean
 }
 
 /**
- * Logs in over a stream to the server. ssh keeps running and carries all channels (ControlMaster). It gets the stream as a port
- * of this machine, so jump hosts and ProxyCommand work as they do with ssh2. Its questions come through SSH_ASKPASS.
+ * Logs in over an existing stream. ssh keeps running and carries all channels (ControlMaster). The stream is exposed
+ * to it as a local port, so jump hosts and ProxyCommand work as they do with ssh2. Prompts use SSH_ASKPASS.
  * @throws AppError ssh.authFailed, ssh.keyUnsupported, or the signal's reason
  */
 export async function logInBySystem(
@@ -88,7 +88,7 @@ export async function logInBySystem(
 ): Promise<HopClient> {
   const refused = (code: 'ssh.authFailed' | 'ssh.keyUnsupported', why: string): AppError =>
     new AppError(code, `Cannot log in to ${login.name} with ${login.proofs.join(' and ')}: ${why}.`, {
-      hint: 'ssh -v in a terminal shows why. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
+      hint: 'Run ssh -v in a terminal for details. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
       details: { hop: login.index },
     })
   if (deps.platform === 'win32')
@@ -120,7 +120,7 @@ export async function logInBySystem(
       try {
         const prompts = [{ text: text.trim(), echo: false }]
         const answers = await login.ask?.({ host: login.host, title: '', prompts })
-        if (!answers) throw new AppError('cancelled', `The question of ${login.name} was not answered.`)
+        if (!answers) throw new AppError('cancelled', `The login prompt for ${login.name} was not answered.`)
         clock = startClock()
         await asking?.answer(answers[0] ?? '')
       } catch (error) {
@@ -136,10 +136,10 @@ export async function logInBySystem(
       void answer(text)
     })
     const ended = new Promise<string>((resolve) => {
-      master.once('error', () => resolve('ssh is not installed here'))
+      master.once('error', () => resolve('ssh is not installed on this computer'))
       master.once('close', () => resolve(reasonIn(said)))
     })
-    // With the program that waits for an answer.
+    // Stop the whole tree, including a waiting askpass script.
     const stop = (): void => stopProcessTree(master, deps)
     const limited = AbortSignal.any([signal, givenUp.signal, tooLong.signal])
     limited.addEventListener('abort', stop, { once: true })
@@ -149,7 +149,7 @@ export async function logInBySystem(
     clearTimeout(clock)
     signal.throwIfAborted()
     givenUp.signal.throwIfAborted()
-    if (failure !== null) throw refused('ssh.authFailed', limited.aborted ? 'it took too long' : failure)
+    if (failure !== null) throw refused('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
     void ended.then(() => rm(folder, { recursive: true, force: true }))
     return clientOf({ folder, control, env, ended, stop, stream })
   } catch (error) {
@@ -163,24 +163,24 @@ export async function logInBySystem(
 /** The server's name in ssh's options and known_hosts. */
 const target = 'target'
 
-/** An option with a path: quoted, and with no token in it. */
+/** Quotes the path and escapes `%`, so that ssh does not expand it as a token. */
 const fileOption = (name: string, path: string): string => `${name}="${path.replaceAll('%', '%%')}"`
 
 interface Questions {
   readonly env: NodeJS.ProcessEnv
-  /** Finds a question in what ssh prints. */
+  /** Matches a prompt in ssh's stderr. */
   readonly pattern: RegExp
   readonly answer: (text: string) => Promise<void>
 }
 
-/** A program that ssh asks: it prints the question among ssh's own messages, and gets the answer through a pipe. */
+/** Creates an askpass script that prints the prompt to ssh's stderr and reads the answer from a named pipe. */
 async function prepareQuestions(folder: string, deps: Facts): Promise<Questions> {
   const program = join(folder, 'ask')
   const pipe = join(folder, 'answer')
   const mark = randomUUID()
   const lines = [
     '#!/bin/sh',
-    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // it only says that a security key is to be touched
+    '[ "$SSH_ASKPASS_PROMPT" = none ] && exit', // This is only a notice to touch the security key.
     `printf '%s' "${mark}<$1>${mark}" >&2`,
     `exec cat ${shellQuote(pipe)}`,
   ]
@@ -190,7 +190,7 @@ async function prepareQuestions(folder: string, deps: Facts): Promise<Questions>
   return {
     // DISPLAY is for OpenSSH before 8.4.
     env: { SSH_ASKPASS: program, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: process.env['DISPLAY'] ?? ':0' },
-    // ssh puts the login before it, as in `(me@target) Code: `.
+    // ssh prefixes the prompt with the login, for example `(me@target) Code: `.
     pattern: new RegExp(`${mark}<(?:\\([^)]*\\) )?([^]*?)>${mark}`),
     answer: (text) => writeFile(pipe, `${text}\n`),
   }
@@ -210,7 +210,7 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
     'GlobalKnownHostsFile=none',
     'PermitLocalCommand=yes',
     'LocalCommand=echo ready',
-    // Each answer is a sign of life for the heartbeat of the link; ssh itself is as patient as TCP.
+    // Keepalive replies feed our heartbeat. The high count makes ssh wait about as long as TCP would.
     'ServerAliveInterval=2',
     'ServerAliveCountMax=450',
     `IdentitiesOnly=${settings.identitiesOnly ? 'yes' : 'no'}`,
@@ -222,7 +222,7 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
 
 const reasonIn = (said: string): string => {
   const lines = said.trim().split(/\r?\n/)
-  return (lines.at(-1) || 'ssh ended').replace(/^.*?127\.0\.0\.1: /, '').replace(/\.$/, '')
+  return (lines.at(-1) || 'ssh exited').replace(/^.*?127\.0\.0\.1: /, '').replace(/\.$/, '')
 }
 
 interface Master {
@@ -231,12 +231,12 @@ interface Master {
   readonly env: NodeJS.ProcessEnv
   readonly ended: Promise<unknown>
   readonly stop: () => void
-  /** To the server. */
+  /** The underlying connection to the server. */
   readonly stream: Duplex
 }
 
 function clientOf({ folder, control: options, env, ended, stop, stream }: Master): HopClient {
-  // Without the master, ssh would try to connect to a host of that name.
+  // ProxyCommand=false stops ssh from connecting to a host named "target" if the master has exited.
   const through = (words: readonly string[]) => {
     const all = [...options, '-q', '-o', 'ProxyCommand=false', ...words]
     return startProcess(['ssh', ...all], { env })
@@ -255,7 +255,9 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
     new Promise((resolve, reject) => {
       const child = through([...words, target])
       child.once('error', reject)
-      child.once('close', (code) => (code === 0 ? resolve() : reject(new Error('ssh forwards nothing'))))
+      child.once('close', (code) =>
+        code === 0 ? resolve() : reject(new Error('ssh could not set up forwarding')),
+      )
     })
   const forward = async (place: string, signal: AbortSignal): Promise<PipeChannel> => {
     const socket = net.connect(await socketTo(place))
@@ -283,7 +285,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
     forward: (host, port, signal) => forward(`${host.includes(':') ? `[${host}]` : host}:${port}`, signal),
     streamLocal: forward,
     exec: async (command, signal) => run(['-T', '--', target, command], signal),
-    // Without a terminal here, ssh asks for one without size and modes; `stty` over there sets them.
+    // Without a local TTY, ssh requests one with no size or modes. `stty` on the server sets them.
     terminal: async (command, _size, signal) => run(['-tt', '-e', 'none', '--', target, command], signal),
     listen: async (port, onConnection) => {
       const path = join(folder, `r${port}`)
@@ -301,7 +303,7 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
         control('-O', 'cancel', '-R', place).catch(() => {})
       }
     },
-    // ssh asks the server itself (ServerAliveInterval): whatever comes next is the answer.
+    // ssh sends its own keepalives (ServerAliveInterval), so any incoming data counts as a response.
     ping: (onAnswer) => void stream.once('data', onAnswer),
     onEnd: (listener) => void ended.then(() => listener()),
     end: stop,

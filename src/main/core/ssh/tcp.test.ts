@@ -33,6 +33,6 @@ test.each([
   [blocked, 'linux'],
   [socketError('EHOSTUNREACH', '203.0.113.5'), 'darwin'],
   [socketError('ECONNREFUSED', '192.168.64.2'), 'darwin'],
-] as const)('other failures keep the usual hint', async (error, platform) => {
+] as const)('other failures keep the default hint', async (error, platform) => {
   expect(await connectWithError(error, platform)).toMatchObject({ hint: expect.stringContaining('firewall') })
 })

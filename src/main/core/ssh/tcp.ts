@@ -1,4 +1,4 @@
-// Opens a TCP connection to an SSH server, with clear words where it cannot.
+// Opens the TCP connection to an SSH server and converts socket errors to readable messages.
 import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
@@ -6,7 +6,7 @@ import { hostAndPort } from '../endpoints/endpoint.ts'
 import type { Attempt } from '../endpoints/linkDeps.ts'
 
 /**
- * Connects without Nagle's delay, which would cost 40 ms and more a request.
+ * Disables Nagle's algorithm, which would add 40 ms or more to each request.
  * @throws AppError ssh.unreachable (`details.reason`: refused, name, route or timeout), or the signal's reason
  */
 export function openTcp(
@@ -35,7 +35,7 @@ export function openTcp(
     const onAbort = (): void => fail(attempt.signal.reason)
     const timer = setTimeout(() => {
       const seconds = Math.round(attempt.tcpTimeoutMs / 1000)
-      fail(unreachable(`${where} does not answer (waited ${seconds} s).`, 'timeout'))
+      fail(unreachable(`${where} is not responding (waited ${seconds} s).`, 'timeout'))
     }, attempt.tcpTimeoutMs)
     attempt.signal.addEventListener('abort', onAbort, { once: true })
     if (attempt.signal.aborted) return onAbort()
@@ -44,7 +44,7 @@ export function openTcp(
       clearTimeout(timer)
       attempt.signal.removeEventListener('abort', onAbort)
       socket.removeAllListeners('error')
-      socket.on('error', () => {}) // whoever uses it listens too; none must be uncaught in between
+      socket.on('error', () => {}) // Prevents uncaught errors until the caller adds its listener.
       resolve(socket)
     })
   })
@@ -53,12 +53,16 @@ export function openTcp(
 function tcpFailure(error: Error, host: string, where: string, platform: NodeJS.Platform): AppError {
   const code = 'code' in error ? error.code : undefined
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
-    return unreachable(`The host name ${host} cannot be resolved.`, 'name', error)
+    return unreachable(`The hostname ${host} cannot be resolved.`, 'name', error)
   if (code === 'ECONNREFUSED')
-    return unreachable(`${where} refused the connection: nothing listens on that port.`, 'refused', error)
+    return unreachable(
+      `${where} refused the connection: nothing is listening on that port.`,
+      'refused',
+      error,
+    )
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || code === 'EHOSTDOWN')
     return unreachable(`There is no route to ${where}.`, 'route', error, localNetworkHint(error, platform))
-  if (code === 'ETIMEDOUT') return unreachable(`${where} does not answer.`, 'timeout', error)
+  if (code === 'ETIMEDOUT') return unreachable(`${where} is not responding.`, 'timeout', error)
   return unreachable(`${where} cannot be reached: ${error.message}.`, 'other', error)
 }
 
