@@ -1,4 +1,4 @@
-// For lab tests: a real Gitea on this machine's loopback, with its data in a folder that goes with it.
+// Starts a real Gitea on loopback for lab tests. Its temporary data folder is deleted on close.
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -9,17 +9,17 @@ import { vi } from 'vitest'
 
 export interface Gitea {
   readonly origin: string
-  /** Of all users. */
+  /** Shared by all users. */
   readonly password: string
-  /** To push to a repository of this user. */
+  /** Returns a push URL that includes the user's credentials. */
   addressFor(user: string, repository: string): string
-  /** Throws where it is refused. @param path beneath `/api/v1` */
+  /** Throws on an error response. `path` is relative to `/api/v1`. */
   ask(user: string, method: 'POST' | 'PUT' | 'PATCH', path: string, body: unknown): Promise<void>
   close(): Promise<void>
 }
 
 const password = 'open-sesame-1'
-/** Gitea refuses to run as root, which the lab needs. */
+/** The lab runs as root, but Gitea refuses to. */
 const nobody = 65_534
 
 export async function startGitea(program: string, users: readonly string[]): Promise<Gitea> {

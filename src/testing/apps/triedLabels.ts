@@ -1,4 +1,4 @@
-// For tests: the labels with which a real Traefik 3.7.9 routed the app shop. The lab tries them again, unit tests compare.
+// Labels verified against a real Traefik 3.7.9. Lab tests verify them again, and unit tests compare with them.
 export const triedLabels = {
   'traefik.enable': 'true',
   'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)',

@@ -1,4 +1,4 @@
-// The networks of an app: those that were chosen for it, and the one by which Traefik reaches it.
+// An app's networks: the ones the user chose, plus the network that Traefik uses to reach it.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Network } from '../../../shared/model/network.ts'
@@ -25,11 +25,11 @@ type Named = Pick<Network, 'id' | 'name'>
 
 export interface FoundNetworks {
   readonly wanted: readonly Named[]
-  /** All that a service can join. */
+  /** Every network that a service can join. */
   readonly all: readonly Named[]
 }
 
-/** GET /networks. Errors: `input.invalid` at `networks` for one that no service can join. */
+/** Throws `input.invalid` at `networks` if a network does not exist or services cannot join it. */
 export async function findNetworks(
   engine: Engine,
   names: readonly string[],
@@ -47,11 +47,11 @@ export async function findNetworks(
         ? [`There is no network ${wanted} in this swarm.`, 'Create it on the Networks page, or leave it out.']
         : other.ingress
           ? [
-              `${other.name} only carries published ports: services do not reach each other by it.`,
+              `${other.name} only carries traffic for published ports. Services cannot use it to reach each other.`,
               'Choose an overlay network that the other services are on.',
             ]
           : [
-              `${other.name} is a network of a single machine.`,
+              `${other.name} is local to one node.`,
               'Choose an overlay network, which connects all nodes of the swarm.',
             ]
     throw new AppError('input.invalid', why, { field: 'networks', hint })
@@ -60,8 +60,8 @@ export async function findNetworks(
 }
 
 /**
- * The service on these networks and no others, but for the one by which Traefik reaches it.
- * @param proxys name of that one; null where Traefik does not route to it
+ * Attaches the service to exactly these networks, plus Traefik's network.
+ * @param proxyNetwork the network's name, or null if Traefik does not route to the service
  */
 export function withNetworks(spec: RawSpec, { wanted, all }: FoundNetworks, proxys: string | null): RawSpec {
   const present = attachmentsOf(spec)
@@ -77,7 +77,7 @@ export function withNetworks(spec: RawSpec, { wanted, all }: FoundNetworks, prox
     : withAttachments(spec, [...kept, ...added.map(({ id }) => ({ Target: id }))])
 }
 
-/** @param network its id */
+/** @param network the network ID */
 export function attached(spec: RawSpec, network: string): RawSpec {
   const present = attachmentsOf(spec)
   return present.some(({ Target }) => Target === network)
@@ -85,20 +85,20 @@ export function attached(spec: RawSpec, network: string): RawSpec {
     : withAttachments(spec, [...present, { Target: network }])
 }
 
-/** @param network its id */
+/** @param network the network ID */
 export const detached = (spec: RawSpec, network: string): RawSpec =>
   withAttachments(
     spec,
     attachmentsOf(spec).filter(({ Target }) => Target !== network),
   )
 
-/** Names by which others reach the app stay with its own service. */
+/** Network aliases must resolve only to the app's main service. */
 export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['TaskTemplate'] => ({
   ...template,
   Networks: attachmentsOf({ TaskTemplate: template }).map(({ Target }) => ({ Target })),
 })
 
-/** The app's service with all that its next version runs with; the names by which others reach it stay. */
+/** Copies the canary's task template to the app's service, keeping the app's network aliases. */
 export function takenOver(present: RawSpec, next: RawSpec): RawSpec {
   const own = attachmentsOf(present)
   const networks = attachmentsOf(next).map((each) => own.find(({ Target }) => Target === each.Target) ?? each)
@@ -110,7 +110,7 @@ export const joining = (app: string, networks: readonly Named[]): Consequence[] 
     ? []
     : [consequence('ok', `${app} joins ${listed(networks.map(({ name }) => name))}.`)]
 
-/** How a change of its settings moves it. @param networks of the swarm */
+/** @param networks all networks in the swarm */
 export function moving(
   app: string,
   before: RawSpec,
@@ -131,7 +131,7 @@ export function moving(
           consequence(
             'warn',
             `${app} leaves ${listed(left.map(({ name }) => name))}.`,
-            'It no longer reaches services that are only there, and they no longer reach it.',
+            'It loses its connection to services that are only on those networks.',
           ),
         ]),
   ]

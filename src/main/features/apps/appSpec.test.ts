@@ -1,4 +1,3 @@
-// An app's service through its settings: what is asked for changes, what was somebody else's stays.
 import { expect, it } from 'vitest'
 import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -41,7 +40,7 @@ const local = { driver: 'local', options: {}, labels: {} }
 const first = newSpec({ app: 'shop', login: '' }, record, around)
 const wish = { app: 'shop', login: '' }
 
-it('a new app has its port as variable and published, and runs where its image is', () => {
+it('a new app gets PORT, a published port and a constraint to the nodes with its image', () => {
   expect(first).toMatchObject({
     EndpointSpec: { Ports: [{ TargetPort: 3000 }] },
     TaskTemplate: {
@@ -51,14 +50,14 @@ it('a new app has its port as variable and published, and runs where its image i
   })
 })
 
-it('a new app answers on the published port that was chosen', () => {
+it('a new app uses the requested published port', () => {
   const chosen = newSpec({ app: 'shop', login: '', publishedPort: 8080 }, record, around)
   expect(chosen).toMatchObject({
     EndpointSpec: { Ports: [{ TargetPort: 3000, PublishedPort: 8080, PublishMode: 'ingress' }] },
   })
 })
 
-it('another port changes everything that leads there', () => {
+it('changing the port updates every reference to it', () => {
   const routed = {
     ...first,
     Labels: { ...labelsOf(first), 'traefik.http.services.shop.loadbalancer.server.port': '3000' },
@@ -72,7 +71,7 @@ it('another port changes everything that leads there', () => {
   expect(recordIn(labelsOf(moved))?.port).toBe(8080)
 })
 
-it('keeps the published port that the engine chose', () => {
+it('keeps the published port that Docker assigned', () => {
   const Endpoint = { Ports: [{ Protocol: 'tcp', TargetPort: 3000, PublishedPort: 30002 }] }
   const spec = withPublished({ ID: 'shop', Version: { Index: 1 }, Spec: first, Endpoint })
   expect(withSettings(spec, wish, { ...record, port: 8080 }, around)).toMatchObject({
@@ -80,7 +79,7 @@ it('keeps the published port that the engine chose', () => {
   })
 })
 
-it('a volume on a disk of a node keeps the app there until it goes; one on a share does not, and binds stay', () => {
+it('a local volume pins the app to its node until it is removed, and bind mounts are kept', () => {
   const bind = { Type: 'bind', Source: '/etc/tls', Target: '/tls' }
   const before = rawSpec.parse({
     ...first,
@@ -103,7 +102,7 @@ it('a volume on a disk of a node keeps the app there until it goes; one on a sha
   })
 })
 
-it('an app is on the networks that are named, with its aliases there, and on the one of Traefik whatever is named', () => {
+it("attaches the listed networks, keeps aliases and always keeps Traefik's network", () => {
   const all = ['traefik', 'shop_backend', 'mail'].map((name) => ({ id: `${name}-id`, name }))
   const on = (spec: RawSpec, names: readonly string[], wanted: Partial<Settings> = {}): RawSpec => {
     const networks = { all, wanted: all.filter(({ name }) => names.includes(name)) }
@@ -136,7 +135,7 @@ it('an app is on the networks that are named, with its aliases there, and on the
   expect(withSettings(named, wish, record, around).TaskTemplate).toEqual(named.TaskTemplate)
 })
 
-it('labels for Traefik that somebody else wrote stay with each change of the address, its network does not', () => {
+it('custom Traefik labels survive address changes, and removing the domain detaches the network', () => {
   const constraint = '--providers.swarm.constraints=Label(`traefik.constraint-label`, `public`)'
   const proxy = proxyOf(optionsOfArgs([constraint, '--entryPoints.web.address=:80']))
   const routed = { ...around, proxy, network: 'traefik-id' }
@@ -166,14 +165,14 @@ it('labels for Traefik that somebody else wrote stay with each change of the add
   expect(gone.TaskTemplate['Networks']).toEqual([])
 })
 
-it('a memory limit comes and goes, other limits stay', () => {
+it('sets and removes the memory limit', () => {
   const limited = withSettings(first, { ...wish, memoryLimit: 2 ** 28 }, record, around)
   expect(limited.TaskTemplate).toMatchObject({ Resources: { Limits: { MemoryBytes: 2 ** 28 } } })
   const free = withSettings(limited, { ...wish, memoryLimit: 0 }, record, around)
   expect(free.TaskTemplate).not.toHaveProperty('Resources.Limits.MemoryBytes')
 })
 
-it('health is checked where the image has a shell and no check of its own', () => {
+it('adds a health check only if the image has a shell and no built-in check', () => {
   const checkOf = (hasShell: boolean, hasCheck: boolean): unknown =>
     withHealthCheck(first, record, { hasShell, hasCheck }, {}).TaskTemplate.ContainerSpec?.['Healthcheck']
   expect(checkOf(true, false)).toMatchObject({ Test: ['CMD-SHELL', expect.stringContaining('0BB8')] })

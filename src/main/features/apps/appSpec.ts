@@ -1,4 +1,4 @@
-// The service of an app: made anew, with another version, or with other settings. Pure.
+// Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { addressIn, loginKey, networkOfProxy } from '../../../shared/apps/appAddress.ts'
@@ -24,53 +24,55 @@ import { shippedName } from './shipImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
-/** On nodes that have this version's image; its tasks start on no other. One label a version: changing one would end tasks. */
+/**
+ * The label on nodes that have this version's image. Tasks start only on those nodes. Each version has its own
+ * label, because changing the value of a shared label would stop running tasks.
+ */
 export const versionLabels = (app: string, commit: string): string => `${imageLabels}${app}.${commit}`
 const placedBy = (app: string, commit: string): string => `node.labels.${versionLabels(app, commit)}==1`
 export const isPlacement = (app: string, constraint: string): boolean =>
   constraint.startsWith(`node.labels.${versionLabels(app, '')}`)
 
 function newestOf({ versions: [newest] }: AppRecord): AppVersion {
-  if (newest === undefined) throw new AppError('internal', 'An app without a version was to be deployed.')
+  if (newest === undefined) throw new AppError('internal', 'Cannot deploy an app that has no version.')
   return newest
 }
 
-/** A secret of the swarm; its file in the container has its name. */
+/** A swarm secret, mounted in the container as a file of the same name. */
 export interface SecretReference {
   readonly id: string
   readonly name: string
 }
 
-/** What the action names, looked up in the swarm. */
+/** The swarm resources that the action refers to. */
 export interface Around {
-  /** Null where no domain is wanted. */
+  /** Null if the app has no domain. */
   readonly proxy: Proxy | null
-  /** It has yet to be set up. */
+  /** Traefik still has to be set up. */
   readonly isProxyComing?: boolean
-  /** Id or name, of the proxy; null where it is not known or not needed. */
+  /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
-  /** Id of the one by which the proxy reached it so far; null where it did not. */
+  /** ID of the network that Traefik used to reach the app before this change, or null. */
   readonly formerNetwork?: string | null
-  /** Null: they stay as they are. */
+  /** Null leaves the secrets unchanged. */
   readonly secrets: readonly SecretReference[] | null
-  /** Null: they stay as they are. */
+  /** Null leaves the volumes unchanged. */
   readonly volumes: FoundVolumes | null
-  /** Null: they stay as they are. */
+  /** Null leaves the networks unchanged. */
   readonly networks: FoundNetworks | null
-  /** How often the engines look whether a task is healthy. */
   readonly pace: Partial<HealthCheck>
 }
 
-/** What `app.deploy` and `app.settings` may both change; what is left out stays. */
+/** Settings shared by `app.deploy` and `app.settings`. Omitted fields stay unchanged. */
 export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' | 'memoryLimit'> &
   Pick<DeployApp, 'domain'> & {
-    /** `user:hash` of a password that was typed; empty: none was. */
+    /** `user:hash` for a newly entered password, or empty if none was entered. */
     readonly login: string
-    /** Set before all else, so that its route takes them up. */
+    /** Applied first, so that the generated route takes them into account. */
     readonly labels?: Readonly<Record<string, string>>
   }
 
-/** The service of a new app, as `POST /services/create` takes it. */
+/** Builds the `POST /services/create` body for a new app. */
 export function newSpec(
   { replicas = 1, publishedPort, ...wish }: Settings & Pick<DeployApp, 'replicas' | 'publishedPort'>,
   record: AppRecord,
@@ -96,7 +98,7 @@ export function newSpec(
   return withSettings(switched(bare, wish.app, { image, commit }), first, record, around)
 }
 
-/** The service with the new version; what the action leaves out stays. */
+/** Applies the new version. Settings that the action omits stay unchanged. */
 export function updated(
   spec: RawSpec,
   { replicas, ...wish }: Settings & Pick<DeployApp, 'replicas'>,
@@ -109,7 +111,7 @@ export function updated(
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
 }
 
-/** Errors: `input.invalid` at `address.password` where a user has none yet. */
+/** Throws `input.invalid` at `address.password` if the user has no password yet. */
 export function withSettings(
   given: RawSpec,
   { app, env, address, domain, memoryLimit, login: typed, labels }: Settings,
@@ -168,7 +170,7 @@ export const secretsOf = (spec: RawSpec): SecretReference[] =>
     ({ SecretID: id, SecretName: name }) => ({ id, name }),
   )
 
-/** Those that it has already keep their place in the container. */
+/** Secrets that are already mounted keep their path in the container. */
 export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]): RawSpec {
   const present = kept.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
   return withContainer(spec, {
@@ -187,7 +189,7 @@ const resources = z
   .looseObject({ Limits: z.looseObject({}).nullish() })
   .nullish()
   .transform((found) => found ?? {})
-/** @param bytes 0: none */
+/** @param bytes 0 removes the limit */
 function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
   const { Limits, ...others } = resources.parse(spec.TaskTemplate['Resources'])
   const { MemoryBytes: _, ...limits } = { MemoryBytes: 0, ...Limits }
@@ -208,7 +210,10 @@ const health = z
 export const hasHealthCheck = (spec: RawSpec): boolean =>
   health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck']) !== null
 
-/** Without a wish, what the image allows. Errors: `input.invalid` at `healthCheck` where the image cannot do it. */
+/**
+ * If no check is configured, picks one that the image supports.
+ * Throws `input.invalid` at `healthCheck` if the image cannot run the configured check.
+ */
 export function withHealthCheck(
   spec: RawSpec,
   { healthCheck: wish, port }: Pick<AppRecord, 'healthCheck' | 'port'>,
@@ -216,7 +221,7 @@ export function withHealthCheck(
   pace: Partial<HealthCheck>,
 ): RawSpec {
   if (wish && !hasShell)
-    throw new AppError('input.invalid', 'The image has no shell that could check its health.', {
+    throw new AppError('input.invalid', 'The image has no shell to run the health check.', {
       field: 'healthCheck',
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
@@ -231,7 +236,7 @@ export const withContainer = (spec: RawSpec, part: Readonly<Record<string, unkno
   TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...part } },
 })
 
-/** Everything that leads to the app's port leads to the new one. */
+/** Updates every reference to the container port: `PORT`, the Traefik label and the published ports. */
 export function withPort(spec: RawSpec, app: string, from: number, to: number): RawSpec {
   const endpoint = endpointSpec.parse(spec['EndpointSpec'])
   const key = portKey(app)
@@ -258,8 +263,8 @@ const published = z.looseObject({
 })
 
 /**
- * Its spec with the ports that the engine chose: it would choose others as soon as one leads elsewhere in the container, and
- * the app's address would change.
+ * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when a
+ * target port changes, and the app's address would change.
  */
 export function withPublished({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
   const { Ports: chosen } = published.catch({}).parse(endpoint)
@@ -279,8 +284,8 @@ interface Addressed extends Route, Pick<Around, 'proxy' | 'network' | 'formerNet
 }
 
 /**
- * Leads requests to it by its domains; without any, every node answers for it on a published port. Labels for Traefik that somebody
- * else wrote stay.
+ * Routes the app's domains to it. An app without a domain gets a published port on every node instead.
+ * Custom Traefik labels are preserved.
  */
 export function withAddress(
   spec: RawSpec,
@@ -300,7 +305,7 @@ export function withAddress(
   return formerNetwork ? detached(next, formerNetwork) : next
 }
 
-/** The answer of `POST /services/create`. */
+/** The response to `POST /services/create`. */
 export const created = z.looseObject({ ID: z.string() })
 
 const endpointSpec = z
@@ -311,7 +316,7 @@ const endpointSpec = z
 export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])
 
-/** A port of a node is free for a new task only once the old one has stopped. */
+/** A host-mode port rules out start-first: the new task cannot bind it until the old task has stopped. */
 export const startsFirst = (spec: RawSpec): boolean =>
   updateOrder.parse(spec['UpdateConfig']).Order === 'start-first' &&
   !(endpointSpec.parse(spec['EndpointSpec']).Ports ?? []).some((port) => port['PublishMode'] === 'host')
@@ -321,7 +326,7 @@ const updateOrder = z
   .nullish()
   .transform((found) => found ?? {})
 
-/** With the order of its updates as its ports allow. */
+/** Falls back to stop-first if the published ports rule out start-first. */
 export const inOrder = (spec: RawSpec): RawSpec => {
   const config = updateOrder.parse(spec['UpdateConfig'])
   return config.Order !== 'start-first' || startsFirst(spec)
@@ -329,13 +334,12 @@ export const inOrder = (spec: RawSpec): RawSpec => {
     : { ...spec, UpdateConfig: { ...config, Order: 'stop-first' } }
 }
 
-/** How a change replaces its tasks, for who is asked before. */
 export const replacing = (spec: RawSpec): string =>
   startsFirst(spec)
     ? 'New tasks start before the old ones stop.'
-    : 'Old tasks stop before the new ones start: it does not answer for a moment.'
+    : 'Old tasks stop before the new ones start, so the app is briefly unavailable.'
 
-/** The same service with another version, on the nodes that have it. */
+/** Sets the version's image and restricts placement to the nodes that have it. */
 export function switched(
   spec: RawSpec,
   app: string,
@@ -343,7 +347,7 @@ export function switched(
 ): RawSpec {
   const { TaskTemplate: template } = spec
   const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(app, each))
-  // What is in a registry can start anywhere.
+  // An image in a registry can be pulled by any node.
   const own = image.startsWith(shippedName(app)) ? [placedBy(app, commit)] : []
   return {
     ...inOrder(spec),

@@ -1,4 +1,4 @@
-// The volumes of an app: what they are made of, and where the app has to run because of them.
+// Resolves an app's volumes and the node that they pin it to.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
@@ -11,13 +11,13 @@ import { mountAt, mountedSpec, mountsOf, mountWish, type VolumeWish } from '../s
 
 export interface FoundVolumes {
   readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeWish }>
-  /** Host name of the node that the app has to stay on; empty: all its volumes are on shares, or it has none. */
+  /** Hostname of the node that the app must stay on. Empty if it has no local volumes. */
   readonly pinnedTo: string
 }
 
 /**
- * A volume that exists, or that another service mounts, is used as it is. @param otherwise host name of the node for new volumes
- * Errors: a password that is not kept.
+ * Reuses a volume unchanged if it exists or another service mounts it. Throws if a required password is not saved.
+ * @param fallbackHostname the node for new volumes
  */
 export async function findVolumes(
   engine: Engine,
@@ -65,8 +65,8 @@ export async function findVolumes(
 export const staysThere = (app: string, hostname: string): Consequence =>
   consequence(
     'warn',
-    `${app} runs on ${hostname} only, where its data is.`,
-    'Put its volumes on a share if it must be able to move.',
+    `${app} runs only on ${hostname}, where its data is stored.`,
+    'To let it move between nodes, put its volumes on a network share.',
   )
 
 /** Kinds of volumes whose data does not move with a task. */
@@ -74,8 +74,9 @@ const onNode = new Set(['local', 'bind', 'tmpfs'])
 const staysOn = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
- * The service with these volumes and no others; what else it mounts stays. Somebody's own choice of nodes counts more than the
- * place of the data. @param pinned the node that it was kept on until now
+ * Replaces the service's volumes and keeps its other mounts. A user's node constraint takes precedence over
+ * pinning to the data.
+ * @param pinned hostname of the node that the service was pinned to before
  */
 export function withVolumes(
   spec: RawSpec,

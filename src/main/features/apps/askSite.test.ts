@@ -7,7 +7,7 @@ import { askSite } from './askSite.ts'
 const signal = new AbortController().signal
 const here = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
 
-/** @param status null: nothing listens there any more */
+/** @param status null closes the port again */
 async function site(status: number | null, body = ''): Promise<string> {
   const server = createServer((request, response) => {
     const isAsked = request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
@@ -22,7 +22,7 @@ async function site(status: number | null, body = ''): Promise<string> {
   return `http://shop.example.com:${address.port}/shop`
 }
 
-test('asks for the domain where it leads, and knows a 404 of Traefik', async () => {
+test("requests the domain at its resolved address and recognizes Traefik's 404", async () => {
   const answer = { kind: 'answer', address: '127.0.0.1', certificate: null }
   expect(await askSite(await site(200), here, signal)).toEqual({ ...answer, code: 200, isPlain404: false })
   expect(await askSite(await site(404, '404 page not found\n'), here, signal)).toEqual({
@@ -33,7 +33,7 @@ test('asks for the domain where it leads, and knows a 404 of Traefik', async () 
   expect(await askSite(await site(404, 'No such shop'), here, signal)).toMatchObject({ isPlain404: false })
 })
 
-test('tells a missing record, missing DNS and a closed port apart', async () => {
+test('distinguishes a missing record, a DNS failure and a closed port', async () => {
   const failing = (code: string) => ({
     resolve: () => Promise.reject(Object.assign(new Error(code), { code })),
   })

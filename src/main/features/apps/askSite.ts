@@ -1,4 +1,4 @@
-// Asks an app's address once, as a visitor from here would.
+// Requests an app's URL from this computer, as a browser would.
 import { lookup as lookUp, type LookupAddress } from 'node:dns'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
@@ -19,7 +19,7 @@ export interface Certificate {
 }
 
 export type Heard =
-  /** `dns`: no name can be looked up here. */
+  /** DNS lookups do not work on this computer. */
   | { readonly kind: 'dns' }
   | { readonly kind: 'noRecord' }
   | { readonly kind: 'refused' | 'silent' | 'unreachable'; readonly address: string }
@@ -27,19 +27,19 @@ export type Heard =
       readonly kind: 'answer'
       readonly address: string
       readonly code: number
-      /** As Traefik says that it has no route, and programs in Go that they have no page. */
+      /** The plain "404 page not found" that Traefik returns without a route. Other Go programs return it too. */
       readonly isPlain404: boolean
-      /** Null over http. */
+      /** Null over HTTP. */
       readonly certificate: Certificate | null
     }
 
 export interface AskOptions {
   readonly resolve?: (host: string) => Promise<LookupAddress>
-  /** Asked instead of the one that the name leads to. */
+  /** Connect to this address instead of resolving the hostname. */
   readonly at?: string | undefined
 }
 
-/** One GET, following no redirect. Never fails but for `signal`. */
+/** Sends one GET without following redirects. Rejects only if `signal` is aborted. */
 export async function askSite(
   url: string,
   { resolve = promisify(lookUp), at }: AskOptions,
@@ -63,7 +63,7 @@ export async function askSite(
       headers: { host },
       signal: limit,
       agent: false,
-      // What is wrong with the certificate is told beside what answers.
+      // Accept invalid certificates so that both the certificate problem and the response can be reported.
       ...(secure ? { servername: hostname, rejectUnauthorized: false } : {}),
     })
     const answer = await new Promise<IncomingMessage>((done, fail) => {

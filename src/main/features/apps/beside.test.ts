@@ -1,5 +1,5 @@
-// Two versions behind one Traefik service: Traefik 3 merges services of the same name where all but their servers is equal, and
-// each server keeps the weight of its own labels.
+// Traefik 3 merges services of the same name if they differ only in their servers. Each server keeps the
+// weight from its own labels, which lets two versions share one Traefik service.
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Action } from '../../../shared/actions/index.ts'
 import {
@@ -48,7 +48,7 @@ const present = rawSpec.parse({
 const record = { app: 'shop', version, since: at, grows: false, errorsBefore: 4, wentBack: '' }
 const next = besideSpec(present, present, record)
 
-it('the next version has the same route, but gets nothing yet: no requests, no port, no names, no stack', () => {
+it('the canary has the same route, but no requests, published port, aliases or stack', () => {
   const { 'swarmdeck.app.next': _, ...labels } = labelsOf(next)
   expect(labels).toEqual({ ...route, [weightKey('shop')]: '0' })
   expect(next).toMatchObject({ Name: 'shop-next', Mode: present.Mode, EndpointSpec: { Mode: 'vip' } })
@@ -58,7 +58,7 @@ it('the next version has the same route, but gets nothing yet: no requests, no p
   )
 })
 
-it('the app takes over the networks of its next version and keeps its names', () => {
+it("promotion adopts the canary's networks and keeps the app's aliases", () => {
   const more = [{ Target: 'traefik' }, { Target: 'backend' }]
   const coming = { ...next, TaskTemplate: { ...next.TaskTemplate, Networks: more } }
   expect(replacedBy(present, coming, 'shop').TaskTemplate['Networks']).toEqual([
@@ -91,7 +91,7 @@ it('drops a mount that the canary was deployed without', () => {
   expect(mountsOf(replacedBy(before, canary, 'shop'))).toEqual([data])
 })
 
-it('shares are refused where any other label differs, because Traefik would drop the route', () => {
+it('rejects a traffic split if any other label differs, because Traefik would drop the route', () => {
   refuseUnequal('shop', withWeight(present, 'shop', 9), withWeight(next, 'shop', 1))
   const other = {
     ...next,
@@ -100,7 +100,7 @@ it('shares are refused where any other label differs, because Traefik would drop
   expect(() => refuseUnequal('shop', present, other)).toThrow('routes to neither')
 })
 
-it('the next version may listen on another port, which the app has once that version replaces the live one', () => {
+it('the canary can listen on a different port, which the app adopts on promotion', () => {
   const source = { url: 'https://git.example/shop', ref: '', path: '' }
   const app = recordLabel({ source, type: 'nodejs', port: 3000, versions: [] })
   const live = { ...present, Labels: { ...labelsOf(present), ...app } }
@@ -122,9 +122,9 @@ it.each([
   [10, { present: 3, next: 3 }, { present: 9, next: 1 }],
   [50, { present: 3, next: 3 }, { present: 1, next: 1 }],
   [100, { present: 3, next: 3 }, { present: 0, next: 1 }],
-  // Each task is a server of its own.
+  // Traefik treats each task as a separate server.
   [50, { present: 6, next: 2 }, { present: 1, next: 3 }],
-])('%i %% of requests with %j tasks are the weights %j', (percent, tasks, weights) => {
+])('%i%% of requests with %j tasks gives the weights %j', (percent, tasks, weights) => {
   expect(weightsFor(percent, tasks)).toEqual(weights)
 })
 
@@ -157,7 +157,7 @@ const appWith = (weights: { readonly present: number; readonly next: number }): 
   return app
 }
 
-it('both services are one app, which tells the share of its next version', () => {
+it("lists both services as one app, with the canary's traffic share", () => {
   expect(appWith({ present: 9, next: 1 }).next).toMatchObject({
     serviceId: 'b',
     version,
@@ -173,7 +173,7 @@ const tended = (weights: Parameters<typeof appWith>[0], more: Partial<NonNullabl
   return { app: { ...app, next }, service: sampleService({}), readOnly: false }
 }
 
-it('the old version is replaced half an hour after the new one has all requests', () => {
+it('promotes the canary 30 minutes after it starts receiving all requests', () => {
   expect(dueFor(tended({ present: 0, next: 1 }), later(29), 0)).toBeNull()
   expect(dueFor(tended({ present: 0, next: 1 }), later(30), 0)).toEqual({
     kind: 'app.settle',
@@ -201,7 +201,7 @@ it('returns the requests to the old version if the promotion could leave data be
   ])
 })
 
-it('a share that grows by itself takes the next step after ten minutes, once all tasks run', () => {
+it('a gradual rollout advances after ten minutes if all tasks are running', () => {
   const wish = { kind: 'app.share', app: 'shop', percent: 25, grows: true, why: '' }
   const grows = { grows: true }
   expect(dueFor(tended({ present: 9, next: 1 }, grows), later(9), 0)).toBeNull()
@@ -210,24 +210,24 @@ it('a share that grows by itself takes the next step after ten minutes, once all
   expect(dueFor(tended({ present: 9, next: 1 }), later(10), 0)).toBeNull()
 })
 
-it('the old version gets all requests back where a new task ends, or error lines double', () => {
+it('returns all requests to the old version if a canary task exits or error lines double', () => {
   const shared = tended({ present: 9, next: 1 })
   const back = (errors: number | null, tasks: readonly Task[] = [], health: ServiceHealth = 'running') => {
     const due = dueFor({ ...shared, next: { health, tasks } }, 0, errors)
     return due?.kind === 'app.share' && due.percent === 0 ? due.why : due
   }
   expect([back(null), back(10), back(3)]).toEqual([null, null, null])
-  expect(back(11)).toBe('It wrote 11 error lines in a minute, after 4 before.')
-  expect(back(0, [], 'crashLooping')).toMatch('again and again')
+  expect(back(11)).toBe('It logged 11 error lines in one minute, up from 4.')
+  expect(back(0, [], 'crashLooping')).toMatch('keep crashing')
   const started = (minutes: number, restarts: number): Task =>
     sampleTask({ restarts, createdAt: new Date(later(minutes)).toISOString() })
-  expect(back(0, [started(1, 1)])).toBe('One of its tasks ended.')
+  expect(back(0, [started(1, 1)])).toBe('One of its tasks exited.')
   expect(back(0, [started(-1, 1), started(1, 0)])).toBeNull()
-  // It has no requests to lose.
+  // The canary receives no requests, so there is nothing to roll back.
   expect(dueFor(tended({ present: 1, next: 0 }), 0, 99)).toBeNull()
 })
 
-it('an app whose new version was removed by hand gets its requests back', () => {
+it('restores requests to an app whose canary was removed manually', () => {
   const app = { ...appWith({ present: 0, next: 1 }), next: null }
   const service = sampleService({ labels: { [weightKey('shop')]: '0' } })
   expect(dueFor({ app, service, readOnly: false }, 0, null)).toEqual({ kind: 'app.settings', app: 'shop' })

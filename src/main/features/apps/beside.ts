@@ -1,5 +1,5 @@
-// Two versions of an app at the same time: the next one starts beside the present one, gets a share of the requests by labels
-// alone, and takes over or goes.
+// Canary deployments: a new version starts alongside the live one, receives a share of the requests through
+// Traefik labels, and is then promoted or removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import {
   nextIn,
@@ -30,13 +30,11 @@ import { findProxy } from '../../core/proxy/findProxy.ts'
 import { followVersion, type NewVersion, type Start } from './followVersion.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Traefik reads the labels each 15 s where nobody told it otherwise. */
+/** By default, Traefik polls the labels every 15 seconds. */
 const traefikMs = 20_000
 
-/** What is known of a version that has had no requests. */
 const untried = { grows: false, errorsBefore: null, wentBack: '' } as const
 
-/** Null where there is none of this name. */
 export async function findService(
   engine: Engine,
   name: string,
@@ -50,27 +48,25 @@ export async function findService(
   }
 }
 
-/** Errors: `engine.notFound` where no version runs beside the present one. */
+/** Throws `engine.notFound` if the app has no canary. */
 async function both(engine: Engine, app: string, signal: AbortSignal) {
   const next = await findService(engine, nextName(app), signal)
   const record = next === null ? null : nextIn(labelsOf(next.Spec))
   if (next === null || record?.app !== app)
-    throw new AppError('engine.notFound', `Only one version of ${app} runs.`)
+    throw new AppError('engine.notFound', `Only one version of ${app} is running.`)
   const present = await readService(engine, app, signal)
   return { present, next, record }
 }
 
-/** Whether a version runs beside the present one. */
 export const besideIn = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
   [...services.values()].some(({ labels }) => nextIn(labels)?.app === app)
 
-/** For what would hold for one of the versions only. */
+/** For changes that would apply to only one of the two versions. */
 export const twoRun = (app: string): AppError =>
-  new AppError('engine.conflict', `Two versions of ${app} run.`, {
+  new AppError('engine.conflict', `Two versions of ${app} are running.`, {
     hint: 'Replace the old version or remove the new one first.',
   })
 
-/** Errors: `input.invalid` where the swarm's Traefik cannot share requests. */
 export async function refuseOldTraefik(
   engine: Engine,
   tools: ActionTools,
@@ -78,25 +74,26 @@ export async function refuseOldTraefik(
 ): Promise<void> {
   const proxy = await findProxy(engine, await tools.picture(signal), tools, signal)
   if (proxy?.provider !== 'swarm')
-    throw new AppError('input.invalid', 'This swarm has no Traefik 3, which alone can share requests.', {
-      hint: 'Set up Traefik on the Apps page, or deploy without blue-green.',
-    })
+    throw new AppError(
+      'input.invalid',
+      'Splitting requests between versions requires Traefik 3, which this swarm does not have.',
+      {
+        hint: 'Set up Traefik on the Apps page, or deploy without blue-green.',
+      },
+    )
 }
 
 interface BesideWish {
   readonly app: string
   readonly version: AppVersion
-  /** The app's service with that version. */
+  /** Applies the version to the app's service spec. */
   readonly wanted: (present: RawSpec) => RawSpec
-  /** X-Registry-Auth for its image. */
+  /** The X-Registry-Auth header for the image. */
   readonly registryAuth: string | undefined
   readonly check: NewVersion['check']
 }
 
-/**
- * Starts a version beside the present one, or puts it in the place of the one that is there, and waits until it runs. One that
- * does not start goes again.
- */
+/** Creates or updates the canary and waits until it is running. A new canary that fails to start is removed. */
 export async function* runBeside(
   around: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -130,7 +127,7 @@ export async function* runBeside(
   const service = { id, name: nextName(app) }
   const next = { service, image: version.image, check, isNew: known === null }
   const started = yield* followVersion(next, around, tools, ending)
-  // Whoever changes it meanwhile, as by a share of requests, has taken it over.
+  // A later change, such as a new traffic split, is now responsible for the service.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
   if (started.state !== 'runs' && known === null)
     await remove(await around.engine(AbortSignal.timeout(traefikMs)), id)
@@ -144,7 +141,7 @@ const remove = (engine: Engine, id: string): Promise<unknown> =>
     AbortSignal.timeout(traefikMs),
   )
 
-/** An app's service, and the version of it that has this image. Errors: `input.invalid` at `image` where none has. */
+/** Throws `input.invalid` at `image` if no version of the app has this image. */
 export async function builtVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
   const { Spec: spec, ID: id } = await readService(engine, app, signal)
   const record = recordIn(labelsOf(spec))
@@ -154,7 +151,7 @@ export async function builtVersion(engine: Engine, app: string, image: string, s
   return { spec, id, version, record }
 }
 
-/** Errors: `input.invalid` where there is no such version, or Traefik cannot share requests. */
+/** Throws `input.invalid` if the version does not exist or Traefik cannot split requests. */
 export async function startBeside(
   engine: Engine,
   action: ActionOf<'app.beside'>,
@@ -168,14 +165,14 @@ export async function startBeside(
   besideSpec(spec, wanted(spec), { app, version, since: '', ...untried })
   const registryAuth = (await tools.logins(image)) ?? undefined
   const start: Step = {
-    title: `Start ${version.commit} beside the present version`,
+    title: `Start ${version.commit} as a canary`,
     async *take(around, ending) {
       const next = { app, version, wanted, registryAuth, check: record }
       const started = yield* runBeside(around, tools, next, ending)
       if (started.state === 'failed') throw started.error
       return started.state === 'stopped'
         ? started
-        : { state: 'done', detail: 'It runs and gets no requests yet' }
+        : { state: 'done', detail: 'Running, but not receiving requests yet' }
     },
   }
   return {
@@ -186,8 +183,8 @@ export async function startBeside(
         takeSteps(
           [start],
           {
-            done: () => `Two versions of ${app} run`,
-            standing: () => `The present version of ${app} has all requests`,
+            done: () => `Two versions of ${app} are running`,
+            standing: () => `The live version of ${app} receives all requests`,
           },
           around,
           ending,
@@ -202,7 +199,7 @@ export async function startBeside(
 type Share = Pick<ActionOf<'app.share'>, 'percent' | 'grows' | 'why'>
 const plainly = (percent: number): Share => ({ percent, grows: false, why: '' })
 
-/** Changes the weights, first of the version that gets more: at no time nobody has any. */
+/** Updates the version that gains traffic first, so that the weights are never both zero. */
 async function share(
   engine: Engine,
   app: string,
@@ -249,7 +246,7 @@ async function share(
   return changed
 }
 
-/** Errors: `engine.notFound` where only one version runs, `engine.conflict` where their labels differ. */
+/** Throws `engine.notFound` if there is no canary, or `engine.conflict` if the Traefik labels differ. */
 export async function shareRequests(
   engine: Engine,
   action: ActionOf<'app.share'>,
@@ -263,7 +260,7 @@ export async function shareRequests(
     target: { kind: 'service', id: before?.id ?? null, name: app },
     follow: {
       kind: 'nothing',
-      detail: [`${percent} % of requests go to ${record.version.commit}`, action.why]
+      detail: [`${percent}% of requests go to ${record.version.commit}`, action.why]
         .filter((part) => part !== '')
         .join('. '),
     },
@@ -273,7 +270,7 @@ export async function shareRequests(
   }
 }
 
-/** Errors: `engine.notFound` where only one version runs. */
+/** Promotes or removes the canary. Throws `engine.notFound` if there is none. */
 export async function settleApp(
   engine: Engine,
   action: ActionOf<'app.settle'>,
@@ -288,9 +285,9 @@ export async function settleApp(
     title,
     async *take(around, ending) {
       const { since } = await share(await around.engine(ending), app, plainly(percent), ending)
-      yield { detail: 'Waiting until Traefik has read it' }
+      yield { detail: 'Waiting for Traefik to apply the change' }
       await pause(Math.max(0, Date.parse(since) + traefikMs - Date.now()), ending)
-      return ending.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Traefik follows' }
+      return ending.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Applied by Traefik' }
     },
   })
   const replace: Step = {
@@ -301,7 +298,7 @@ export async function settleApp(
       const ended = yield* watch(around, ending, followService(present.ID, false))
       if (ended === null) return { state: 'stopped' }
       if (ended.state !== 'converged') throw new AppError('engine.failed', `${app}: ${ended.detail}.`)
-      return { state: 'done', detail: `${app} runs ${version.commit}` }
+      return { state: 'done', detail: `${app} is running ${version.commit}` }
     },
   }
   const clear: Step = {
@@ -324,8 +321,10 @@ export async function settleApp(
             : [send(`Send all requests to ${nextName(app)}`, 100), replace, back, clear],
           {
             done: () =>
-              keep === 'next' ? `${app} runs ${version.commit} only` : `The new version of ${app} is gone`,
-            standing: () => `Two versions of ${app} still run`,
+              keep === 'next'
+                ? `${app} is running only ${version.commit}`
+                : `Removed the new version of ${app}`,
+            standing: () => `Two versions of ${app} are still running`,
           },
           around,
           ending,
@@ -348,21 +347,21 @@ export const previewBeside = async (
   await refuseOldTraefik(engine, tools, signal)
   return {
     ...plain,
-    title: `Start this version beside the live one?`,
+    title: `Start this version as a canary?`,
     consequences: [
-      consequence('busy', `As many tasks start as ${app} has.`, 'They get no requests yet.'),
-      consequence('ok', 'The live version stays as it is.'),
+      consequence('busy', `The canary starts with as many tasks as ${app}.`, 'They receive no requests yet.'),
+      consequence('ok', 'The live version is not changed.'),
     ],
-    confirm: 'Start beside',
+    confirm: 'Start canary',
     note: 'Can be undone by removing it.',
   }
 }
 
 export const previewShare = async ({ app, percent }: ActionOf<'app.share'>): Promise<PreviewBody> => ({
   ...plain,
-  title: `Send ${percent} % of requests to the new ${app}?`,
-  consequences: [consequence('ok', 'No task restarts.', 'Traefik follows within 15 seconds.')],
-  confirm: `Send ${percent} %`,
+  title: `Send ${percent}% of requests to the new version of ${app}?`,
+  consequences: [consequence('ok', 'No task restarts.', 'Traefik applies the change within 15 seconds.')],
+  confirm: `Send ${percent}%`,
   note: 'Can be changed at any time.',
 })
 

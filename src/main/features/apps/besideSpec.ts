@@ -1,5 +1,5 @@
-// The service that runs an app's next version beside the present one. Traefik takes the tasks of both for servers of one service
-// as long as all their labels for it are equal but for weight and port: any other difference, and it drops the whole route. Pure.
+// Builds the canary's service spec. Traefik merges the tasks of both versions into one service only if their
+// Traefik labels match, apart from weight and port. Any other difference makes it drop the whole route.
 import { nextLabel, recordIn, weightKey, type NextRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -16,15 +16,15 @@ const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 const missingMounts = (present: RawSpec, next: RawSpec): RawMount[] =>
   mountsOf(present).filter(({ Target }) => mountAt(next, Target) === undefined)
 
-/** Without what each version has its own. */
+/** The Traefik labels, excluding the per-version weight and port. */
 const routeOf = (spec: RawSpec, app: string): [string, string][] =>
   Object.entries(labelsOf(spec)).filter(
     ([key]) => key.startsWith('traefik.') && key !== weightKey(app) && key !== portKey(app),
   )
 
 /**
- * @param present the app's service @param wanted the same with the next version
- * Errors: `input.invalid` where Traefik does not route to it.
+ * Throws `input.invalid` if Traefik does not route to the app.
+ * @param wanted the live spec with the new version applied
  */
 export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord): RawSpec {
   const { app } = record
@@ -32,7 +32,7 @@ export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord
   const port = labelsOf(wanted)[portKey(app)]
   if (labelsOf(present)['traefik.enable'] !== 'true')
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
-      hint: 'Only Traefik can share requests between two versions: give the app a domain.',
+      hint: 'Splitting requests between two versions requires Traefik. Give the app a domain.',
     })
   const unmounted = missingMounts(present, wanted).map(({ Target }) => Target)
   return {
@@ -56,25 +56,24 @@ export const withWeight = (spec: RawSpec, app: string, weight: number): RawSpec 
   Labels: { ...labelsOf(spec), [weightKey(app)]: String(weight) },
 })
 
-/** As it is without another version beside it. */
 export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
   ...spec,
   Labels: Object.fromEntries(Object.entries(labelsOf(spec)).filter(([key]) => key !== weightKey(app))),
 })
 
-/** Errors: `engine.conflict` where Traefik would take the two for something else than one service. */
+/** Throws `engine.conflict` if Traefik would not merge the two services. */
 export function refuseUnequal(app: string, present: RawSpec, next: RawSpec): void {
   const route = (spec: RawSpec): string =>
     JSON.stringify(routeOf(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))
   if (route(present) !== route(next))
     throw new AppError(
       'engine.conflict',
-      `The labels for Traefik of ${app} and ${nextName(app)} differ, so it routes to neither of them.`,
+      `${app} and ${nextName(app)} have different Traefik labels, so Traefik routes to neither of them.`,
       { hint: 'Give both services the same labels, or remove the new version.' },
     )
 }
 
-/** The present service with the tasks of the next one, and requests led to the port that those listen on. */
+/** Gives the live service the canary's task template and container port. */
 export function replacedBy(present: RawSpec, next: RawSpec, app: string): RawSpec {
   const record = recordIn(labelsOf(present))
   const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)

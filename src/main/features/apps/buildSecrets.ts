@@ -1,13 +1,13 @@
-// The secrets that an app's builds read: kept here, since nobody is asked when a new commit is deployed by itself.
+// Build secrets are stored because an automatic deploy cannot prompt for them.
 import { z } from 'zod'
 import { secretsUsed } from '../../../shared/apps/dockerfileParts.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { jsonOf } from '../../core/platform/jsonOf.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
-/** What builds of apps read with `RUN --mount=type=secret`, sealed as passwords are. */
+/** Secrets that builds read with `RUN --mount=type=secret`. They are encrypted like passwords. */
 export interface BuildSecrets {
-  /** All of an app; for an empty value the one that is kept stays. Errors: `store.failed`. */
+  /** Replaces all of an app's secrets. An empty value keeps the stored one. Throws `store.failed`. */
   keep(app: string, values: Readonly<Record<string, string>>): Promise<void>
   of(app: string): Readonly<Record<string, string>>
 }
@@ -33,7 +33,7 @@ export function keptBuildSecrets(
   }
 }
 
-/** An empty value is one that stays. */
+/** An empty value keeps the stored one. */
 const merged = (
   given: Readonly<Record<string, string>>,
   kept: Readonly<Record<string, string>>,
@@ -42,12 +42,12 @@ const merged = (
 
 export interface SecretsWish {
   readonly dockerfile: string
-  /** As they were typed; undefined: those that are kept. */
+  /** The values that the user entered. If undefined, the stored values are used. */
   readonly given: Readonly<Record<string, string>> | undefined
   readonly kept: Readonly<Record<string, string>>
 }
 
-/** What a build is given, and the names that its Dockerfile asks for in vain. */
+/** `missing` lists the secrets that the Dockerfile uses but that have no value. */
 export function secretsFor({ dockerfile, given, kept }: SecretsWish): {
   readonly secrets: Record<string, string>
   readonly missing: readonly string[]
@@ -56,16 +56,16 @@ export function secretsFor({ dockerfile, given, kept }: SecretsWish): {
   return { secrets, missing: secretsUsed(dockerfile).filter((name) => !secrets[name]) }
 }
 
-/** @param names those that earlier builds had, maybe from another machine */
+/** @param names the secrets used by earlier builds, which may have been started from another computer */
 export function refuseForgotten(missing: readonly string[], names: readonly string[]): void {
   const forgotten = missing.filter((name) => names.includes(name))
   if (forgotten.length === 0) return
   throw new AppError(
     'input.invalid',
-    `This Swarmdeck does not know the build secret ${forgotten.join(', ')}.`,
+    `The build secret ${forgotten.join(', ')} is not saved in this Swarmdeck installation.`,
     {
       field: 'buildSecrets',
-      hint: 'Enter it under Build: it was entered on another machine, or for one session only.',
+      hint: 'It was entered on another computer or for one session only. Enter it again under Build.',
     },
   )
 }

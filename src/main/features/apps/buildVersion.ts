@@ -1,4 +1,4 @@
-// Makes the image of a commit: builds it on one node, and brings it to where the others can have it.
+// Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -13,22 +13,23 @@ import { checkRegistry, pushToRegistry, shippedInWords, shipOverLinks, type Ship
 import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
-  /** By its digest. */
+  /** Referenced by digest. */
   readonly image: string
   readonly means: ImageMeans
-  /** Null where nodes get it from a registry. */
+  /** Null if the nodes pull the image from a registry. */
   readonly shipped: Shipped | null
 }
 
 export interface BuildOfVersion {
   readonly steps: readonly Step[]
-  /** Once the steps are taken. */
+  /** Call only after the steps have run. */
   readonly built: () => BuiltVersion
 }
 
 /**
- * @param login X-Registry-Auth for its registry
- * Errors: `input.invalid` where the held files are gone or a build secret is missing, `ssh.forwardRefused` where no image can reach the nodes.
+ * Throws `input.invalid` if the cached build context has expired or a build secret is missing, and
+ * `ssh.forwardRefused` if the image cannot be copied to the nodes.
+ * @param registryAuth the X-Registry-Auth header for the image's registry
  */
 export async function buildVersion(
   {
@@ -67,20 +68,16 @@ export async function buildVersion(
   if (registry === swarmRegistry && login === null)
     throw new AppError(
       'registry.unreachable',
-      'The login of the swarm’s registry cannot be read from any node.',
+      'Could not read the swarm registry’s credentials from any node.',
       {
-        hint: `Check that ${relayService} runs, and that Swarmdeck is connected to the nodes.`,
+        hint: `Check that ${relayService} is running and that Swarmdeck is connected to the nodes.`,
       },
     )
   const way = registry === '' ? await tools.nodeHost(builder.id, signal) : null
   if (way !== null && way.listen === undefined)
-    throw new AppError(
-      'ssh.forwardRefused',
-      `Images cannot be brought to the nodes by way of ${way.address}.`,
-      {
-        hint: 'Connect to this swarm over SSH, or name a registry: a demo swarm and TLS endpoints have no way back to Swarmdeck.',
-      },
-    )
+    throw new AppError('ssh.forwardRefused', `Cannot copy images to the nodes through ${way.address}.`, {
+      hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
+    })
   const build: Step = {
     title,
     async *take(_, ending) {
@@ -98,7 +95,7 @@ export async function buildVersion(
     },
   }
   const push: Step = {
-    title: `Push it to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
+    title: `Push the image to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
     async *take(_, ending) {
       const on = await (await tools.nodeHost(builder.id, ending)).engine(ending)
       image = yield* pushToRegistry(on, tag, login, ending)
@@ -106,8 +103,7 @@ export async function buildVersion(
     },
   }
   const ship: Step = {
-    title:
-      others.length === 0 ? 'Name the image by its digest' : `Bring the image to ${others.length + 1} nodes`,
+    title: others.length === 0 ? 'Pin the image by digest' : `Copy the image to ${others.length + 1} nodes`,
     async *take(around, ending) {
       const shipment = { image: tag, builder, nodes: others, label: versionLabels(app, commit) }
       shipped = yield* shipOverLinks(shipment, tools, (each) => around.engine(each), ending)
@@ -118,7 +114,10 @@ export async function buildVersion(
   return { steps: [build, registry === '' ? ship : push], built }
 }
 
-/** A build that fails for want of a variable that only the running app has. @param names of those that it was not given */
+/**
+ * Adds a hint if a build error mentions a variable that is only set at runtime.
+ * @param names the variables that were not passed to the build
+ */
 export function withUnread(error: unknown, names: readonly string[]): unknown {
   if (!(error instanceof AppError) || error.code !== 'build.failed') return error
   const said = `${error.message} ${error.hint}`
@@ -127,6 +126,6 @@ export function withUnread(error: unknown, names: readonly string[]): unknown {
     ? error
     : AppError.fromData({
         ...error.toData(),
-        hint: `The build is not given ${name}. If it needs it, add “ARG ${name}” to the Dockerfile, above that step. ${error.hint}`,
+        hint: `${name} is not passed to the build. If the build needs it, add “ARG ${name}” to the Dockerfile above the failing step. ${error.hint}`,
       })
 }

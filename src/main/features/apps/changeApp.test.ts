@@ -1,4 +1,3 @@
-// Settings of an app: what takes effect at once, and what the next build needs.
 import { afterEach, expect, it } from 'vitest'
 import { recordIn, recordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
@@ -11,7 +10,7 @@ import { changeApp, previewChange } from './changeApp.ts'
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
-it('a variable that the last build read asks for the next one', async () => {
+it('changing a variable that the last build used requires a rebuild', async () => {
   const Labels = recordLabel({
     source: { url: 'https://git.example/shop', ref: '', path: '' },
     type: 'dockerfile',

@@ -1,4 +1,4 @@
-// Changes an app without a new version: how it is deployed, its variables and secrets, and where it answers.
+// Changes an app's deploy options, variables, secrets or address without building a new version.
 import { hash } from 'bcryptjs'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { markIn } from '../../../shared/apps/appPreviews.ts'
@@ -41,7 +41,7 @@ function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
 const changedRecord = (record: AppRecord, wish: ChangeApp): AppRecord => ({
   ...record,
   autoDeploy: wish.autoDeploy ?? record.autoDeploy,
-  // Turned on again, it begins with the newest commit.
+  // Turning auto-deploy back on also deploys a previously skipped commit.
   skipped: wish.autoDeploy === true ? undefined : record.skipped,
   before: wish.before ?? record.before,
   blueGreen: wish.blueGreen ?? record.blueGreen,
@@ -53,7 +53,7 @@ const changedRecord = (record: AppRecord, wish: ChangeApp): AppRecord => ({
   buildSecrets: wish.buildSecrets === undefined ? record.buildSecrets : Object.keys(wish.buildSecrets),
 })
 
-/** The variables that change and that its last build read: what is served has the old values until the next one. */
+/** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
 function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
   if (env === undefined) return []
   const before = variablesOf(spec)
@@ -64,7 +64,7 @@ function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord,
   )
 }
 
-/** How the service changes, and where it has to run because of its volumes. Errors: `engine.notFound`, `input.invalid` at the field. */
+/** Throws `engine.notFound`, or `input.invalid` with the offending field. */
 export async function changeOf(
   engine: Engine,
   wish: ChangeApp,
@@ -83,15 +83,15 @@ export async function changeOf(
   const apply = (spec: RawSpec): RawSpec => {
     const known = recordOf(wish, spec)
     if (wish.autoDeploy === true && markIn(labelsOf(spec))?.isFork === true)
-      throw new AppError('input.invalid', 'Commits from a fork are never built by themselves.', {
+      throw new AppError('input.invalid', 'Commits from a fork cannot be deployed automatically.', {
         field: 'autoDeploy',
-        hint: 'Read each change, then deploy it by hand.',
+        hint: 'Review each change, then deploy it manually.',
       })
     const unbuilt = [...new Set([...(known.unbuilt ?? []), ...unbuiltBy(wish, known, spec)])]
     const record = { ...changedRecord(known, wish), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
     const next = withSettings(spec, { ...wish, login }, record, around)
     const isChecked = wish.healthCheck !== undefined || wish.port !== undefined
-    // Whether the image allows one of ours was found out when it was built.
+    // The build already determined whether the image supports a generated health check.
     const means = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
     const checked = isChecked ? withHealthCheck(next, record, means, around.pace) : next
     const labels = labelsOf(checked)
@@ -103,7 +103,7 @@ export async function changeOf(
   return { apply, pinnedTo: around.volumes?.pinnedTo ?? '' }
 }
 
-/** Both versions would need them. */
+/** Locked while a canary is running, because the change would have to apply to both versions. */
 const holdsForOne = [
   'address',
   'env',
@@ -115,11 +115,11 @@ const holdsForOne = [
   'port',
 ] as const
 
-/** Whether its tasks are replaced: all that they are made of is in the TaskTemplate. */
+/** Docker replaces tasks only if the TaskTemplate changes. */
 const replacesTasks = (before: RawSpec, after: RawSpec): boolean =>
   JSON.stringify(before.TaskTemplate) !== JSON.stringify(after.TaskTemplate)
 
-/** Errors: as `changeApp`. */
+/** Throws the same errors as `changeApp`. */
 export async function previewChange(
   engine: Engine,
   wish: ChangeApp,
@@ -127,7 +127,7 @@ export async function previewChange(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const { Spec: spec } = await readService(engine, wish.app, signal)
-  // What it would be hashed to changes nothing of what is told.
+  // The password hash does not affect the preview, so skip computing it.
   const { apply, pinnedTo } = await changeOf(engine, wish, tools, async () => '…', signal)
   const after = apply(spec)
   const { networks } = await tools.picture(signal)
@@ -137,7 +137,7 @@ export async function previewChange(
     intro: '',
     consequences: [
       replacesTasks(spec, after)
-        ? consequence('busy', replacing(after), 'If they fail, the engine rolls back.')
+        ? consequence('busy', replacing(after), 'If they fail, Docker rolls back.')
         : consequence('ok', 'No task restarts.'),
       ...(unbuilt.length === 0
         ? []
@@ -145,7 +145,7 @@ export async function previewChange(
             consequence(
               'warn',
               `${listed(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
-              'The build reads it: until the next one, the app serves what was built before.',
+              'The app keeps the values from its last build until it is rebuilt.',
             ),
           ]),
       ...moving(wish.app, spec, after, networks.values()),
@@ -158,7 +158,7 @@ export async function previewChange(
   }
 }
 
-/** Errors: `engine.notFound` where there is no such app, `input.invalid` at the field. */
+/** Throws `engine.notFound` if the app does not exist, or `input.invalid` with the offending field. */
 export async function changeApp(
   engine: Engine,
   wish: ChangeApp,

@@ -1,4 +1,4 @@
-// Finds out what a visitor of an app's address gets, and where that is not the app, what stands between.
+// Requests an app's URL and, if the app does not respond, diagnoses why.
 import type { LookupAddress } from 'node:dns'
 import { stripVTControlCharacters } from 'node:util'
 import { addressIn } from '../../../shared/apps/appAddress.ts'
@@ -21,7 +21,10 @@ export interface CheckTools {
   readonly resolve?: (host: string) => Promise<LookupAddress>
 }
 
-/** @param domain one of the app's; undefined: its first address. Errors: `engine.notFound` where it has no such address. */
+/**
+ * Throws `engine.notFound` if the app has no such address.
+ * @param domain one of the app's domains; defaults to its first address
+ */
 export async function checkSite(
   app: App,
   domain: string | undefined,
@@ -71,7 +74,7 @@ function siteOf(app: App, domain: string | undefined, { services, nodes, tasks }
 const traefikIn = (services: ClusterState['services']): Service | undefined =>
   [...services.values()].find(({ image }) => isTraefik(image))
 
-/** Asks only for what the answer leaves open. What cannot be found out stays unknown. */
+/** Runs only the checks needed to explain the probe result. A check that fails yields null. */
 async function cluesFor(
   heard: Heard,
   { url, proxy }: Site,
@@ -119,7 +122,7 @@ async function cluesFor(
   }
 }
 
-/** The last error that Traefik wrote about one of these words. */
+/** Finds the last error in Traefik's log that mentions one of the keywords. */
 async function complaintOf(
   engine: CheckTools['engine'],
   id: string,
@@ -135,7 +138,7 @@ async function complaintOf(
   return last
 }
 
-/** As in `ERR Unable to … error="…: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name" …`. */
+/** Example: `ERR Unable to … error="…: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name" …` */
 export function complaintIn(coloured: string): string | null {
   const line = stripVTControlCharacters(coloured)
   if (!/\bERR\b|level"?[=:]"?error/.test(line)) return null

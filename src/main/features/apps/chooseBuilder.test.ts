@@ -30,7 +30,7 @@ const figure = (hostname: string, cpuPercent: number, memoryUsed: number): NodeF
 const idOf = (hostname: string): string => nodes.find((node) => node.hostname === hostname)?.id ?? ''
 const unasked: Choice = { buildOn: '', builtOn: '', connected: idOf('node1'), figures: [] }
 
-it('the chosen node builds, then the one with the cache, then the one with room, then the connected one', () => {
+it('prefers the chosen node, then the cached one, then the least loaded one, then the connected one', () => {
   const figures = [figure('node1', 90, 1e9), figure('node2', 10, 4e9)]
   const chosen = (choice: Partial<Choice>): string =>
     chooseBuilder(nodes, { ...unasked, ...choice }).node.hostname
@@ -38,5 +38,5 @@ it('the chosen node builds, then the one with the cache, then the one with room,
   expect(chosen({ builtOn: idOf('node1'), figures })).toBe('node1')
   expect(chosen({ builtOn: idOf('node4'), figures })).toBe('node2')
   expect(chosen({})).toBe('node1')
-  expect(() => chosen({ buildOn: 'node4' })).toThrow('node4 builds this app, and it is down.')
+  expect(() => chosen({ buildOn: 'node4' })).toThrow('The build node node4 is down.')
 })

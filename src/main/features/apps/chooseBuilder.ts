@@ -1,26 +1,25 @@
-// Which node builds an app. Pure.
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeFigures } from '../../../shared/model/metrics.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 
 export interface Choice {
-  /** Id or host name of a node; empty: none was chosen. */
+  /** ID or hostname of the node that the user chose. Empty selects one automatically. */
   readonly buildOn: string
-  /** Id of the node that built last and has the cache. */
+  /** ID of the node that ran the last build and has its cache. */
   readonly builtOn: string
-  /** Of the node that the connection leads to. */
+  /** ID of the node that Swarmdeck is connected to. */
   readonly connected: string | undefined
-  /** As they were read last; empty where nobody measures. */
+  /** The most recent sample. Empty if metrics are not being collected. */
   readonly figures: readonly NodeFigures[]
 }
 
 export interface Builder {
   readonly node: SwarmNode
-  /** Why this one, one sentence. */
+  /** One sentence, shown to the user. */
   readonly because: string
 }
 
-/** Errors: `input.invalid` at `buildOn` where the chosen one cannot build, `engine.conflict` where none can. */
+/** Throws `input.invalid` at `buildOn` if the chosen node cannot build, or `engine.conflict` if no node can. */
 export function chooseBuilder(
   nodes: Iterable<SwarmNode>,
   { buildOn, builtOn, connected, figures }: Choice,
@@ -28,14 +27,14 @@ export function chooseBuilder(
   const all = [...nodes]
   if (buildOn !== '') {
     const chosen = all.find(({ id, hostname }) => id === buildOn || hostname === buildOn)
-    // One that is drained may be there for nothing but builds.
-    if (chosen?.state === 'ready') return { node: chosen, because: 'It was chosen to build.' }
+    // Drained nodes are allowed, because a node may be reserved for builds.
+    if (chosen?.state === 'ready') return { node: chosen, because: 'It is the selected build node.' }
     throw new AppError(
       'input.invalid',
       chosen === undefined
         ? 'The node that builds this app is no longer in the swarm.'
-        : `${chosen.hostname} builds this app, and it is ${chosen.state}.`,
-      { field: 'buildOn', hint: 'Choose another node, or none: then one with room builds.' },
+        : `The build node ${chosen.hostname} is ${chosen.state}.`,
+      { field: 'buildOn', hint: 'Choose another node, or let Swarmdeck pick one with free capacity.' },
     )
   }
   const ready = all.filter(({ state, availability }) => state === 'ready' && availability === 'active')
@@ -51,7 +50,7 @@ export function chooseBuilder(
   return { node: other, because: '' }
 }
 
-/** Free cores times free bytes: a build wants both. 0 where it is not known. */
+/** Free cores times free bytes, because a build needs both. Returns 0 if unknown. */
 function roomOn({ id }: SwarmNode, figures: readonly NodeFigures[]): number {
   const found = figures.find(({ nodeId }) => nodeId === id)
   if (found === undefined) return 0

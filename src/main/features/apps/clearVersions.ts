@@ -1,5 +1,5 @@
-// Removes what an app no longer needs on the nodes and in the swarm's own registry: images of versions that nobody can go back to, and the labels that led tasks
-// to them.
+// Removes images of versions that can no longer be restored, from the nodes and the swarm's registry, along
+// with their placement labels.
 import { z } from 'zod'
 import { nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -16,13 +16,13 @@ import { shippedName } from './shipImage.ts'
 
 export interface Kept {
   readonly images: ReadonlySet<string>
-  /** Where the app's images have their names: others are somebody else's. */
+  /** The app's image repositories. Images in other repositories are never removed. */
   readonly names: ReadonlySet<string>
-  /** Labels of nodes. */
+  /** Node label keys. */
   readonly labels: ReadonlySet<string>
 }
 
-/** What the app's services run, may go back to, or may be rolled back to by the engine. */
+/** Covers the running versions, the version history and the previous spec that Docker can roll back to. */
 export function keptOf(app: string, services: readonly RawService[]): Kept {
   const specs = services.flatMap(({ Spec, PreviousSpec }) => (PreviousSpec ? [Spec, PreviousSpec] : [Spec]))
   const versions = specs.flatMap((spec) => {
@@ -42,10 +42,10 @@ export function keptOf(app: string, services: readonly RawService[]): Kept {
   }
 }
 
-/** As in `registry.example.com/shop/web`, without tag and digest. */
+/** Strips tags and digests, leaving names such as `registry.example.com/shop/web`. */
 export const namesOf = (app: string, references: readonly string[]): ReadonlySet<string> =>
   new Set([shippedName(app), ...references.map(nameIn)])
-/** As the engine lists it: images of Docker Hub without their registry. */
+/** Docker lists Docker Hub images without the registry prefix. */
 const familiar = (reference: string): string => reference.replace(/^docker\.io\/(?:library\/)?/, '')
 const nameIn = (reference: string): string => familiar(reference).replace(/(?::[^/@]+)?(?:@.*)?$/, '')
 
@@ -54,7 +54,7 @@ const images = z.array(
 )
 const atOnce = 4
 
-/** @returns the host names of nodes that could not be cleared */
+/** @returns the hostnames of nodes that could not be pruned */
 export async function clearVersions(
   engine: Engine,
   tools: ActionTools,
@@ -99,7 +99,7 @@ async function removeImages(engine: Engine, kept: Kept, signal: AbortSignal): Pr
     const own = [...(tags ?? []), ...(digests ?? [])].filter((name) => kept.names.has(nameIn(name)))
     if (own.some((name) => keptDigests.has(name.split('@')[1] ?? '') || kept.images.has(name))) continue
     for (const name of own) {
-      // Ended containers of earlier tasks hold their image; one that runs keeps it all the same.
+      // Force is needed because stopped containers still reference the image. Docker keeps it if one is running.
       const removal = {
         method: 'DELETE',
         path: `/images/${name}`,

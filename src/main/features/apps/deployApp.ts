@@ -1,4 +1,4 @@
-// Deploys an app: builds it on one node, brings the image to the others, and creates or updates its service.
+// Deploys an app: builds it on one node, distributes the image, and creates or updates its service.
 import { hash } from 'bcryptjs'
 import { claimIn, claimLabel, recordIn, type DeployClaim } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -26,7 +26,10 @@ import { recordWith, specWith } from './versionSpec.ts'
 import type { PortFinding } from './watchPort.ts'
 import type { AppTools } from './tools.ts'
 
-/** Errors: `input.invalid` where the held files are gone, those of `planDeploy`, and `git.*` where a Dockerfile cannot be saved. */
+/**
+ * Throws `input.invalid` if the cached build context has expired, `git.*` if the Dockerfile cannot be saved,
+ * and any error from `planDeploy`.
+ */
 export async function deployApp(
   engine: Engine,
   asked: DeployApp,
@@ -69,26 +72,29 @@ export async function deployApp(
       const name = `${app}-before-${commit.slice(0, 7)}`
       const job = { name, command, template: spec.TaskTemplate, registryAuth }
       yield* whileSpeaking((say) => runBefore((each) => around.engine(each), job, say, ending))
-      return { state: 'done', detail: 'It ended well' }
+      return { state: 'done', detail: 'Completed successfully' }
     },
   }
   const beside: Step = {
-    title: `Start it beside the present version`,
+    title: `Start the new version as a canary`,
     async *take(around, ending) {
       const [version] = recordWith(built(), deployed, null).versions
-      if (version === undefined) throw new AppError('internal', 'A deploy made no version.')
+      if (version === undefined) throw new AppError('internal', 'The deploy did not produce a version.')
       const next = { app, version, wanted: after, registryAuth, check }
       const started = yield* runBeside(around, tools, next, ending)
       if (started.state === 'stopped') return started
       ;({ finding } = started)
       if (started.state === 'failed') throw withStage(started.error, plan)
-      // The present version goes on listening where it does.
+      // The live version keeps its current port.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
         const before = recordIn(labelsOf(spec))
         return withRecord(spec, { ...recordWith(built(), deployed, before), port: before?.port ?? port })
       }
       await changeService(await around.engine(ending), app, { apply }, ending)
-      return { state: 'done', detail: `Commit ${commit} runs and gets no requests yet${inBrief(finding)}` }
+      return {
+        state: 'done',
+        detail: `Commit ${commit} is running, but not receiving requests yet${inBrief(finding)}`,
+      }
     },
   }
   let wasSent = false
@@ -121,11 +127,11 @@ export async function deployApp(
       if (started.state === 'stopped' || started.state === 'superseded') return started
       ;({ finding } = started)
       if (started.state === 'failed') throw withStage(started.error, plan)
-      return { state: 'done', detail: `${app} runs commit ${commit}${inBrief(finding)}` }
+      return { state: 'done', detail: `${app} is running commit ${commit}${inBrief(finding)}` }
     },
   }
   const tidy: Step = {
-    title: 'Remove versions that are no longer kept',
+    title: 'Remove old versions',
     async *take(around, ending) {
       yield { detail: '' }
       const now = await around.engine(ending)
@@ -135,7 +141,7 @@ export async function deployApp(
         services.filter((each) => each !== null),
       )
       const left = await clearVersions(now, tools, { app, kept }, ending)
-      return { state: 'done', detail: left.length === 0 ? 'Done' : `Not on ${listed(left)}` }
+      return { state: 'done', detail: left.length === 0 ? 'Done' : `Could not clean up ${listed(left)}` }
     },
   }
   return {
@@ -164,18 +170,18 @@ export async function deployApp(
             {
               done: () =>
                 isBeside
-                  ? `Commit ${commit} runs beside the present version of ${app}${inBrief(finding)}`
-                  : `${app} runs commit ${commit}${inBrief(finding)}`,
+                  ? `Commit ${commit} is running as a canary of ${app}${inBrief(finding)}`
+                  : `${app} is running commit ${commit}${inBrief(finding)}`,
               standing: () =>
                 wasSent && ending.aborted
                   ? `Docker already has commit ${commit} of ${app} and continues the rollout`
                   : isBeside
-                    ? `The present version of ${app} stays as it is`
+                    ? `The live version of ${app} is unchanged`
                     : existing !== undefined
-                      ? `${app} goes on with its earlier version`
+                      ? `${app} is still running its previous version`
                       : serviceId === ''
-                        ? `${app} is not there yet`
-                        : `${app} is there, but does not run as it should`,
+                        ? `${app} has not been created`
+                        : `${app} was created, but is not running correctly`,
             },
             around,
             ending,
@@ -191,7 +197,7 @@ export async function deployApp(
 
 const inBrief = (finding: PortFinding | null): string => (finding === null ? '' : `. ${finding.text}`)
 
-/** What is ended by hand has not failed. */
+/** Reports a canceled step as stopped instead of failed. */
 const stoppable = (step: Step): Step => ({
   ...step,
   async *take(around, ending) {
@@ -204,7 +210,7 @@ const stoppable = (step: Step): Step => ({
   },
 })
 
-/** The same with the commit that holds the Dockerfile: from there on, the repository says how the app is built. */
+/** Commits the Dockerfile and returns the action for that commit. Later builds use the repository's copy. */
 async function withSavedDockerfile(
   engine: Engine,
   action: DeployApp,
@@ -214,13 +220,13 @@ async function withSavedDockerfile(
   if (tools.context(action.context).place !== undefined)
     throw new AppError(
       'input.invalid',
-      'The app is built with its whole workspace, from the root of the repository.',
+      'This app is part of a workspace and is built from the repository root.',
       {
         field: 'saveDockerfile',
-        hint: 'Deploy it without saving the Dockerfile: one in its own folder would lack the rest.',
+        hint: 'Deploy without saving the Dockerfile. From the app’s folder, it could not access the rest of the workspace.',
       },
     )
-  // Nothing is pushed for an app that is refused.
+  // Plan first, so that nothing is pushed if validation fails.
   const { source, commit, dockerfile } = (await planDeploy(engine, action, tools, signal)).action
   const saved = await tools.saveDockerfile({ source, commit, text: dockerfile }, signal)
   return {
@@ -234,8 +240,8 @@ async function withSavedDockerfile(
 }
 
 /**
- * @param chosen null: it is done by itself
- * Errors: `engine.conflict` where it is done by itself, and somebody began to deploy this commit before.
+ * Throws `engine.conflict` for an automatic deploy if someone has already started deploying this commit.
+ * @param manual null for an automatic deploy
  */
 function claim(
   engine: Engine,
@@ -248,7 +254,7 @@ function claim(
     const labels = labelsOf(spec)
     const other = claimIn(labels)
     if (chosen === null && other?.commit === wanted.commit)
-      throw new AppError('engine.conflict', `${other.by} has begun to deploy ${wanted.commit} already.`, {
+      throw new AppError('engine.conflict', `${other.by} has already started deploying ${wanted.commit}.`, {
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }

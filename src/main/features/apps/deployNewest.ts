@@ -1,4 +1,4 @@
-// Deploys the newest commit of an app's repository as it is set up, without anybody who looks on.
+// Deploys the latest commit of an app's repository unattended, using the saved settings.
 import { action, type Action } from '../../../shared/actions/index.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { BuildContext, Held } from '../images/index.ts'
@@ -11,7 +11,7 @@ export interface DeployNewestParts {
   readonly run: (wish: Action) => Promise<unknown>
 }
 
-/** What a deploy builds of a commit. @param dockerfile the app's own, which it keeps */
+/** @param dockerfile a custom Dockerfile saved with the app, which overrides the detected one */
 export const buildOf = (
   { commit, subject, plan }: Omit<Awaited<ReturnType<typeof lookAtSource>>, 'context'>,
   dockerfile: App['dockerfile'],
@@ -23,7 +23,7 @@ export const buildOf = (
   keepsDockerfile: dockerfile !== undefined,
 })
 
-/** Resolves once the deploy has begun. Errors: `git.*`, `engine.conflict` where somebody else is deploying it. */
+/** Resolves once the deploy has started. Throws `git.*`, or `engine.conflict` if it is already being deployed. */
 export async function deployNewest(
   { name, source, type, dockerfile, port }: App,
   { git, contexts, run }: DeployNewestParts,

@@ -104,7 +104,7 @@ describe('a repository', () => {
     ],
     [{ 'pom.xml': '<java.version>16</java.version>' }, { type: 'java', version: '17' }],
     [{ 'build.gradle': 'jvmToolchain(25)' }, { version: '25', dockerfile: /^FROM gradle:9-jdk25 / }],
-    // .nvmrc names the release itself; engines only what may do.
+    // .nvmrc gives the exact version, while engines only gives an allowed range.
     [
       { 'package.json': json({ engines: { node: '>=20' } }), '.nvmrc': 'v22.4.1\n', 'index.js': '' },
       { version: '22', because: /\.nvmrc$/ },
@@ -187,7 +187,7 @@ describe('a repository', () => {
     expect(await detect(files)).toMatchObject(expected)
   })
 
-  it('with SQLite for developers and a database server for others keeps no data of its own', async () => {
+  it('with SQLite for development and a database server driver needs no data volume', async () => {
     const files = { 'requirements.txt': 'Django\npsycopg', 'shop/settings.py': 'backends.sqlite3' }
     expect(await detect(files)).not.toHaveProperty('data')
   })
@@ -225,13 +225,13 @@ COPY --from=build /app/apps/site/dist /usr/share/nginx/html
 `)
   })
 
-  it('that holds no app says what was looked for; one of another type than asked says so', async () => {
+  it('without an app, or with an app of a different type than requested, is rejected', async () => {
     await expect(detect({ 'README.md': '' })).rejects.toMatchObject({ code: 'input.invalid', field: 'type' })
     await expect(detect({ 'compose.yml': '' })).rejects.toMatchObject({ details: { compose: 'compose.yml' } })
     await expect(detect({ 'index.html': '' }, { type: 'go' })).rejects.toMatchObject({ message: /no go app/ })
   })
 
-  it('names the variables of its example file, without what may be secret', async () => {
+  it('lists the variables from its example file, omitting values that may be secret', async () => {
     const example =
       'PORT=1\nexport LOG_LEVEL="info" # or debug\nAPI_KEY=abc\nDATABASE_URL=postgres://me:open@db/shop\n'
     const { variables } = await detect({ 'index.html': '', '.env.example': example })
@@ -263,7 +263,7 @@ CMD ["node", "server.js"]
 `)
   })
 
-  it('is written from what the user says, whose commands stay text of the shell', async () => {
+  it('applies user overrides and escapes their commands as shell text', async () => {
     const wishes = {
       version: '20',
       port: 8000,

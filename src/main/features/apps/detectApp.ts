@@ -1,4 +1,4 @@
-// What kind of app a folder holds, and the Dockerfile for it. Pure: it sees the paths, and reads a few small files.
+// Detects the type of app in a folder and generates its Dockerfile, using only the paths and a few small files.
 import { AppError } from '../../../shared/errors.ts'
 import type { AppPlan, AppType, AppWishes } from '../../../shared/model/app.ts'
 import { dataIn } from './types/appData.ts'
@@ -16,7 +16,7 @@ import { staticSite } from './types/staticSite.ts'
 
 const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
 
-/** The port that a Dockerfile names for the web: of several not that of SSH, DNS, mail or https. */
+/** Finds the exposed HTTP port. If there are several, skips the SSH, SMTP, DNS and HTTPS ports. */
 function exposedIn(text: string): number | undefined {
   const values = new Map(
     [...text.matchAll(/^\s*(?:ARG|ENV)\s+(\w+)[= ]"?(\d+)"?\s*$/gim)].map(([, name, value]) => [name, value]),
@@ -29,7 +29,7 @@ function exposedIn(text: string): number | undefined {
   return ports.find((port) => ![22, 25, 53, 443].includes(port)) ?? ports[0]
 }
 
-/** Of what the last stage begins from. */
+/** Guesses the port from the last stage's base image. */
 const usualPort = (text: string): number =>
   /^FROM\s.*\b(?:nginx|httpd|caddy|apache)\b(?!-unprivileged)/i.test(
     text.match(/^FROM\s.*$/gim)?.at(-1) ?? '',
@@ -53,7 +53,7 @@ const dockerfile: Detect = async ({ read }, wishes) => {
   }
 }
 
-/** A Dockerfile wins. Node.js is asked late, because repositories of other languages often hold a package.json, too. */
+/** In priority order. Node.js comes late because projects in other languages often have a package.json too. */
 const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
   ['dockerfile', dockerfile],
   ['php', php],
@@ -68,15 +68,16 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
   ['static', staticSite],
 ]
 
-/** Errors: `input.invalid` at `type` where the folder is none that is known, or not of the type that is wished for. */
+/** Throws `input.invalid` at `type` if no app, or no app of the requested type, is found. */
 export async function detectApp(folder: AppFolder, wishes: AppWishes = {}): Promise<AppPlan> {
   const web = await webProcess(folder)
-  // A file that one type refuses may be a side matter in an app of another. An index.html alone does not show that.
+  // A file that one detector rejects may be incidental to another type of app, so keep trying. An index.html
+  // alone is not enough evidence for that.
   const refusals: AppError[] = []
   for (const [type, detect] of detectors) {
     if (type === 'static' && refusals.length > 0) break
     if (wishes.type !== undefined && type !== wishes.type) continue
-    // Those of other languages start what only Heroku has.
+    // Procfiles for other languages use commands that exist only on Heroku.
     const isNamed = type === 'nodejs' || type === 'python' || type === 'ruby'
     const found = await detect(folder, {
       ...wishes,
@@ -102,27 +103,26 @@ export async function detectApp(folder: AppFolder, wishes: AppWishes = {}): Prom
   if (wishes.type === undefined && compose !== undefined)
     throw new AppError(
       'input.invalid',
-      `This folder holds ${compose}: several services, which are a stack.`,
+      `This folder contains ${compose}, which defines a stack instead of a single app.`,
       {
         field: 'type',
-        hint: 'Open it as a stack, or name the folder of one app in the repository.',
+        hint: 'Open it as a stack, or enter the folder of one app in the repository.',
         details: { compose },
       },
     )
   throw new AppError(
     'input.invalid',
     wishes.type === undefined
-      ? 'This folder holds no app that is recognized: no Dockerfile, no index.html, and no server in Node.js, Deno, Python, Ruby, PHP, Go, Rust, Java or .NET.'
-      : `This folder holds no ${wishes.type} app.`,
-    { field: 'type', hint: 'Name the folder of the app in the repository, or add a Dockerfile.' },
+      ? 'No app was detected in this folder. It has no Dockerfile, no index.html, and no Node.js, Deno, Python, Ruby, PHP, Go, Rust, Java or .NET server.'
+      : `This folder contains no ${wishes.type} app.`,
+    { field: 'type', hint: 'Enter the app’s folder in the repository, or add a Dockerfile.' },
   )
 }
 
-/** What a Procfile starts for the web. */
 const webProcess = async ({ read }: AppFolder): Promise<string | undefined> =>
   /^web:\s*(.+?)\s*$/m.exec((await read('Procfile')) ?? '')?.[1]
 
-/** By its name, or as a password in an address. */
+/** Matches secret-sounding names and URLs that contain a password. */
 const maybeSecret = (name: string, value: string): boolean =>
   /secret|passw|pass$|pwd|token|credential|private|salt|(?:^|_)(?:key|dsn|auth)(?:$|_)/i.test(name) ||
   /:\/\/[^/\s]*:[^/\s]*@/.test(value)
@@ -139,7 +139,7 @@ async function variablesIn(
   )) {
     const [, quoted] = /^(?:"([^"]*)"|'([^']*)')/.exec(rest)?.filter((each) => each !== undefined) ?? []
     const value = quoted ?? rest.replace(/(?:^|[ \t]+)#.*$/, '')
-    // The app gets its port and address from its image.
+    // The image already sets the port and listen address.
     if (!['PORT', 'HOST', 'HOSTNAME'].includes(name)) found.set(name, maybeSecret(name, value) ? '' : value)
   }
   return [...found].slice(0, 200).map(([name, value]) => ({ name, value }))

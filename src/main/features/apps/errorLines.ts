@@ -1,12 +1,11 @@
-// How many error lines a service wrote in the last minute, as its log says.
 import { logLevel } from '../../../shared/text/logLevel.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLogs } from '../../core/logs/logs.ts'
 
-/** Of each task; one that writes more in a minute is counted by its last ones. */
+/** If a task logs more than this in a minute, only its most recent lines are counted. */
 const most = 5000
 
-/** Null where its log cannot be read. */
+/** Counts the error lines that a service logged in the last minute. Returns null if the log cannot be read. */
 export async function errorLines(
   engine: (signal: AbortSignal) => Promise<Engine>,
   serviceId: string,

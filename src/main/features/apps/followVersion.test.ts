@@ -1,4 +1,4 @@
-// A new version that does not start: it listens on another port than the one that requests go to, or fails its health check.
+// Covers new versions that fail to start because of a wrong port or a failing health check.
 import { afterEach, expect, it, vi } from 'vitest'
 import { recordLabel } from '../../../shared/apps/appRecord.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -24,7 +24,7 @@ const live = {
   TaskTemplate: { ContainerSpec: { Image: 'shop@sha256:1' } },
   Mode: { Replicated: { Replicas: 1 } },
 }
-/** Runs, and is not healthy yet: nothing answers where its check asks. */
+/** Started, but not healthy yet because nothing listens on the checked port. */
 const task = {
   ID: 't1',
   ServiceID: 'next',
@@ -35,19 +35,19 @@ const task = {
   Spec: { ContainerSpec: { Image: version.image } },
   Status: { Timestamp: at, State: 'starting', ContainerStatus: { ContainerID: 'c1' } },
 }
-/** As the kernel tells that somebody listens on port 80 of all addresses. */
+/** The /proc/net/tcp line for a listener on 0.0.0.0:80. */
 const listening = '  0: 00000000:0050 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 1'
 
-/** Lets the clock run. */
+/** Advances the fake timers until the condition holds. */
 async function until(isSo: () => boolean): Promise<void> {
   while (!isSo()) {
     await vi.advanceTimersByTimeAsync(250)
-    // The engine's answers travel through a real socket.
+    // The fake engine responds over a real socket, so let I/O run.
     await new Promise(setImmediate)
   }
 }
 
-it('is removed, and the error names both ports', async () => {
+it('removes a canary that listens on the wrong port and reports both ports', async () => {
   let created: unknown = null
   const own = await fakeEngine(({ method, path, body }) => {
     if (path === '/services/shop') return { body: { ID: 'live', Version: { Index: 1 }, Spec: live } }
@@ -98,7 +98,7 @@ it('is removed, and the error names both ports', async () => {
   expect(own.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })
 })
 
-it('tells while it starts that its health check fails, from the second time on', async () => {
+it('reports a failing health check during startup after the second failure', async () => {
   const failed = { ExitCode: 1, Output: '404' }
   let log = [failed]
   const own = await fakeEngine(({ path }) => {
@@ -129,10 +129,10 @@ it('tells while it starts that its health check fails, from the second time on',
   })()
   const looks = () => own.requests.filter(({ path }) => path === '/containers/c1/json').length
   await until(() => looks() > 3)
-  expect(detail).toBe('0 of 1 run')
+  expect(detail).toBe('0 of 1 running')
   log = [failed, failed]
-  await until(() => detail !== '0 of 1 run')
-  expect(detail).toBe('0 of 1 run. GET /healthz on port 80 gets no good answer yet')
+  await until(() => detail !== '0 of 1 running')
+  expect(detail).toBe('0 of 1 running. GET /healthz on port 80 has not succeeded yet')
   ending.abort()
   await following
 })

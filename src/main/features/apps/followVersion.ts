@@ -1,4 +1,4 @@
-// Follows the service of a new version until it runs, and says why it does not: by its port, else by its last output.
+// Waits for a new version to start. If it fails, explains why from its listening ports or its last log lines.
 import type { AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -14,11 +14,11 @@ export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
   readonly image: string
   readonly check: Pick<AppRecord, 'port' | 'healthCheck'>
-  /** Nothing ran there before: else the engine rolls back by itself, and the version is followed until it has. */
+  /** The service was just created. For an existing service, a failure is followed until Docker has rolled back. */
   readonly isNew: boolean
 }
 
-/** `finding`: what is wrong with its port. */
+/** `finding` describes a problem with the app's port. */
 export type Start =
   | { readonly state: 'runs'; readonly finding: PortFinding | null }
   | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
@@ -31,7 +31,7 @@ export async function* followVersion(
   tools: Pick<ActionTools, 'nodeHost'>,
   ending: AbortSignal,
 ): AsyncGenerator<Glimpse, Start> {
-  // An app that takes no requests says so by having no check.
+  // An empty health check marks an app that serves no requests.
   const port = check.healthCheck === '' ? null : check.port
   const ports = watchPort({ id: service.id, image, port }, around, tools)
   const follower = followService(service.id, false)
@@ -54,13 +54,13 @@ export async function* followVersion(
       const error = new AppError('engine.failed', `${finding.text}.`, { hint: portHint(finding) })
       return { state: 'failed', finding, error }
     }
-    const why = ended?.detail ?? 'it does not start'
+    const why = ended?.detail ?? 'failed to start'
     const said = await lastWords(await around.engine(ending), service.id, ending)
     yield { detail: why, log: said }
-    const output = said.length === 0 ? '' : `Its last output: ${said.join(' ⏎ ').slice(-600)}`
+    const output = said.length === 0 ? '' : `Last output: ${said.join(' ⏎ ').slice(-600)}`
     const error = /unhealthy container/.test(why)
       ? new AppError('engine.failed', `${service.name} fails its health check: ${checked(check)}.`, {
-          hint: `Correct the app, or the health check in its settings. ${output}`.trimEnd(),
+          hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
         })
       : new AppError('engine.failed', `${service.name}: ${why}.`, output === '' ? {} : { hint: output })
     return { state: 'failed', finding, error }
@@ -69,21 +69,21 @@ export async function* followVersion(
   }
 }
 
-/** What a health check found. Without one of the app's own, it is that of the image. */
+/** If the app has no health check configured, the failing check must be the image's. */
 function checked({ healthCheck, port }: NewVersion['check']): string {
-  if (healthCheck === undefined) return 'the one that its image brings'
+  if (healthCheck === undefined) return 'the check built into its image'
   return isPath(healthCheck)
-    ? `GET ${healthCheck} on port ${port} gets no good answer`
-    : `“${healthCheck}” fails`
+    ? `GET ${healthCheck} on port ${port} has not succeeded`
+    : `“${healthCheck}” has failed`
 }
 
 function checkedSoFar(check: NewVersion['check']): string {
   const { healthCheck = 'port' } = check
-  if (healthCheck === 'port') return 'The health check fails so far'
+  if (healthCheck === 'port') return 'The health check has not passed yet'
   return `${checked(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
 }
 
 const portHint = ({ instead }: PortFinding): string =>
   instead === null
-    ? 'Set the port that it listens on. An app that takes no requests needs an empty health check.'
+    ? 'Set the port that the app listens on. If it serves no requests, leave its health check empty.'
     : `Set its port to ${instead}.`

@@ -1,4 +1,4 @@
-// Apps: looking into a repository, and listing those of a cluster with their commits and builds.
+// Handlers that inspect repositories and list a cluster's apps, commits and builds.
 import { lookup } from 'node:dns/promises'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
@@ -60,7 +60,7 @@ export function appsHandlers({
     builds: async ({ connectionId, app }) => book.builds(connectionId, app),
     buildLog: async ({ connectionId, build }) => {
       const log = book.log(connectionId, build)
-      if (log === null) throw new AppError('engine.notFound', 'The log of this build is no longer kept.')
+      if (log === null) throw new AppError('engine.notFound', 'This build’s log is no longer available.')
       return log
     },
     errors: async ({ connectionId, app: name }, { signal }) => {
@@ -89,13 +89,9 @@ export function appsHandlers({
     saveLogin: async ({ url, username, token }) => {
       const server = gitServerOf(url)
       if (server === null)
-        throw new AppError(
-          'input.invalid',
-          'Only addresses that begin with https:// take a user name and a token.',
-          {
-            field: 'url',
-          },
-        )
+        throw new AppError('input.invalid', 'A username and token can only be used with https:// URLs.', {
+          field: 'url',
+        })
       await secrets.keep(owners.gitServer(server), 0, `${username}:${token}`)
       return { server, persistent: secrets.persistent }
     },

@@ -1,4 +1,3 @@
-// What is listened on, as the kernel tells it, and the shell script that reads the same in a container.
 import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
@@ -21,7 +20,7 @@ async function listening(address: string): Promise<number> {
 }
 
 it.runIf(process.platform === 'linux')(
-  'a port counts once others than the container itself reach it',
+  'a port is healthy only if it is reachable from outside the container',
   async () => {
     const [open, own] = [await listening('0.0.0.0'), await listening('127.0.0.1')]
     const isHealthy = (port: number): boolean => {
@@ -35,7 +34,7 @@ it.runIf(process.platform === 'linux')(
   },
 )
 
-it('Docker’s name server and connections are not listened on by the app', () => {
+it('ignores Docker’s DNS server and established connections', () => {
   const table = `  sl  local_address rem_address   st
    0: 0B00007F:9C41 00000000:0000 0A 00000000:00000000
    1: 00000000000000000000000000000000:1F90 00000000000000000000000000000000:0000 0A 00000000:00000000
@@ -46,7 +45,7 @@ it('Docker’s name server and connections are not listened on by the app', () =
 })
 
 it.each(['curl', 'node', 'python3'])(
-  'an app that allows its own host name only is healthy for %s',
+  'an app that accepts only its own hostname passes the check with %s',
   async (client) => {
     if (spawnSync(client, ['--version']).status !== 0) return
     const server = createServer((request, response) => {
@@ -61,7 +60,7 @@ it.each(['curl', 'node', 'python3'])(
     const { port } = server.address() as AddressInfo
     const codeFor = async (host?: string): Promise<number | null> => {
       const [, script = ''] = healthCheckOf('/', port, {}, null, host)?.Test ?? []
-      // As in an image that has no other client.
+      // Simulate an image that has only this client.
       const only = `command() { [ "$2" = ${client} ]; }; ${script}`
       return new Promise((done) => {
         spawn('sh', ['-c', only]).on('exit', done)
@@ -71,7 +70,7 @@ it.each(['curl', 'node', 'python3'])(
   },
 )
 
-it('a path is asked for, a command is run, and somebody’s own check stays', () => {
+it('supports path and command checks, and keeps an existing custom check', () => {
   const pace = paceOf([{ engineVersion: '28.5.2' }])
   expect(pace).toMatchObject({ Interval: 30e9, StartInterval: 1e9 })
   expect(paceOf([{ engineVersion: '28.5.2' }, { engineVersion: '20.10.24' }])).not.toHaveProperty(

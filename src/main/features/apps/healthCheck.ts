@@ -1,8 +1,8 @@
-// How the engine sees that a new task of an app can take requests. An image rarely says so itself, and slim ones hold no client to
-// ask with: the kernel tells a plain shell which ports are listened on. Pure.
+// Generates health checks so that Docker knows when a new task is ready. Few images define one and slim images
+// have no HTTP client, so the default check reads /proc/net/tcp with a plain shell.
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
 
-/** In the Engine API's form. */
+/** Docker Engine API format. */
 export interface HealthCheck {
   readonly Test: readonly string[]
   readonly Interval?: number
@@ -26,15 +26,15 @@ export function paceOf(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>>): Parti
 }
 
 const kernelTable = '/proc/net/tcp'
-/** 0A: listening; 127.x.x.x ends in 7F, and ::1 in 01000000: nobody outside the container reaches those. */
+/** State 0A is LISTEN. Loopback addresses are ignored: 127.x.x.x ends in 7F, and ::1 ends in 01000000. */
 const listens = (port: number): string =>
   `for f in ${kernelTable} ${kernelTable}6; do [ -r $f ] && while read -r n at from state rest; do ` +
   `case "$at $state" in *7F:* | *0001000000:*) ;; *:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A") exit 0 ;; esac; ` +
   `done <$f; done; exit 1`
 
 /**
- * By whichever client the image has.
- * @param host the app's domain: some answer to their own name only; empty: none
+ * Uses the first HTTP client found in the image.
+ * @param host the Host header, since some apps respond only to their own domain; empty to omit it
  */
 function answers(port: number, path: string, host: string): string {
   const url = `'http://127.0.0.1:${port}${path.replaceAll("'", '%27')}'`
@@ -61,9 +61,9 @@ function answers(port: number, path: string, host: string): string {
 export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
 
 /**
- * @param check a path, as in `/healthz`, or a command; `port`: whether anything listens there; empty: none; undefined: as `port`
- * @param present what the service has; kept where it is somebody's own and nothing else was said
- * @param host by which a path is asked for; empty: 127.0.0.1
+ * @param check a path such as `/healthz`, a command, `port` (the default) to test for a listener, or empty for none
+ * @param current the service's existing check; a custom one is kept if `check` is undefined
+ * @param host the Host header for a path check; empty means 127.0.0.1
  */
 export function healthCheckOf(
   check: string | undefined,
@@ -83,25 +83,25 @@ export function healthCheckOf(
 
 export interface Listening {
   readonly port: number
-  /** Only programs in the same container reach it. */
+  /** Bound to loopback, so only reachable from inside the container. */
   readonly isLocal: boolean
-  /** Of the only network that it is reached by; undefined: all. */
+  /** The bound address, or undefined for all interfaces. */
   readonly address?: string
 }
 
-/** The kernel writes the last byte first. */
+/** The kernel prints addresses in little-endian order. */
 const dotted = (hex: string): string =>
   (hex.match(/../g) ?? [])
     .toReversed()
     .map((byte) => Number.parseInt(byte, 16))
     .join('.')
 
-/** @param table what /proc/net/tcp and /proc/net/tcp6 hold */
+/** @param table the contents of /proc/net/tcp and /proc/net/tcp6 */
 export function listeningIn(table: string): Listening[] {
   const found = new Map<number, Listening>()
   for (const line of table.split('\n')) {
     const [, address = '', hex = ''] = /^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /.exec(line) ?? []
-    // Docker's own name server.
+    // Skip Docker's embedded DNS server.
     if (address === '' || address === '0B00007F') continue
     const port = Number.parseInt(hex, 16)
     const isLocal = address.endsWith('7F') || address === `${'0'.repeat(24)}01000000`

@@ -1,4 +1,4 @@
-// By which means the health of an image's containers can be checked.
+// Detects which kinds of health check an image supports.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -7,7 +7,7 @@ import { statPath } from '../tasks/index.ts'
 
 export interface ImageMeans {
   readonly hasShell: boolean
-  /** It says itself how its health is checked. */
+  /** The image defines a HEALTHCHECK. */
   readonly hasCheck: boolean
 }
 
@@ -17,7 +17,7 @@ const inspected = z.looseObject({
   Config: z.looseObject({ Healthcheck: z.looseObject({}).nullish() }).nullish(),
 })
 
-/** Looks into a container that is made for that and never started. */
+/** Inspects a temporary container that is never started. */
 export async function imageMeans(engine: Engine, image: string, signal: AbortSignal): Promise<ImageMeans> {
   const about = `image ${image}`
   const looking = { method: 'GET', path: `/images/${image}/json`, about } as const

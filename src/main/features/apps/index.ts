@@ -53,18 +53,17 @@ export type { ReceiveWebhook } from './webhooks/index.ts'
 
 interface AppsFeatureDeps {
   readonly git: GitDeps
-  /** Of the registries outside of swarms. */
+  /** Credentials for external registries. */
   readonly logins: ActionTools['logins']
   readonly stacks: StackActionTools['stacks']
   readonly contexts: Held<BuildContext>
   readonly run: RunAction
   readonly followed: CommitWatchParts['followed']
-  /** Whether an operation on a service of this name is under way. */
+  /** Whether an operation on the named service is in progress. */
   readonly isChanging: (connectionId: string, name: string) => boolean
   readonly previewTools: GetTools
 }
 
-/** For one question to a cluster in the background; milliseconds. */
 const patienceMs = 60_000
 
 /** Snapshots are immutable, so their labels are parsed once. */
@@ -105,7 +104,7 @@ export function createAppsFeature(
   })
   const watch = new CommitWatch({
     book,
-    // The demo's repositories are made up.
+    // The demo's repositories do not exist, so they cannot be polled.
     apps: () => connected().filter(({ connectionId }) => !clusters.connection(connectionId).demo),
     newest: ({ source }, signal) => newestCommit(source, git, signal),
     recent: ({ source }, signal) => newestCommits(source, git, signal),

@@ -1,13 +1,12 @@
-// What a service wrote, for whoever follows its start.
+// Reads a service's recent log lines to report on its startup.
 import { AppError } from '../../../shared/errors.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { openLog, type LogRequest } from '../../core/logs/openLog.ts'
 
-/** Milliseconds. */
 const silenceMs = 10_000
 
-/** The last `tail` lines of each task; none where the log cannot be read, as of a node that is away. */
+/** Returns the last `tail` lines of each task, or none if the log is unreadable, for example on a down node. */
 export async function linesOf(
   engine: Engine,
   target: Pick<LogRequest, 'kind' | 'id'>,
@@ -26,7 +25,7 @@ export async function linesOf(
   return lines
 }
 
-/** The end of what the newest task that failed said; empty where none did. */
+/** Returns the last lines of the most recently failed task, or none if no task failed. */
 export async function lastWords(engine: Engine, service: string, signal: AbortSignal): Promise<string[]> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const tasks = await readTasks(engine, { service: [service] }, names, signal)

@@ -1,4 +1,4 @@
-// Looks up in the swarm what a wish about an app names: the Traefik that routes its domain, its secrets, volumes and networks.
+// Resolves the resources that an app action refers to: Traefik, secrets, volumes and networks.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { networkOfProxy } from '../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -16,13 +16,13 @@ import { comingProxy } from './proxyFirst.ts'
 
 export type Named = Pick<ActionOf<'app.settings'>, 'app' | 'address' | 'secrets' | 'volumes' | 'networks'> &
   Pick<DeployApp, 'domain' | 'proxy'> & {
-    /** Its route is written anew as it is, for the Traefik that there is by now. */
+    /** Regenerate the existing route's labels for the current Traefik configuration. */
     readonly renewsRoute?: boolean
   }
 
 /**
- * @param roomy host name of the node that new volumes lie on
- * Errors: `input.invalid` at `domain` where no Traefik would route it, at `secrets` and `networks` where there is no such thing.
+ * Throws `input.invalid` at `domain` if Traefik cannot route it, or at `secrets` or `networks` if one is missing.
+ * @param fallbackHostname the node for new volumes
  */
 export async function lookAround(
   engine: Engine,
@@ -45,21 +45,21 @@ export async function lookAround(
     throw new AppError(
       'input.invalid',
       other === undefined
-        ? `Nothing routes ${domain}: there is no Traefik in this swarm.`
-        : `Nothing routes ${domain}: ${other.name} does not look for services of this swarm.`,
+        ? `Cannot route ${domain}: this swarm has no Traefik.`
+        : `Cannot route ${domain}: ${other.name} is not configured to discover swarm services.`,
       {
         field: 'domain',
         hint:
           other === undefined
             ? 'Set up Traefik on the Apps page first, or leave the domain empty.'
-            : 'Turn on its provider for Swarm, or leave the domain empty.',
+            : 'Enable Traefik’s Swarm provider, or leave the domain empty.',
       },
     )
   }
   const service = [...state.services.values()].find(({ name }) => name === app)
   const former = service === undefined ? null : networkOfProxy(service.labels)
   const present = [...state.networks.values()].find(({ name }) => name === proxy?.network)?.id
-  // Engines know a network by its name, too, once it is there.
+  // A network that has not been created yet has no ID, but Docker also accepts its name.
   const network = present ?? (isComing ? (proxy?.network ?? null) : null)
   const known = names === undefined || names.length === 0 ? [] : await listObjects(engine, 'secret', signal)
   const secrets = names?.map((wanted) => {
@@ -81,7 +81,7 @@ export async function lookAround(
   }
 }
 
-/** As `htpasswd` writes it; empty where no password was typed. */
+/** Returns an empty string if no password was entered. */
 export const loginOf = async (
   address: ActionOf<'app.settings'>['address'],
   hashOf: (password: string) => Promise<string>,

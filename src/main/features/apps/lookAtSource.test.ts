@@ -1,4 +1,3 @@
-// What is read of a repository, and what of it is sent to be built.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -20,7 +19,7 @@ function folderWith(files: Readonly<Record<string, string>>): string {
 const look = (url: string, path: string) =>
   lookAtSource({ url, ref: '', path }, {}, { env: process.env }, new AbortController().signal)
 
-it('an app of a workspace is sent with the rest of it, unless its Dockerfile needs none', async () => {
+it('the build context includes the whole workspace only if the Dockerfile needs it', async () => {
   const url = folderWith({
     'package.json': '{"workspaces":["apps/*","!apps/old"]}',
     'package-lock.json': '{}',

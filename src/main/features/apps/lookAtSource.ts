@@ -1,4 +1,4 @@
-// What a repository holds now: its newest commit, and the app that is found in it.
+// Clones a repository and detects the app in its latest commit.
 import { dirname, join } from 'node:path'
 import { isRecord } from '../../../shared/util/json.ts'
 import type { AppPlan, AppSource, AppWishes, RepositoryCommit } from '../../../shared/model/app.ts'
@@ -25,7 +25,7 @@ export interface FoundApp extends RepositoryCommit {
   readonly context: BuildContext
 }
 
-/** Errors: `git.*`, `input.invalid` at `type` where no app is recognized. */
+/** Throws `git.*`, or `input.invalid` at `type` if no app is detected. */
 export const lookAtSource = (
   source: AppSource,
   wishes: AppWishes,
@@ -54,7 +54,7 @@ export const lookAtSource = (
     return { plan: await planOf(context, wishes), context, ...commit }
   })
 
-/** Errors: as `detectApp`. */
+/** Throws the same errors as `detectApp`. */
 export const planOf = (context: BuildContext, wishes: AppWishes): Promise<AppPlan> =>
   detectApp(folderOf(context), wishes)
 
@@ -67,14 +67,14 @@ export function folderOf(context: BuildContext): AppFolder {
   return place === undefined ? whole : { ...within(whole, place), workspace: { ...whole, place } }
 }
 
-/** What is sent to build an app: the rest of its workspace only where the Dockerfile has to do with it. */
+/** Includes the rest of the workspace only if the Dockerfile refers to the app's path within it. */
 export async function sentFor(context: BuildContext, dockerfile: string): Promise<BuildContext> {
   const { place } = context
   const file = { path: 'Dockerfile', text: dockerfile, encoding: 'utf8' } as const
   if (place === undefined) return contextFor(withFile(context, file), file.path)
   if (!dockerfile.includes(`/${place.slice(0, -1)}`))
     return contextFor(withFile(partOf(context, place), file), file.path)
-  // What the app's own folder leaves out is left out there, too.
+  // The app folder's own .dockerignore still applies.
   const ignores = readDockerignore((await textIn(context, `${place}.dockerignore`)) ?? '')
   const entries = context.entries.filter(
     ({ path }) => !path.startsWith(place) || !ignores(path.slice(place.length)),
@@ -82,7 +82,7 @@ export async function sentFor(context: BuildContext, dockerfile: string): Promis
   return contextFor(withFile({ ...context, entries }, file), file.path)
 }
 
-/** The folder of the workspace that an app is a member of, up to `root`; null where it is of none. */
+/** Searches up to `root` for a workspace that includes the app. Returns its folder, or null. */
 async function workspaceAbove(folder: string, root: string): Promise<string | null> {
   const textOf = async (path: string): Promise<string> => (await readTextFile(path)) ?? ''
   for (let above = folder; above !== root;) {
@@ -91,7 +91,7 @@ async function workspaceAbove(folder: string, root: string): Promise<string | nu
     const manifest = jsonOf(await textOf(join(above, 'package.json')))
     const named = isRecord(manifest) ? manifest['workspaces'] : undefined
     const patterns = pnpm ?? (isRecord(named) ? named['packages'] : named)
-    // They are written as in an ignore file.
+    // Workspace globs use the same syntax as .dockerignore.
     const texts = Array.isArray(patterns) ? patterns.filter((each) => typeof each === 'string') : []
     if (readDockerignore(texts.join('\n'))(relativePosixPath(above, folder))) return above
   }

@@ -1,4 +1,4 @@
-// What a deploy of an app rests on, looked up before anything is built: the preview tells it, the deploy does it.
+// Resolves everything a deploy needs before the build starts. The preview and the deploy share this plan.
 import { addressIn } from '../../../shared/apps/appAddress.ts'
 import { markIn } from '../../../shared/apps/appPreviews.ts'
 import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
@@ -23,33 +23,33 @@ import { imageName } from './shipImage.ts'
 import type { AppTools } from './tools.ts'
 
 export interface DeployPlan {
-  /** With what a new app gets where the wish left it out. */
+  /** With defaults filled in for a new app. */
   readonly action: DeployApp
   readonly existing: Service | undefined
-  /** Of the Dockerfile; empty: the last one. */
+  /** The Dockerfile stage to build. Empty means the last stage. */
   readonly target: string
-  /** All variables of the app, and those of them that the Dockerfile takes. */
+  /** All of the app's variables. `buildArgs` is the subset that the Dockerfile declares with ARG. */
   readonly env: Readonly<Record<string, string>>
   readonly buildArgs: Readonly<Record<string, string>>
-  /** What a new app keeps in its own files; null where it keeps nothing, or is not new. */
+  /** Data that a new app stores on disk. Null if there is none or the app already exists. */
   readonly data: AppData | null
-  /** Of the existing one; null where it is new. */
+  /** Null for a new app. */
   readonly known: AppRecord | null
   readonly builder: Builder
-  /** The nodes beside the builder that can run what it builds. */
+  /** The other nodes that can run the builder's image. */
   readonly others: readonly SwarmNode[]
-  /** Where images are pushed; empty: they reach the nodes over their links. */
+  /** If empty, the image is copied to the nodes over SSH instead of pushed. */
   readonly registry: string
   /** `NAME:TAG`. */
   readonly image: string
   readonly around: Around
-  /** What a preview takes over from its app; empty for other deploys. */
+  /** Labels that a preview inherits from its parent app. Empty for other deploys. */
   readonly labels: Readonly<Record<string, string>>
-  /** The build secrets that are kept here: a preview reads those of its app, too. */
+  /** Saved build secrets. For a preview, these include the parent app's. */
   readonly keptSecrets: Readonly<Record<string, string>>
 }
 
-/** Of a Dockerfile with several stages, the wrong one may run: the error then says which one does. */
+/** Adds the built stage to the error, because a multi-stage Dockerfile may have produced the wrong image. */
 export function withStage(
   error: AppError,
   { action, target }: Pick<DeployPlan, 'action' | 'target'>,
@@ -60,8 +60,8 @@ export function withStage(
   if (built === '' || others.length === 0) return error
   return AppError.fromData({
     ...error.toData(),
-    message: `${error.message.replace(/\.$/, '')}. The stage ${built} of the Dockerfile runs.`,
-    hint: `${error.hint} If another stage is meant (${listed(others)}), choose it under Build.`,
+    message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${built}.`,
+    hint: `${error.hint} To use another stage (${listed(others)}), choose it under Build.`,
   })
 }
 
@@ -73,10 +73,14 @@ function refuseTakenPort(
   if (publishedPort === undefined) return
   const field = 'publishedPort'
   if (existing !== undefined)
-    throw new AppError('input.invalid', `${app} is there already, with its ports.`, {
-      field,
-      hint: 'Change them in the settings of its service.',
-    })
+    throw new AppError(
+      'input.invalid',
+      `${app} already exists, so a deploy cannot change its published ports.`,
+      {
+        field,
+        hint: 'Change them in the service’s settings.',
+      },
+    )
   const [taken] = portsTaken(
     [{ published: publishedPort, target: publishedPort, protocol: 'tcp', mode: 'ingress' }],
     services,
@@ -85,7 +89,10 @@ function refuseTakenPort(
     throw new AppError('engine.conflict', taken.text, { field, hint: 'Choose another port.' })
 }
 
-/** Errors: `engine.conflict` at `app` where a service that is no app has its name, those of `chooseBuilder` and `lookAround`. */
+/**
+ * Throws `engine.conflict` at `app` if another kind of service has the name, and any error from `chooseBuilder`
+ * or `resolveAppResources`.
+ */
 export async function planDeploy(
   engine: Engine,
   wish: DeployApp,
@@ -98,7 +105,7 @@ export async function planDeploy(
   const existing = services.find(({ name }) => name === app)
   const known = existing === undefined ? null : recordIn(existing.labels)
   if (existing !== undefined && known === null)
-    throw new AppError('engine.conflict', `There is a service named ${app} already, and it is no app.`, {
+    throw new AppError('engine.conflict', `A service named ${app} already exists and is not an app.`, {
       field: 'app',
       hint: 'Choose another name.',
     })
@@ -106,7 +113,7 @@ export async function planDeploy(
   if (wish.preview !== undefined && existing !== undefined && present?.of !== wish.preview.of)
     throw new AppError(
       'engine.conflict',
-      `${app} is there already, and is no preview of ${wish.preview.of}.`,
+      `${app} already exists and is not a preview of ${wish.preview.of}.`,
       {
         field: 'app',
       },

@@ -1,4 +1,3 @@
-// What a new app would do, told before anything is built.
 import { afterEach, expect, test } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -29,7 +28,7 @@ const wish = (part: Readonly<Record<string, unknown>>) => {
     address: { domains: ['returns.lab'] },
     ...part,
   })
-  if (read.kind !== 'app.deploy') throw new Error('another action was read')
+  if (read.kind !== 'app.deploy') throw new Error('expected an app.deploy action')
   return read
 }
 function preview(
@@ -55,20 +54,20 @@ function preview(
 let stand: FakeEngine | undefined
 afterEach(() => stand?.close())
 
-test('a domain needs a Traefik, which comes first where its settings are given', async () => {
-  await expect(preview()).rejects.toThrow('Nothing routes returns.lab')
+test('a domain requires Traefik, which is set up first if its settings are provided', async () => {
+  await expect(preview()).rejects.toThrow('Cannot route returns.lab')
   const { consequences, commands } = await preview({
     proxy: { node: 'node1', email: 'ops@lab.example' },
     saveDockerfile: true,
   })
   expect(consequences.map(({ text }) => text)).toEqual([
-    'The Dockerfile is committed on main.',
+    'The Dockerfile is committed to main.',
     'Traefik starts on node1 and takes ports 80 and 443.',
     expect.stringContaining('builds the image from 2 files'),
     '2 nodes get the image through SSH.',
     'returns starts 2 tasks.',
     'Traefik routes returns.lab to it.',
-    'New commits on main follow.',
+    'New commits on main are deployed automatically.',
   ])
   const create = commands?.at(-1)
   expect(create).toMatch(/^docker service create --name returns .*--network traefik /)
@@ -76,7 +75,7 @@ test('a domain needs a Traefik, which comes first where its settings are given',
   expect(create).not.toContain('hello')
 })
 
-test('says what the build reads and which stage runs; a failure does, too', async () => {
+test('lists the build arguments and the stage, and names the stage in errors', async () => {
   const dockerfile = 'FROM x AS production\nARG GREETING\nFROM production AS dev\n'
   const { consequences, commands } = await preview({
     type: 'dockerfile',
@@ -84,19 +83,19 @@ test('says what the build reads and which stage runs; a failure does, too', asyn
     address: { domains: [] },
   })
   expect(consequences).toContainEqual(expect.objectContaining({ text: 'The build reads GREETING.' }))
-  expect(consequences[0]?.detail).toContain('The stage production')
+  expect(consequences[0]?.detail).toContain('The Dockerfile stage production')
   expect(commands?.[1]).toContain('--target production --build-arg GREETING')
   const plan = { action: { ...wish({}), type: 'dockerfile', dockerfile }, target: '' } as const
   expect(withStage(new AppError('engine.failed', 'Nothing listens on port 80.'), plan)).toMatchObject({
-    message: 'Nothing listens on port 80. The stage dev of the Dockerfile runs.',
+    message: 'Nothing listens on port 80. The image was built from the Dockerfile stage dev.',
     hint: expect.stringContaining('(production)'),
   })
 })
 
-test('a port that is chosen is refused where another service has it, before anything is built', async () => {
+test('rejects a published port that another service uses before building', async () => {
   const part = { address: { domains: [] }, publishedPort: 8080 }
   const { consequences, commands } = await preview(part)
-  expect(consequences.map(({ text }) => text)).toContain('Every node answers for it on port 8080.')
+  expect(consequences.map(({ text }) => text)).toContain('The app is reachable on every node at port 8080.')
   expect(commands?.at(-1)).toContain('--publish 8080:3000')
   const ports: Service['ports'] = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }]
   await expect(preview(part, undefined, [serviceOf('web', { ports })])).rejects.toMatchObject({
@@ -105,12 +104,12 @@ test('a port that is chosen is refused where another service has it, before anyt
   })
 })
 
-test('a build that fails for want of a variable says how it gets it', () => {
+test('suggests an ARG if the build fails because of a missing variable', () => {
   const failure = new AppError('build.failed', 'Step 5/6 failed: Invalid environment variables.', {
     hint: 'Its last output: DATABASE_URL: Required',
   })
   expect(withUnread(failure, ['HOST', 'DATABASE_URL'])).toMatchObject({
-    hint: expect.stringMatching(/^The build is not given DATABASE_URL\..*“ARG DATABASE_URL”/),
+    hint: expect.stringMatching(/^DATABASE_URL is not passed to the build\..*“ARG DATABASE_URL”/),
   })
   expect(withUnread(failure, ['API_URL'])).toBe(failure)
 })
@@ -122,7 +121,7 @@ test('only nodes that can be reached get the image', async () => {
   )
 })
 
-test('where nothing else is said, a new app gets a domain beneath that of Traefik', async () => {
+test("a new app defaults to a subdomain of Traefik's base domain", async () => {
   const settings = { node: 'node1', email: 'ops@lab.example', domain: 'apps.lab' }
   const labels = proxyLabels(proxySettings.parse(settings))
   const traefik = serviceOf('traefik', { image: 'traefik:v3.7.9', labels })
@@ -138,10 +137,10 @@ test('where nothing else is said, a new app gets a domain beneath that of Traefi
       ({ text }) => text,
     )
   expect(await told({})).toContain('Traefik routes returns.apps.lab to it.')
-  expect(await told({ domain: '' })).toContain('Every node answers for it on a published port.')
+  expect(await told({ domain: '' })).toContain('The app is reachable on every node at a published port.')
 })
 
-test('an app joins overlay networks of the swarm, and no others', async () => {
+test("an app can join only the swarm's overlay networks", async () => {
   const swarm = { Scope: 'swarm', Driver: 'overlay' }
   const body = [
     { Id: 'n1', Name: 'shop_backend', ...swarm },
@@ -156,8 +155,8 @@ test('an app joins overlay networks of the swarm, and no others', async () => {
   expect(commands?.at(-1)).toContain('--network shop_backend')
   for (const [name, why] of [
     ['gone', 'There is no network gone in this swarm.'],
-    ['ingress', 'ingress only carries published ports'],
-    ['bridge', 'bridge is a network of a single machine.'],
+    ['ingress', 'ingress only carries traffic for published ports'],
+    ['bridge', 'bridge is local to one node.'],
   ] as const)
     await expect(on('shop_backend', name)).rejects.toMatchObject({
       field: 'networks',

@@ -1,4 +1,3 @@
-// What a deploy of an app would do.
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { preciseBytes } from '../../../shared/text/units.ts'
@@ -18,7 +17,7 @@ import { whyNotPushed } from './registry/useRegistry.ts'
 import { autoDeployWaits, newestBeside } from './skipNewest.ts'
 import type { AppTools } from './tools.ts'
 
-/** Errors: as `deployApp`, as far as they can be told before. */
+/** Throws the `deployApp` errors that can be detected before the build. */
 export async function previewDeploy(
   engine: Engine,
   wish: DeployApp,
@@ -51,7 +50,7 @@ export async function previewDeploy(
         ? [
             consequence(
               'busy',
-              `The Dockerfile is committed on ${action.source.ref || 'the default branch'}.`,
+              `The Dockerfile is committed to ${action.source.ref || 'the default branch'}.`,
               'That commit is built. It stays in the repository when the app is removed.',
             ),
           ]
@@ -61,14 +60,14 @@ export async function previewDeploy(
             consequence(
               'busy',
               `Traefik starts on ${action.proxy.node} and takes ports 80 and 443.`,
-              'It gets the Docker socket: whoever takes over Traefik controls the swarm.',
+              'Traefik gets access to the Docker socket, so anyone who compromises it controls the swarm.',
             ),
           ]
         : []),
       consequence(
         'busy',
         `${builder.node.hostname} builds the image from ${counted(files, 'file')} (${preciseBytes(bytes)}).`,
-        [builder.because, target === '' ? '' : `The stage ${target} of the Dockerfile becomes the image.`]
+        [builder.because, target === '' ? '' : `The Dockerfile stage ${target} becomes the image.`]
           .filter(Boolean)
           .join(' '),
       ),
@@ -86,28 +85,28 @@ export async function previewDeploy(
         : [
             consequence(
               'warn',
-              `The Dockerfile reads ${counted(missing.length, 'secret')} that ${missing.length === 1 ? 'is' : 'are'} not given: ${listed(missing)}.`,
-              'Enter them as build secrets, or those files are empty.',
+              `The Dockerfile reads ${counted(missing.length, 'secret')} that ${missing.length === 1 ? 'is' : 'are'} not set: ${listed(missing)}.`,
+              'Enter them as build secrets. Otherwise their files will be empty.',
             ),
           ]),
       registry === ''
         ? consequence(
             'ok',
             `${counted(having, 'node')} ${having === 1 ? 'has' : 'get'} the image${having === 1 ? '' : ' through SSH'}.`,
-            'Only missing layers travel. Nodes that join later get it within minutes while Swarmdeck runs.',
+            'Only missing layers are copied. Nodes that join later get the image within minutes while Swarmdeck is running.',
           )
         : registry === swarmRegistry
           ? consequence(
               'ok',
-              'It is pushed to the swarm’s registry.',
+              'The image is pushed to the swarm’s registry.',
               'Nodes that join later pull it from there.',
             )
           : consequence(
               'ok',
-              `It is pushed to ${registry}.`,
+              `The image is pushed to ${registry}.`,
               (await tools.logins(plan.image)) === null
-                ? 'Without a login: none for it is known here.'
-                : 'With the login that is known here. Nodes that join later can pull it, too.',
+                ? 'No credentials are saved for this registry, so the push is anonymous.'
+                : 'The saved credentials are used. Nodes that join later can also pull the image.',
             ),
       ...(notPushed === null ? [] : [consequence('warn', notPushed, 'This version is not pushed there.')]),
       ...(registry === '' && apart.length > 0
@@ -121,12 +120,18 @@ export async function previewDeploy(
         : []),
       ...(command === ''
         ? []
-        : [consequence('busy', `“${command}” runs once before.`, 'If it fails, the earlier version stays.')]),
+        : [
+            consequence(
+              'busy',
+              `“${command}” runs once before the new version starts.`,
+              'If it fails, the previous version keeps running.',
+            ),
+          ]),
       existing !== undefined
         ? consequence(
             'busy',
             replacing((await readService(engine, existing.id, signal)).Spec),
-            'If they fail, the engine rolls back.',
+            'If they fail, Docker rolls back.',
           )
         : consequence(
             'busy',
@@ -139,13 +144,13 @@ export async function previewDeploy(
             action.volumes?.length
               ? consequence(
                   'warn',
-                  `${app} keeps data in ${data.because}, which several tasks cannot share.`,
+                  `${app} stores data in ${data.because}, which several tasks cannot share.`,
                   'Run one replica, or use a database service.',
                 )
               : consequence(
                   'warn',
-                  `${app} keeps data in ${data.because}, and has no volume.`,
-                  'Each task and each new version starts without it: add a volume for its folder.',
+                  `${app} stores data in ${data.because} but has no volume.`,
+                  'The data is lost whenever a task is replaced. Add a volume for the data folder.',
                 ),
           ]),
       ...joining(app, around.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? []),
@@ -154,13 +159,13 @@ export async function previewDeploy(
         ? consequence(
             'ok',
             `Traefik routes ${listed(domains)} to it.`,
-            around.proxy?.certificates ? 'It gets a certificate once the domain leads here.' : '',
+            around.proxy?.certificates ? 'It gets a certificate once the domain points to this swarm.' : '',
           )
         : consequence(
             'idle',
             isThere && !hasAddress
-              ? 'Its address stays.'
-              : `Every node answers for it on ${action.publishedPort === undefined ? 'a published port' : `port ${action.publishedPort}`}.`,
+              ? 'Its address does not change.'
+              : `The app is reachable on every node at ${action.publishedPort === undefined ? 'a published port' : `port ${action.publishedPort}`}.`,
           ),
       ...(isThere
         ? autoDeployWaits(
@@ -172,8 +177,8 @@ export async function previewDeploy(
         ? [
             consequence(
               'ok',
-              `New commits${action.source.ref === '' ? '' : ` on ${action.source.ref}`} follow.`,
-              'They are looked up each minute. The old version runs until the new one does.',
+              `New commits${action.source.ref === '' ? '' : ` on ${action.source.ref}`} are deployed automatically.`,
+              'Swarmdeck checks every minute. The old version keeps running until the new one has started.',
             ),
           ]
         : []),
@@ -186,7 +191,7 @@ export async function previewDeploy(
   }
 }
 
-/** What makes a new app by hand. Variables are taken from the shell, which keeps their values off the command line. */
+/** Variables are passed by name and read from the shell, which keeps their values off the command line. */
 function commandsFor({ action, image, registry, around, target, buildArgs }: DeployPlan): string[] {
   const { app, source, replicas = 1, memoryLimit = 0, env = {}, secrets = [], volumes = [], port } = action
   const published = action.publishedPort === undefined ? '' : `${action.publishedPort}:`

@@ -1,4 +1,4 @@
-// Traefik as the first step of an app that needs it: what the app may count on before it runs, and setting it up.
+// Sets up Traefik as the first deploy step, and predicts its configuration so that the app can be planned.
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyService.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -13,7 +13,7 @@ export const comingProxy = (settings: ProxySettings): Proxy | null => {
   return proxy === null ? null : { ...proxy, network: proxyNetwork.name, plainEntryPoint: 'web' }
 }
 
-/** Errors: as `setUpProxy`, before anything is done. */
+/** Throws the same validation errors as `setUpProxy`, before making any change. */
 export async function proxyStep(
   engine: Engine,
   settings: ProxySettings,
@@ -24,7 +24,7 @@ export async function proxyStep(
   return {
     title: `Set up Traefik on ${settings.node}`,
     async *take(around, ending) {
-      if (follow.kind !== 'steps') return { state: 'skipped', detail: 'It runs already' }
+      if (follow.kind !== 'steps') return { state: 'skipped', detail: 'Already running' }
       for await (const { detail, log, state } of follow.run(around, ending)) {
         if (state === 'stopped') return { state: 'stopped' }
         yield { detail, log }

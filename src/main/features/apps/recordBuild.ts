@@ -1,4 +1,4 @@
-// Writes down a deploy when it has ended: what became of it, how long it took, and everything that it said.
+// Records a finished deploy's outcome, duration and log in the build history.
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
@@ -6,13 +6,13 @@ import type { StepSighting } from '../../core/actions/accepted.ts'
 import type { AppBook } from '../../core/store/appBook.ts'
 
 interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
-  /** Asked at the end. */
+  /** Called when the deploy finishes. */
   readonly listensOn: () => AppBuild['listensOn']
   /** True if shutdown canceled the deploy. An automatic deploy then starts again after the restart. */
   readonly wasInterrupted: () => boolean
 }
 
-/** Passes on what `sightings` tells. @param add keeps the build */
+/** Passes the status updates through and calls `add` to save the build when they finish. */
 export async function* recordBuild(
   { listensOn, wasInterrupted, ...about }: About,
   sightings: AsyncIterable<StepSighting>,
@@ -30,7 +30,7 @@ export async function* recordBuild(
           : { state, detail }
       add({ ...about, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
     } catch {
-      // What was deployed is deployed, also where it cannot be written down.
+      // Failing to save the history must not fail the deploy.
     }
   }
   try {
@@ -50,21 +50,25 @@ export async function* recordBuild(
 
 interface Unfinished {
   readonly operation: Operation
-  /** Who began it. */
+  /** The user who started the operation. */
   readonly who: string
 }
 
+/** Stored in the build history and compared later, so the text must not change. */
 export const cutOff = 'Swarmdeck was closed in the middle'
-/** A deploy that ends the program each time is not begun for ever. */
+/** Prevents endless retries of a deploy that crashes Swarmdeck. */
 const mostCutOffs = 3
 
-/** Whether the last deploy of this commit ended with the program, so that it is begun again. @param builds newest first */
+/**
+ * Whether the last deploy of this commit was interrupted by Swarmdeck exiting and should be retried.
+ * @param builds newest first
+ */
 export function isCutOff(builds: readonly AppBuild[], commit: string): boolean {
   const same = builds.filter((each) => commit.startsWith(each.commit))
   return same[0]?.detail === cutOff && same.filter(({ detail }) => detail === cutOff).length < mostCutOffs
 }
 
-/** Deploys that the program before ended in the middle of: what they printed is lost, what they did is not. */
+/** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
 export function recordCutOff(left: readonly Unfinished[], book: Pick<AppBook, 'builds' | 'addBuild'>): void {
   for (const { operation, who: by } of left) {
     const { action, connectionId, startedAt: at, steps } = operation

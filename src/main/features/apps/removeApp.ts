@@ -1,5 +1,4 @@
-// Removes an app: its services, the images of all its versions, and what Swarmdeck knows of it; volumes only where they
-// are named.
+// Removes an app's services, images and stored history. Its volumes are removed only if the action lists them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { markIn, previewsOf } from '../../../shared/apps/appPreviews.ts'
 import { nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
@@ -21,7 +20,7 @@ import type { AppTools } from './tools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>
 
-/** The app's own service, and the one beside it. Errors: `engine.notFound`. */
+/** Returns the app's main service, then its canary if it has one. Throws `engine.notFound`. */
 function servicesOf(
   app: string,
   { services }: Pick<ClusterState, 'services'>,
@@ -32,7 +31,7 @@ function servicesOf(
   return [own, ...all.filter(({ labels }) => nextIn(labels)?.app === app)]
 }
 
-/** Those that are named, and those that were made for previews. */
+/** The volumes listed in the action, plus those created for previews. */
 function goingVolumes({ volumes }: RemoveApp, own: Service, state: ClusterState): RemoveApp['volumes'] {
   const made = [own, ...previewsOf(own.name, state.services.values())].flatMap((each) =>
     ownVolumes(each, state),
@@ -40,7 +39,7 @@ function goingVolumes({ volumes }: RemoveApp, own: Service, state: ClusterState)
   return [...new Map([...volumes, ...made].map((each) => [`${each.node} ${each.name}`, each])).values()]
 }
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound`. */
 export async function previewRemoval(
   wish: RemoveApp,
   tools: ActionTools,
@@ -59,8 +58,8 @@ export async function previewRemoval(
   return {
     title: `Remove ${app}?`,
     intro: isPreview
-      ? 'The preview goes for good. Its branch stays.'
-      : 'The app, its settings and its versions go for good.',
+      ? 'The preview is permanently removed. Its branch is kept.'
+      : 'The app, its settings and its versions are permanently removed.',
     consequences: [
       consequence('bad', `${counted(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'}.`),
       consequence('bad', 'The images of its versions are removed from the nodes.'),
@@ -69,19 +68,25 @@ export async function previewRemoval(
         : [
             consequence(
               'bad',
-              `${previews.length === 1 ? 'Its preview' : 'Its previews'} ${listed(previews)} ${previews.length === 1 ? 'goes' : 'go'} with it.`,
+              `${previews.length === 1 ? 'Its preview' : 'Its previews'} ${listed(previews)} ${previews.length === 1 ? 'is' : 'are'} also removed.`,
             ),
           ]),
       ...(dismissing(services[0], state) === null
         ? []
-        : [consequence('idle', 'The next commit on its branch brings it back.')]),
+        : [consequence('idle', 'The next commit on its branch recreates it.')]),
       ...volumes.map(({ name, node }) =>
-        consequence('bad', `${name} on ${state.nodes.get(node)?.hostname ?? node} goes with its data.`),
+        consequence(
+          'bad',
+          `${name} on ${state.nodes.get(node)?.hostname ?? node} is deleted with all its data.`,
+        ),
       ),
       ...(staying.length === 0
         ? []
         : [
-            consequence('ok', `${listed(staying)} ${staying.length === 1 ? 'stays' : 'stay'} with all data.`),
+            consequence(
+              'ok',
+              `${listed(staying)} ${staying.length === 1 ? 'is' : 'are'} kept, with all data.`,
+            ),
           ]),
       ...databasesOf(app, state.services.values()).map(({ service: { name } }) =>
         consequence(
@@ -92,7 +97,7 @@ export async function previewRemoval(
       ),
       consequence(
         'ok',
-        `Its repository, secrets and networks stay${record?.registry ? `, and its images in ${record.registry}` : ''}.`,
+        `Its repository, secrets and networks are kept${record?.registry ? `, as are its images in ${record.registry}` : ''}.`,
       ),
     ],
     confirm: isPreview ? 'Remove preview' : `Remove ${app}`,
@@ -102,7 +107,7 @@ export async function previewRemoval(
   }
 }
 
-/** Removes the services of one app, then its images. Errors: `engine.notFound`. */
+/** Removes the services of one app, then its images. Throws `engine.notFound`. */
 function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[] {
   const services = servicesOf(app, state)
   const versions = recordIn(services[0].labels)?.versions ?? []
@@ -127,13 +132,16 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
       const missing = await clearVersions(await around.engine(ending), tools, { app, kept }, ending)
       tools.appBook.forget(tools.connection.id, app)
       await tools.buildSecrets.keep(app, {})
-      return { state: 'done', detail: missing.length === 0 ? 'Removed' : `Not on ${listed(missing)}` }
+      return {
+        state: 'done',
+        detail: missing.length === 0 ? 'Removed' : `Could not clean up ${listed(missing)}`,
+      }
     },
   }
   return [...services.toReversed().map(removal), clear]
 }
 
-/** Errors: `engine.notFound`. */
+/** Throws `engine.notFound`. */
 export async function removeApp(wish: RemoveApp, tools: AppTools, signal: AbortSignal): Promise<Accepted> {
   const { app, because } = wish
   const state = await tools.picture(signal)
@@ -159,8 +167,8 @@ export async function removeApp(wish: RemoveApp, tools: AppTools, signal: AbortS
         takeSteps(
           steps,
           {
-            done: () => (because === undefined ? `${app} is gone` : `Removed, because ${because}`),
-            standing: () => `Parts of ${app} are still there`,
+            done: () => (because === undefined ? `${app} was removed` : `Removed, because ${because}`),
+            standing: () => `${app} was only partly removed`,
           },
           around,
           ending,

@@ -6,7 +6,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-test('the job has all that the app has, but for its health check, its names and its restarts', () => {
+test("the job copies the app's spec except for the health check, aliases and restart policy", () => {
   const template = {
     ContainerSpec: {
       Image: 'shop@sha256:1',

@@ -1,5 +1,5 @@
-// Runs a command once with a new version's image, before that version takes over: as a job on the app's networks, with its
-// environment, secrets and volumes.
+// Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment, secrets
+// and volumes.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
@@ -12,10 +12,9 @@ import { created } from './appSpec.ts'
 import { linesOf } from './linesOf.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Milliseconds. */
 const everyMs = 1500
 const removingMs = 20_000
-/** A log is read anew each time: of one that is longer, the end counts. */
+/** Each poll rereads the log, up to this many lines from the end. */
 const mostLines = 2000
 
 const template = z.looseObject({
@@ -29,11 +28,11 @@ export interface RunBefore {
   readonly command: string
   /** The TaskTemplate of the new version. */
   readonly template: unknown
-  /** X-Registry-Auth for its image. */
+  /** The X-Registry-Auth header for the image. */
   readonly registryAuth?: string | undefined
 }
 
-/** The spec of the job. Names by which others reach the app stay with the app. */
+/** Drops network aliases so that the job never receives the app's traffic. */
 export function jobSpec({ name, command, template: given }: RunBefore): Readonly<Record<string, unknown>> {
   const {
     ContainerSpec: container,
@@ -61,8 +60,8 @@ export function jobSpec({ name, command, template: given }: RunBefore): Readonly
 }
 
 /**
- * Says what the command prints, and removes the job however it ends.
- * Errors: `engine.failed` where the command fails or cannot be started, `timeout`.
+ * Streams the command's output to `log` and always removes the job afterward.
+ * Throws `timeout`, or `engine.failed` if the command fails or cannot start.
  */
 export async function runBefore(
   engine: (signal: AbortSignal) => Promise<Engine>,
@@ -99,12 +98,14 @@ export async function runBefore(
         const problem = isRunning
           ? `did not finish within ${limit}`
           : `did not start within ${limit}: ${reason}`
-        throw new AppError('timeout', `“${what.command}” ${problem}.`, { hint: 'The earlier version stays.' })
+        throw new AppError('timeout', `“${what.command}” ${problem}.`, {
+          hint: 'The previous version keeps running.',
+        })
       }
       if (task.phase === 'complete') return
       const why = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
       throw new AppError('engine.failed', `“${what.command}” failed: ${why}.`, {
-        hint: 'The earlier version stays. The build’s log holds what the command printed.',
+        hint: 'The previous version keeps running. See the build log for the command’s output.',
       })
     }
   } finally {

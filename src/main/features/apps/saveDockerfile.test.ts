@@ -1,4 +1,3 @@
-// A Dockerfile on its way into a repository that others push to, too.
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +7,7 @@ import { saveDockerfile } from './saveDockerfile.ts'
 
 const text = 'FROM node:24\n'
 let home = ''
-/** Where everybody pushes to. */
+/** The shared bare repository. */
 let url = ''
 let clone = ''
 let first = ''
@@ -50,13 +49,13 @@ const pushed = (): string[] => {
   return git('log', '--format=%an %s', 'origin/main').split('\n')
 }
 
-it('is committed in the folder of the app, by whom git knows here, and only once', async () => {
+it("commits the Dockerfile once, in the app's folder, with the local Git identity", async () => {
   const saved = await save()
   expect(pushed()).toEqual(['Swarmdeck Add Dockerfile', 'mia Sell'])
   expect(git('show', '--stat', '--format=%H', saved.commit)).toMatch(
     new RegExp(`^${saved.commit}\\s+web/Dockerfile \\| 1 \\+\\s+1 file changed`),
   )
-  // Where it failed after that, it is tried again.
+  // Retrying after a later failure returns the same commit.
   expect(await save()).toEqual(saved)
 
   writeFileSync(join(home, '.gitconfig'), '[user]\n\tname = jon\n\temail = jon@lab\n')
@@ -64,16 +63,16 @@ it('is committed in the folder of the app, by whom git knows here, and only once
   expect(pushed()[0]).toBe('jon Add Dockerfile')
 })
 
-it('is refused where the branch has moved on, has one, or is a tag', async () => {
+it('fails if the branch has new commits, already has a Dockerfile, or is a tag', async () => {
   git('tag', 'v1')
   git('push', '-q', 'origin', 'v1')
   await expect(save(first, { ref: 'v1' })).rejects.toMatchObject({ field: 'ref' })
   const second = commit('FROM php', 'web/Dockerfile')
   await expect(save()).rejects.toMatchObject({ hint: 'Read the repository again.' })
-  await expect(save(second)).rejects.toThrow('main has a web/Dockerfile already.')
+  await expect(save(second)).rejects.toThrow('main already has a web/Dockerfile.')
 })
 
-it('says why the server takes no push, and that the app can be built without', async () => {
+it('reports why the server rejected the push and suggests deploying without saving', async () => {
   const hook = join(url, 'hooks', 'pre-receive')
   writeFileSync(hook, '#!/bin/sh\necho "error: GH006: Protected branch update failed." >&2\nexit 1\n')
   chmodSync(hook, 0o755)

@@ -1,4 +1,4 @@
-// Commits an app's Dockerfile on the branch of its repository and pushes it, so that whoever builds the app finds it there.
+// Commits an app's Dockerfile to its branch and pushes it, so that anyone can build the app from the repository.
 import { writeFile } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
@@ -7,26 +7,26 @@ import { withHistory, type Git, type GitDeps } from '../../core/git/cloneGit.ts'
 
 export interface NewDockerfile {
   readonly source: AppSource
-  /** The newest commit of the branch when the app was looked at. */
+  /** The branch's head when the repository was inspected. */
   readonly commit: string
   readonly text: string
 }
 
 const subject = 'Add Dockerfile'
-const turnOff = 'Turn off “Save Dockerfile to the repository”: the app is built with it all the same.'
+const turnOff = 'Turn off “Save Dockerfile to the repository”. The app is still built with this Dockerfile.'
 
-/** Errors: `git.*` with what keeps it from being pushed; `input.invalid` where the repository has a Dockerfile, or `ref` is a tag. */
+/** Throws `git.*` if the push fails, or `input.invalid` if a Dockerfile exists or `ref` is a tag. */
 export const saveDockerfile = (
   { source, commit, text }: NewDockerfile,
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>> =>
-  // The commit before the newest one tells whether that is ours.
+  // Fetch the parent commit too, to detect whether the head is from an earlier attempt.
   withHistory(source, { depth: 2, filter: 'blob:none' }, deps, signal, async (git, folder) => {
     const line = async (...words: string[]): Promise<string> => (await git(words)).trim()
     const branch = await line('symbolic-ref', '--short', 'HEAD').catch(() => '')
     if (branch === '')
-      throw new AppError('input.invalid', `${source.ref} is no branch: nothing can be committed on it.`, {
+      throw new AppError('input.invalid', `Cannot commit to ${source.ref} because it is not a branch.`, {
         field: 'ref',
         hint: turnOff,
       })
@@ -36,14 +36,14 @@ export const saveDockerfile = (
     const blob = await line('hash-object', '-w', '--no-filters', '--', file)
     const [newest = '', parent = ''] = (await line('log', '--format=%H')).split('\n')
     const [present] = /[0-9a-f]{40}/.exec(await line('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
-    // An earlier try pushed it, and failed later.
+    // An earlier attempt pushed the Dockerfile and then failed.
     if (parent.startsWith(commit) && present === blob) return { commit: newest, subject }
     if (!newest.startsWith(commit))
       throw new AppError('git.failed', `${branch} has new commits since the repository was read.`, {
         hint: 'Read the repository again.',
       })
     if (present !== undefined)
-      throw new AppError('input.invalid', `${branch} has a ${path} already.`, { hint: turnOff })
+      throw new AppError('input.invalid', `${branch} already has a ${path}.`, { hint: turnOff })
     await git(['read-tree', 'HEAD'])
     await git(['update-index', '--add', '--cacheinfo', `100644,${blob},${path}`])
     const tree = await line('write-tree', '--missing-ok')
@@ -55,7 +55,7 @@ export const saveDockerfile = (
     return { commit: made, subject }
   })
 
-/** Options for git: nothing where it knows who commits on this machine. */
+/** Returns Git options for a fallback author, or none if an identity is configured on this computer. */
 const authorOf = (git: Git): Promise<string[]> =>
   git(['-c', 'user.useConfigOnly=true', 'var', 'GIT_AUTHOR_IDENT']).then(
     () => [],
@@ -77,9 +77,9 @@ async function push(git: Git, commit: string, branch: string): Promise<void> {
   }
 }
 
-/** What the server says, else git's own word for it. */
+/** Prefers the server's message and falls back to Git's. */
 function refusalIn({ code, message, details }: AppError): string {
-  if (code === 'git.loginNeeded') return 'no login that is known here may write to the repository'
+  if (code === 'git.loginNeeded') return 'no saved credentials have write access to the repository'
   const printed = details?.['said']
   const said = typeof printed === 'string' ? printed : ''
   const byServer = /^remote: (?:error: |GitLab: )?(.*[a-z].*?)\.?\s*$/im.exec(said)?.[1]

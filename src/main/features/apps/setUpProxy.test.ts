@@ -1,4 +1,3 @@
-// What stands in the way of Traefik is said before anything is started.
 import { expect, test } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -16,7 +15,7 @@ const published = (port: number, mode: 'ingress' | 'host'): Pick<Service, 'ports
 
 function preview(services: readonly Service[], nodes: readonly SwarmNode[] = [manager('node1')]) {
   const wish = action.parse({ kind: 'app.proxy', ...settings })
-  if (wish.kind !== 'app.proxy') throw new Error('another action was read')
+  if (wish.kind !== 'app.proxy') throw new Error('expected an app.proxy action')
   const state = {
     ...emptyClusterState({ state: 'idle' }),
     nodes: byId(nodes),
@@ -29,19 +28,19 @@ function preview(services: readonly Service[], nodes: readonly SwarmNode[] = [ma
   return previewProxy(wish, engineAt('/nowhere'), tools, new AbortController().signal)
 }
 
-test('names the service that has port 80 on every node', async () => {
+test('names the service that publishes port 80 on every node', async () => {
   await expect(preview([serviceOf('web', published(80, 'ingress'))])).rejects.toThrow(
     'Service web uses port 80 on node1.',
   )
 })
 
-test('refuses an engine that is too old, a worker, and a second Traefik', async () => {
+test('rejects an old Docker version, a worker node and a second Traefik', async () => {
   await expect(preview([], [manager('node1', { engineVersion: '18.09.9' })])).rejects.toThrow(
     'needs Docker Engine 19.03 or newer; node1 has 18.09.9',
   )
   await expect(preview([], [nodeOf('node1')])).rejects.toThrow('There is no manager node1')
   await expect(preview([serviceOf('edge_traefik', { image: 'traefik:v3.2.1' })])).rejects.toThrow(
-    'edge_traefik is a Traefik already',
+    'edge_traefik already runs Traefik',
   )
   expect(['19.03.0', '20.10.24+dfsg1', '28.5.2', ''].filter((each) => isOlder(each, '19.03'))).toEqual([])
 })

@@ -1,4 +1,4 @@
-// Runs Traefik in front of apps, or changes the settings of the one that runs.
+// Sets up Traefik as the reverse proxy for apps, or changes its settings.
 import { z } from 'zod'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { createNetwork as createNetworkDescription } from '../../../shared/actions/networks.ts'
@@ -39,21 +39,21 @@ const createNetworkAction = createNetworkDescription.schema.parse(proxyNetwork)
 
 interface Scene {
   readonly node: SwarmNode
-  /** The one that this action set up before. */
+  /** The Traefik service that Swarmdeck set up earlier. */
   readonly existing: Service | null
   readonly hasNetwork: boolean
 }
 
-/** Errors: `input.invalid` at `node`, `engine.conflict` where something is in the way. */
+/** Throws `input.invalid` at `node`, or `engine.conflict` if another service conflicts with Traefik. */
 function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: ClusterState): Scene {
   const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
   if (node === undefined)
     throw new AppError('input.invalid', `There is no manager ${hostname} in this swarm.`, {
       field: 'node',
-      hint: 'Traefik reads the swarm’s services, which only managers know.',
+      hint: 'Traefik must run on a manager, because only managers can list the swarm’s services.',
     })
   if (node.state !== 'ready' || node.availability !== 'active')
-    throw new AppError('input.invalid', `${hostname} takes no tasks now.`, {
+    throw new AppError('input.invalid', `${hostname} is not accepting tasks.`, {
       field: 'node',
       hint: 'Choose another manager, or activate it.',
     })
@@ -61,7 +61,7 @@ function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: 
     throw new AppError(
       'input.invalid',
       `${proxyVersion} needs Docker Engine ${oldestEngine} or newer; ${hostname} has ${node.engineVersion}.`,
-      { field: 'node', hint: 'Choose another manager, or upgrade its engine.' },
+      { field: 'node', hint: 'Choose another manager, or upgrade Docker on this one.' },
     )
   const existing = [...services.values()].find(({ labels }) => settingsIn(labels) !== null) ?? null
   const other = [...services.values()].find(({ name, image }) => name === proxyName || isTraefik(image))
@@ -69,22 +69,22 @@ function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: 
     throw new AppError(
       'engine.conflict',
       isTraefik(other.image)
-        ? `${other.name} is a Traefik already.`
-        : `There is a service named ${proxyName} already.`,
-      { hint: isTraefik(other.image) ? 'Apps use it as it is.' : 'Rename or remove it first.' },
+        ? `${other.name} already runs Traefik.`
+        : `A service named ${proxyName} already exists.`,
+      { hint: isTraefik(other.image) ? 'Apps use the existing Traefik.' : 'Rename or remove it first.' },
     )
   const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
   return { node, existing, hasNetwork }
 }
 
-/** As in `20.10.24` and `19.03`; an engine that tells none is taken as new enough. */
+/** Compares versions such as `20.10.24` and `19.03`. An unknown version counts as new enough. */
 export function isOlder(version: string, than: string): boolean {
   const [major = NaN, minor = 0] = version.split('.').map((part) => parseInt(part, 10))
   const [leastMajor = 0, leastMinor = 0] = than.split('.').map(Number)
   return major < leastMajor || (major === leastMajor && minor < leastMinor)
 }
 
-/** Errors: `engine.conflict` naming what has ports 80 or 443 on the node. */
+/** Throws `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
 async function refuseTakenPorts(
   { node, existing }: Scene,
   state: ClusterState,
@@ -118,7 +118,7 @@ async function refuseTakenPorts(
   })
 }
 
-/** Errors: as `setUpProxy`. */
+/** Throws the same errors as `setUpProxy`. */
 export async function previewProxy(
   wish: SetUpProxy,
   engine: Engine,
@@ -144,14 +144,14 @@ export async function previewProxy(
         ? consequence(
             'busy',
             `${proxyVersion} starts on ${node.hostname} and takes ports 80 and 443.`,
-            `Point your domains at ${node.address}, or at the public address that leads there.`,
+            `Point your domains at ${node.address}, or at the public address that forwards to it.`,
           )
-        : consequence('busy', 'Traefik restarts: domains do not answer for some seconds.'),
+        : consequence('busy', 'Traefik restarts, so domains are unavailable for a few seconds.'),
       ...(moved
-        ? [consequence('warn', `Certificates stay on the earlier node.`, `${node.hostname} gets new ones.`)]
+        ? [consequence('warn', `Certificates stay on the previous node.`, `${node.hostname} gets new ones.`)]
         : []),
       wish.staging
-        ? consequence('warn', 'Certificates are for testing: browsers do not trust them.')
+        ? consequence('warn', 'Staging certificates are for testing. Browsers do not trust them.')
         : consequence(
             'ok',
             'Let’s Encrypt issues a certificate for each domain.',
@@ -162,7 +162,7 @@ export async function previewProxy(
             consequence(
               'hold',
               'Traefik gets the Docker socket, mounted read-only.',
-              'That does not limit the API: whoever takes over Traefik controls the swarm.',
+              'A read-only mount does not restrict the API, so anyone who compromises Traefik controls the swarm.',
             ),
           ]
         : []),
@@ -181,7 +181,7 @@ export async function previewProxy(
   }
 }
 
-/** Then only options change that are no settings: they are those of this version. */
+/** If the settings are the same, the action only updates Traefik's options to this release's defaults. */
 const hasSettings = (labels: Readonly<Record<string, string>>, wish: SetUpProxy): boolean =>
   JSON.stringify(settingsIn(labels)) === JSON.stringify(proxySettings.parse(wish))
 
@@ -224,7 +224,7 @@ function updateCommands(wish: SetUpProxy, spec: RawSpec): string[] {
   ]
 }
 
-/** Errors: `input.invalid` at `node`, `engine.conflict` naming what is in the way. */
+/** Throws `input.invalid` at `node`, or `engine.conflict` naming the conflicting service or container. */
 export async function setUpProxy(
   engine: Engine,
   wish: SetUpProxy,
@@ -253,7 +253,7 @@ export async function setUpProxy(
     title: `Create the network ${proxyNetwork.name}`,
     async *take(around, ending) {
       yield { detail: '' }
-      if (hasNetwork) return { state: 'skipped', detail: 'It is there already' }
+      if (hasNetwork) return { state: 'skipped', detail: 'Already exists' }
       await createNetwork(await around.engine(ending), createNetworkAction, ending)
       return { state: 'done', detail: 'Created' }
     },
@@ -280,7 +280,7 @@ export async function setUpProxy(
           [network, service],
           {
             done: () => `Traefik is running on ${wish.node}`,
-            standing: () => 'Traefik may be there without running',
+            standing: () => 'Traefik may have been created but is not running',
           },
           around,
           ending,

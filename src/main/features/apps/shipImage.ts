@@ -1,6 +1,6 @@
-// Brings a built image to where the nodes can have it. Through a registry that is there; or without one: the builder pushes to the
-// registry inside this program through its SSH connection, and the others pull from there. Only missing layers travel, and all nodes
-// name the image by the same digest, so that no engine asks for it again once the way is closed.
+// Distributes a built image to the nodes. Without a registry, the builder pushes over SSH to a registry embedded
+// in Swarmdeck, and the other nodes pull from it. Only missing layers are transferred. Every node references the
+// image by the same digest, so Docker does not try to pull it again after the tunnel closes.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -19,42 +19,41 @@ import { each } from '../../core/jobs/several.ts'
 import type { ImageRegistry } from '../../core/store/imageRegistry.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
-/** The same on every node, since it is a part of the image's name. */
+/** Must be the same on every node, because it is part of the image name. */
 const port = 47_271
 export const shippedName = (app: string): string => `127.0.0.1:${port}/${app}`
-/** @param registry where images of apps are pushed, as in `registry.example.com/shop`; empty: nowhere */
+/** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
   registry === '' ? shippedName(app) : `${registry}/${app}`
 
-/** Nodes that pull at the same time. */
 const atOnce = 4
-/** A node that takes longer for one image is left out; milliseconds. */
+/** A node that takes longer to pull the image is skipped. */
 const patienceMs = 30 * 60_000
-/** How often a machine is tried that gets another image. */
+/** Retry interval while another transfer is using the node's tunnel port. */
 const everyMs = 2000
 
 export interface Shipment {
-  /** As the builder has it: `NAME:TAG`. */
+  /** `NAME:TAG` on the builder. */
   readonly image: string
   readonly builder: SwarmNode
-  /** The others that get it. */
+  /** The target nodes, excluding the builder. */
   readonly nodes: readonly SwarmNode[]
-  /** Of nodes that have it. */
+  /** Set on every node that has the image. */
   readonly label: string
 }
 
 export interface Shipped {
-  /** By its digest. */
+  /** Referenced by digest. */
   readonly image: string
-  /** Ids of nodes that have it. */
+  /** The nodes that have the image. */
   readonly on: ReadonlySet<string>
-  /** Host names of the others, with the reason. */
+  /** Hostnames of the skipped nodes, each with the reason. */
   readonly missing: readonly string[]
 }
 
 /**
- * A node that cannot be given the image is left out: no task is sent there. Errors: `ssh.*`, those of the push.
- * @param manager waits for a lost connection
+ * Skips nodes that cannot receive the image, so no task is scheduled there. Throws `ssh.*` or a push error.
+ * @param manager returns a manager's engine, waiting for a reconnect if necessary
  */
 export async function* shipOverLinks(
   { image, builder, nodes, label }: Shipment,
@@ -71,7 +70,7 @@ export async function* shipOverLinks(
     return `${image.slice(0, image.lastIndexOf(':'))}@${digest}`
   })
   await mark(manager, builder, label, true, signal)
-  yield { detail: `Sending what is missing to ${counted(nodes.length, 'node')}` }
+  yield { detail: `Sending missing layers to ${counted(nodes.length, 'node')}` }
   const given = yield* whileSpeaking((say) =>
     giveTo(nodes, { image: pinned, label }, { registry, tools, manager }, say, signal),
   )
@@ -79,16 +78,16 @@ export async function* shipOverLinks(
 }
 
 interface Copy {
-  /** By its digest. */
+  /** Referenced by digest. */
   readonly image: string
-  /** Has it; null where none does. */
+  /** A node that has the image, or null if none does. */
   readonly from: SwarmNode | null
-  /** That lack it. */
+  /** The nodes that are missing the image. */
   readonly nodes: readonly SwarmNode[]
   readonly label: string
 }
 
-/** Gives nodes an image that was shipped before. Errors: `ssh.*`, those of the push. */
+/** Copies a previously distributed image to more nodes. Throws `ssh.*` or a push error. */
 export async function copyImage(
   { image, from, nodes, label }: Copy,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
@@ -98,7 +97,7 @@ export async function copyImage(
   const registry = await tools.imageRegistry()
   const silent = (): void => {}
   if (from !== null) {
-    // Only what is not kept here travels.
+    // Only layers that the embedded registry lacks are uploaded.
     const host = await tools.nodeHost(from.id, signal)
     const [repo = '', digest = ''] = image.split('@')
     const tag = digest.slice('sha256:'.length).slice(0, 12)
@@ -123,7 +122,7 @@ interface Way {
   readonly manager: (signal: AbortSignal) => Promise<Engine>
 }
 
-/** Has nodes pull an image from here. One that cannot is left out. */
+/** Pulls the image from the embedded registry on each node, skipping nodes that fail. */
 async function giveTo(
   nodes: readonly SwarmNode[],
   { image, label }: Pick<Copy, 'image' | 'label'>,
@@ -142,13 +141,13 @@ async function giveTo(
       )
       await mark(manager, node, label, true, signal)
       on.add(node.id)
-      say(`${node.hostname} has it`)
+      say(`${node.hostname} has the image`)
     } catch (error) {
       signal.throwIfAborted()
       const why = inShort(error)
       missing.push(`${node.hostname} (${why})`)
-      say(`${node.hostname} is left out: ${why}`)
-      // It may have had an earlier build of the same commit.
+      say(`Skipped ${node.hostname}: ${why}`)
+      // The label may be left over from an earlier build of the same commit.
       if (node.labels[label] !== undefined) await mark(manager, node, label, false, signal)
     }
   }
@@ -156,9 +155,9 @@ async function giveTo(
   return { on, missing: missing.sort() }
 }
 
-/** As in `3 of 4 nodes have it; left out: node3 (its disk is full)`. */
+/** Example: `3 of 4 nodes have the image; skipped: node3 (its disk is full)`. */
 export const shippedInWords = ({ on, missing }: Shipped): string =>
-  `${on.size} of ${counted(on.size + missing.length, 'node')} have it${missing.length === 0 ? '' : `; left out: ${listed(missing)}`}`
+  `${on.size} of ${counted(on.size + missing.length, 'node')} have the image${missing.length === 0 ? '' : `; skipped: ${listed(missing)}`}`
 
 const mark = async (
   manager: (signal: AbortSignal) => Promise<Engine>,
@@ -178,17 +177,17 @@ const mark = async (
   )
 
 function inShort(error: unknown): string {
-  // What the SSH connection says once it is lost.
+  // A dropped SSH connection throws plain errors.
   if (!(error instanceof AppError))
     return /not connected|socket|connection/i.test(String(error)) ? 'it cannot be reached' : String(error)
   if (/no space left on device/i.test(error.message)) return 'its disk is full'
   if (error.code.startsWith('ssh.hostKey')) return 'its host key is not trusted yet'
-  if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its login is missing'
+  if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its credentials are missing'
   if (/^(?:ssh|link|nodeLink)\./.test(error.code)) return 'it cannot be reached'
   return error.message.replace(/^The image \S+ cannot be pulled there: /, '').replace(/\.$/, '')
 }
 
-/** Refuses before a long build what the push after it would be refused for. Errors: `registry.refused`, `registry.unreachable`. */
+/** Checks the credentials before a long build. Throws `registry.refused` or `registry.unreachable`. */
 export async function checkRegistry(
   builder: Engine,
   image: string,
@@ -199,7 +198,7 @@ export async function checkRegistry(
   if (known !== null) await checkLogin(builder, image.split('/', 1)[0] ?? '', known, signal)
 }
 
-/** @returns the image by its digest. Errors: `registry.refused`, `registry.unreachable`. */
+/** Returns the image reference with its digest. Throws `registry.refused` or `registry.unreachable`. */
 export const pushToRegistry = (
   builder: Engine,
   image: string,
@@ -209,7 +208,7 @@ export const pushToRegistry = (
   whileSpeaking(async (say) => {
     const push = () => pushFrom(builder, image, login, say, signal)
     const digest = await push().catch((error: unknown) => {
-      // The registry deleted unused layers meanwhile, and those of this push were not in use yet.
+      // Garbage collection ran during the push and deleted layers that no manifest referenced yet.
       if (error instanceof AppError && /blob unknown|unknown blob/i.test(error.message)) return push()
       throw error
     })
@@ -218,7 +217,7 @@ export const pushToRegistry = (
 
 const loginOf = ({ login }: ImageRegistry) => ({ ...login, serveraddress: `127.0.0.1:${port}` })
 
-/** Lets the machine reach the registry for as long as `work` takes. */
+/** Opens a reverse tunnel from the node to the embedded registry while `work` runs. */
 async function onLine<T>(
   { serve }: ImageRegistry,
   host: Host,
@@ -236,7 +235,7 @@ async function onLine<T>(
 
 const PORT_TIMEOUT_MS = 60 * 60_000
 
-/** Waits while the machine gets another image, from here or from somebody else's Swarmdeck. */
+/** Waits if the node is receiving another image, from this or another Swarmdeck instance. */
 async function listen(
   host: Host,
   serve: ImageRegistry['serve'],
@@ -244,14 +243,14 @@ async function listen(
   signal: AbortSignal,
 ): Promise<() => void> {
   if (host.listen === undefined)
-    throw new AppError('ssh.forwardRefused', `${host.address} has no way back to Swarmdeck.`)
+    throw new AppError('ssh.forwardRefused', `${host.address} cannot connect back to Swarmdeck.`)
   let refusals = 0
   const tryListen = async (): Promise<(() => void) | undefined> => {
     try {
       return await host.listen?.(port, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
-      // The port may have become free just now: only a second refusal says that the server forwards none.
+      // The port may have just been freed. Only a second refusal proves that forwarding is disabled.
       refusals = (await answers(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined
@@ -261,7 +260,7 @@ async function listen(
     read: tryListen,
     isDone: Boolean,
     onWait: (_, attempt) => {
-      if (attempt === 1) say(`${host.address} may be getting another image: waiting for that`)
+      if (attempt === 1) say(`Waiting for ${host.address}, which may be receiving another image`)
     },
     intervalMs: everyMs,
     timeoutMs: PORT_TIMEOUT_MS,

@@ -1,4 +1,3 @@
-// Each common bad day between a domain and an app has a sentence of its own.
 import { expect, test } from 'vitest'
 import type { Heard } from './askSite.ts'
 import { complaintIn } from './checkSite.ts'
@@ -27,10 +26,10 @@ const told = (heard: Heard, clues: Partial<Clues> = {}, of: Partial<Site> = {}) 
   siteInWords(heard, { ...site, ...of }, { ...noClues, ...clues }, now)
 const record = 'shop.example.com A 203.0.113.11'
 
-test('a site that answers, with the certificate and when it is renewed', () => {
+test('reports a working site with its certificate and renewal date', () => {
   expect(told(answer)).toEqual({
     status: 'ok',
-    text: 'Answers with 200',
+    text: 'Responds with 200',
     hint: '',
     record: null,
     certificate: {
@@ -42,12 +41,12 @@ test('a site that answers, with the certificate and when it is renewed', () => {
   })
 })
 
-test('a domain without a record, at another node, elsewhere, and behind a load balancer', () => {
+test('diagnoses missing and wrong DNS records, and accepts a load balancer', () => {
   expect(told({ kind: 'noRecord' })).toMatchObject({ text: 'No DNS record', record })
-  expect(told({ kind: 'dns' })).toMatchObject({ status: 'warn', text: 'Not known without DNS', record: null })
+  expect(told({ kind: 'dns' })).toMatchObject({ status: 'warn', text: 'DNS is unavailable', record: null })
   expect(told({ kind: 'refused', address: node2.address })).toMatchObject({
     text: 'DNS points to node2',
-    hint: 'shop.example.com leads to 203.0.113.12; traefik runs on node1.',
+    hint: 'shop.example.com points to 203.0.113.12; traefik runs on node1.',
     record,
   })
   const elsewhere = { ...answer, address: '198.51.100.7' }
@@ -63,49 +62,49 @@ test('a domain without a record, at another node, elsewhere, and behind a load b
   ).toMatch('10.0.0.11 is private')
 })
 
-test('nothing on the port, and no Traefik', () => {
+test('diagnoses a closed port and a stopped Traefik', () => {
   expect(told({ kind: 'refused', address: node1.address }).text).toBe('Nothing listens on port 443')
   expect(told({ kind: 'silent', address: node1.address }).hint).toMatch('firewall')
   expect(
     told(answer, {}, { proxy: { name: 'traefik', places: [], staging: false, isTooOld: false } }).text,
-  ).toBe('traefik does not run')
+  ).toBe('traefik is not running')
 })
 
-test('a published port that refuses: before a task runs, where the app does not listen, where the mesh is broken', () => {
+test('explains a refused published port: no running task, wrong port or broken routing mesh', () => {
   const port = { url: new URL('http://203.0.113.11:30000'), proxy: null }
   const refused = { kind: 'refused', address: node1.address } as const
   expect(told(refused, {}, { ...port, isRunning: false })).toMatchObject({
     status: 'warn',
-    text: 'No task runs',
+    text: 'No running tasks',
   })
   expect(told(refused, { listeners: [{ port: 8080, isLocal: false }] }, port).hint).toMatch('port 8080')
   expect(told(refused, { listeners: [{ port: 3000, isLocal: false }] }, port)).toMatchObject({
-    text: 'node1 does not pass requests on',
+    text: 'node1 is not forwarding requests',
     hint: expect.stringContaining('ip_vs'),
   })
 })
 
-test('an app that does not listen where it should', () => {
+test('diagnoses an app that listens on the wrong port or address', () => {
   const bad = { ...answer, code: 502 }
   const hint = (listeners: Clues['listeners']): string => told(bad, { listeners }).hint
-  expect(told(bad).text).toBe('shop does not answer on port 3000')
+  expect(told(bad).text).toBe('shop is not responding on port 3000')
   expect(hint([{ port: 8080, isLocal: false }])).toMatch('It listens on port 8080.')
   expect(hint([{ port: 3000, isLocal: true }])).toMatch('Have it listen on 0.0.0.0.')
-  expect(hint([])).toMatch('It listens on no port.')
+  expect(hint([])).toMatch('It is not listening on any port.')
 })
 
-test('a route that Traefik does not have, and a page that the app does not have', () => {
+test("distinguishes a missing Traefik route from the app's own 404", () => {
   const missing = { ...answer, code: 404 }
   expect(told({ ...missing, isPlain404: true })).toMatchObject({
     status: 'warn',
     text: 'Traefik has no route yet',
   })
-  expect(told(missing)).toMatchObject({ status: 'ok', text: 'Answers with 404' })
+  expect(told(missing)).toMatchObject({ status: 'ok', text: 'Responds with 404' })
   const proxy = { name: 'traefik', places: [node1], staging: false, isTooOld: true }
   expect(told({ ...missing, isPlain404: true }, {}, { proxy }).text).toBe('Traefik is too old')
 })
 
-test('certificates that are missing, of staging, expired and of others', () => {
+test('diagnoses missing, staging, expired and untrusted certificates', () => {
   const untrusted = (more: Partial<typeof certificate>, staging = false) =>
     told(
       { ...answer, certificate: { ...certificate, trusted: false, ...more } },
@@ -123,8 +122,8 @@ test('certificates that are missing, of staging, expired and of others', () => {
   expect(untrusted({ issuer: 'ACME Corp' }).hint).toBe('It was issued by ACME Corp.')
 })
 
-test('reads why Let’s Encrypt refused from Traefik’s log', () => {
-  // Its levels and values are coloured.
+test('extracts the Let’s Encrypt error from Traefik’s log', () => {
+  // Traefik colors its log levels and values.
   const line =
     '\u001b[31mERR\u001b[0m \u001b[1mUnable to obtain ACME certificate for domains\u001b[0m \u001b[36merror=\u001b[0m\u001b[31m"unable to generate a certificate for the domains [shop.example.com]: resolver: one or more domains had a problem: [shop.example.com: invalid authorization: acme: error: 400 :: urn:ietf:params:acme:error:dns :: no such name]"\u001b[0m \u001b[36mproviderName=\u001b[0mletsencrypt.acme'
   expect(complaintIn(line)).toBe('Let’s Encrypt: no such name')

@@ -1,4 +1,4 @@
-// Whoever runs another commit than the newest means it: auto-deploy leaves the newest one alone and waits for the next.
+// Deploying an older commit is deliberate, so auto-deploy skips the branch's head and waits for a new commit.
 import { recordIn } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'
@@ -6,7 +6,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, withRecord } from './appSpec.ts'
 import type { AppTools } from './tools.ts'
 
-/** The newest commit of the app's branch as it was last read; undefined where that is `commit` itself, or not known. */
+/** Returns the last known head of the app's branch, or undefined if it is unknown or equals `commit`. */
 export function newestBeside(
   { appBook, connection }: Pick<AppTools, 'appBook' | 'connection'>,
   app: string,
@@ -21,14 +21,13 @@ export function withSkipped(spec: RawSpec, skipped: string | undefined): RawSpec
   return record === null ? spec : withRecord(spec, { ...record, skipped })
 }
 
-/** @param autoDeploy whether it is on */
 export const autoDeployWaits = (autoDeploy: boolean, skipped: string | undefined): Consequence[] =>
   autoDeploy && skipped !== undefined
     ? [
         consequence(
           'ok',
           'Auto-deploy waits for the next new commit.',
-          `It skips ${skipped.slice(0, 7)}, the newest one.`,
+          `It skips ${skipped.slice(0, 7)}, the latest commit.`,
         ),
       ]
     : []

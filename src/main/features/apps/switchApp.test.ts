@@ -1,4 +1,3 @@
-// Going back to a version: only where a node still has its image.
 import { afterEach, expect, it } from 'vitest'
 import { recordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
@@ -55,7 +54,7 @@ async function switchBack(hasImage: boolean): Promise<unknown> {
   return own.requests.at(-1)?.body
 }
 
-it('starts tasks of that version where its image is, and keeps auto-deploy from going on to the newest', async () => {
+it('runs the version on the nodes that have its image, and makes auto-deploy skip the latest commit', async () => {
   expect(await switchBack(true)).toMatchObject({
     Labels: { 'swarmdeck.app': expect.stringContaining(`"skipped":"${now?.commit}`) },
     TaskTemplate: {
@@ -65,7 +64,7 @@ it('starts tasks of that version where its image is, and keeps auto-deploy from 
   })
 })
 
-it('says that it has to be built again where every node has removed it', async () => {
+it('asks for a rebuild if no node has the image', async () => {
   await expect(switchBack(false)).rejects.toMatchObject({ hint: 'Build this version again.' })
   expect(fake?.requests.every(({ method }) => method === 'GET')).toBe(true)
 })

@@ -1,4 +1,4 @@
-// Runs another version of an app that was built before.
+// Switches an app to a previously built version.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -15,10 +15,10 @@ import { shippedName } from './shipImage.ts'
 import { autoDeployWaits, newestBeside, withSkipped } from './skipNewest.ts'
 import type { AppTools } from './tools.ts'
 
-/** Going back must take seconds: a node that does not answer by then is believed to have what its label says; milliseconds. */
+/** Keeps rollbacks fast. A labeled node that does not respond in time is assumed to have the image. */
 const patienceMs = 4000
 
-/** Errors: `input.invalid` at `image` where the app has no such version, `image.unresolved` where no node has its image any more. */
+/** Throws `input.invalid` at `image` for an unknown version, or `image.unresolved` if no node has its image. */
 export async function switchApp(
   engine: Engine,
   action: ActionOf<'app.switch'>,
@@ -36,7 +36,7 @@ export async function switchApp(
   if (image.startsWith(shippedName(app)) && !(await isOnAny(labelled, image, tools, signal)))
     throw new AppError(
       'image.unresolved',
-      `No node has the image of ${version.commit.slice(0, 7)} any more.`,
+      `The image for ${version.commit.slice(0, 7)} is no longer on any node.`,
       {
         hint: 'Build this version again.',
         details: { commit: version.commit },
@@ -58,7 +58,7 @@ export async function switchApp(
   }
 }
 
-/** Errors: as `switchApp`, as far as they can be told before. */
+/** Throws the `switchApp` errors that can be detected in advance. */
 export async function previewSwitch(
   { app, image }: ActionOf<'app.switch'>,
   engine: Engine,
@@ -74,7 +74,7 @@ export async function previewSwitch(
       consequence(
         'busy',
         `${app} runs ${version.commit.slice(0, 7)} within seconds.`,
-        `Its image is there already. ${replacing(spec)}`,
+        `The image is already built. ${replacing(spec)}`,
       ),
       ...autoDeployWaits(record.autoDeploy, newestBeside(tools, app, version.commit)),
     ],

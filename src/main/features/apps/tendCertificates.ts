@@ -1,20 +1,20 @@
-// Has Traefik ask again for certificates that it did not get, as where the DNS record was made after the app: it asks by itself only
-// when its configuration changes.
+// Makes Traefik retry failed certificate requests, for example if the DNS record was created after the app.
+// Traefik only retries when its configuration changes.
 import type { Action } from '../../../shared/actions/index.ts'
 import { addressIn, middlewareOf, routerOf } from '../../../shared/apps/appAddress.ts'
 import type { App, SiteAnswer } from '../../../shared/model/app.ts'
 import { noCertificate } from './siteInWords.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
-/** Let’s Encrypt refuses after 5 failures an hour for a name: it is asked at most twice, then ever less often; milliseconds. */
+/** Let’s Encrypt allows 5 failures per hostname per hour. Retry at most twice an hour, with exponential backoff. */
 const leastMs = 30 * 60_000
 const mostMs = 24 * 60 * 60_000
 
-/** Of a middleware that no request goes through: a change of it changes nothing but Traefik's configuration. */
+/** A label for an unused middleware. Changing it reloads Traefik's configuration without affecting requests. */
 const askedKey = (app: string): string =>
   `${middlewareOf(app)}-certificate.headers.customresponseheaders.asked`
 
-/** When it was asked for last, and how often so far; milliseconds. */
+/** Returns the time of the last retry in epoch milliseconds, and the number of retries so far. */
 function askedFor(app: string, labels: Readonly<Record<string, string>>) {
   const [at = '', times = ''] = (labels[askedKey(app)] ?? '').split(' ')
   return { at: Date.parse(at) || 0, times: Number(times) || 0 }
@@ -28,16 +28,16 @@ export const askingAgain = (
 })
 
 export interface CertificateParts {
-  /** What a visitor of the domain gets; it tells whether the domain leads to this swarm. */
+  /** Requests the domain, which also shows whether it points to this swarm. */
   readonly visit: (connectionId: string, app: App, domain: string) => Promise<SiteAnswer>
   readonly run: (connectionId: string, wish: Action) => Promise<unknown>
 }
 
 export class CertificateWatch {
   readonly #parts: CertificateParts
-  /** Domains that have one: nobody asks those again. */
+  /** Domains that have a certificate and are not checked again. */
   readonly #settled = new Set<string>()
-  /** Traefik may be asking for them just now. */
+  /** Domains seen once without a certificate. Traefik may still be requesting one. */
   readonly #lacking = new Set<string>()
 
   constructor(parts: CertificateParts) {
@@ -48,7 +48,7 @@ export class CertificateWatch {
     const { name, next } = app
     const { labels } = service
     const hasResolver = labels[`${routerOf(name)}.tls.certresolver`] !== undefined
-    // Two versions need the same labels.
+    // Do not change labels during a canary, because both versions must have the same ones.
     if (readOnly || next !== null || !hasResolver) return
     const { at, times } = askedFor(name, labels)
     if (now - at < Math.min(leastMs * 2 ** (times - 1), mostMs)) return

@@ -1,4 +1,3 @@
-// What looks after apps by itself: its turns go on after an error, and read-only connections are left alone.
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { tendImages } from './tendImages.ts'
 import { inTurns } from './tendVersions.ts'
@@ -6,7 +5,7 @@ import { inTurns } from './tendVersions.ts'
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-it('goes on with the next turn after an error', async () => {
+it('keeps running periodically after an error', async () => {
   const all = vi
     .fn(() => ['shop'])
     .mockImplementationOnce(() => {
@@ -21,7 +20,7 @@ it('goes on with the next turn after an error', async () => {
   expect(log).toHaveBeenCalledTimes(2)
 })
 
-it('copies no image where the connection is read-only', async () => {
+it('copies no images on a read-only connection', async () => {
   const refuse = () => Promise.reject(new Error('It was asked for.'))
   const tools = {
     picture: refuse,

@@ -1,5 +1,5 @@
-// Looks after images that nodes got without a registry, in one program at a time: a node that lost one, or joined later, gets it from
-// here, or from a node that has it.
+// For apps without a registry, copies the image to nodes that lost it or joined later. The source is another node
+// or the embedded registry. Runs only in the process that holds the lease.
 import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -13,19 +13,16 @@ import { versionLabels } from './appSpec.ts'
 import { copyImage, shippedName } from './shipImage.ts'
 
 const atOnce = 4
-/** Milliseconds. */
 const lookingMs = 15_000
 const copyingMs = 30 * 60_000
 
 export interface ImagePlace {
   readonly tools: Pick<ActionTools, 'picture' | 'nodeHost' | 'imageRegistry' | 'unreached'>
-  /** Nothing is copied there. */
   readonly readOnly: boolean
-  /** Of a manager. */
+  /** Returns a manager's engine. */
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
-/** The images that the apps of a swarm run, where their nodes have them from Swarmdeck. */
 export async function tendImages(
   { readOnly, tools, engine }: ImagePlace,
   log: Log,
@@ -54,7 +51,7 @@ export async function tendImages(
   )
   for (const { app, image, label } of wanted) {
     const having = [...held].filter(([, digests]) => digests.has(image)).map(([node]) => node)
-    // Others may have been left out by the deploy: what was built for one platform runs on no other.
+    // An image runs only on the platform it was built for, so the deploy may have skipped some nodes on purpose.
     const [from] = having
     const isFit = (node: SwarmNode): boolean =>
       from === undefined
@@ -72,7 +69,7 @@ export async function tendImages(
       limit,
     )
     const names = listed(lacking.map(({ hostname }) => hostname))
-    log(missing.length === 0 ? 'info' : 'warn', 'Nodes lacked the image of an app', {
+    log(missing.length === 0 ? 'info' : 'warn', 'Nodes were missing an app image', {
       app,
       nodes: names,
       missing: listed(missing),

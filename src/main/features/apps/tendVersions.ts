@@ -1,6 +1,6 @@
-// Looks after apps of which two versions run, in one program at a time: the new one gets more requests step by step, loses them
-// where it fails, and replaces the old one half an hour after it has them all. Where somebody removed the new one by hand, the
-// requests go back, too.
+// Monitors canaries: increases their traffic in steps, sends it back to the live version if they fail, and
+// promotes them after 30 minutes at 100%. Also restores traffic if a canary was removed manually. Runs only in
+// the process that holds the lease.
 import type { Action } from '../../../shared/actions/index.ts'
 import { nextShare, shareStepMs, weightKey } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,35 +11,32 @@ import { each } from '../../core/jobs/several.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { WatchedApp } from './watchCommits.ts'
 
-/** Milliseconds. */
 const everyMs = 15_000
-/** So long all requests can be sent back at once. */
+/** The old version keeps running this long, so that traffic can be switched back instantly. */
 const keptMs = 30 * 60_000
-/** What was begun takes some minutes, and is not begun twice. */
+/** Actions can take minutes, so the same one is not started again within this time. */
 const againMs = 15 * 60_000
-/** So many error lines a minute are borne, however few there were before. */
+/** Up to this many error lines never trigger a rollback, however low the baseline was. */
 const borneErrors = 10
 
 const atOnce = 4
 
 interface Turns<T> {
-  /** Milliseconds. */
   readonly every: number
   readonly all: () => readonly T[]
-  /** Whether this program is the one that does it. */
   readonly isOurs: () => boolean
   readonly log: Log
 }
 
 export interface TendedParts {
   readonly apps: () => readonly WatchedApp[]
-  /** Error lines that a service wrote in the last minute; null where its log cannot be read. */
+  /** Counts a service's error lines in the last minute. Null if the log cannot be read. */
   readonly errors: (connectionId: string, serviceId: string) => Promise<number | null>
   readonly run: (connectionId: string, wish: Action) => Promise<unknown>
   readonly log: Log
 }
 
-/** Does `work` for each of `all` again and again, one turn at a time. @returns how to stop */
+/** Runs `work` for every item on each interval. Runs never overlap. Returns a function that stops the job. */
 export function inTurns<T>(
   { every, all, isOurs, log }: Turns<T>,
   work: (one: T, signal: AbortSignal) => Promise<void>,
@@ -60,7 +57,7 @@ export function inTurns<T>(
   })
 }
 
-/** @returns how to stop @param isOurs whether this program is the one that does it */
+/** Returns a function that stops monitoring. */
 export function tendVersions({ apps, errors, run, log }: TendedParts, isOurs: () => boolean): () => void {
   const begun = new Map<string, number>()
   const tend = async (watched: WatchedApp): Promise<void> => {
@@ -86,7 +83,7 @@ export function tendVersions({ apps, errors, run, log }: TendedParts, isOurs: ()
   return inTurns({ every: everyMs, all: apps, isOurs, log }, tend)
 }
 
-/** @param errors of the new version in the last minute; null where they are not known */
+/** @param errors the canary's error lines in the last minute, or null if unknown */
 export function dueFor(
   { app, service, next: beside, readOnly }: Omit<WatchedApp, 'connectionId'>,
   now: number,
@@ -94,7 +91,7 @@ export function dueFor(
 ): Action | null {
   const { name, next } = app
   if (readOnly) return null
-  // Without a new version beside it, its settings are written with its weight.
+  // The canary is gone. An empty settings change removes the leftover zero weight.
   if (next === null)
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : whyBack(next, beside, errors)
@@ -107,19 +104,20 @@ export function dueFor(
     : null
 }
 
-/** Why the new version loses its requests; null where it does well. */
+/** Returns null if the canary is healthy. */
 function whyBack(
   { since, errorsBefore }: NonNullable<App['next']>,
   beside: WatchedApp['next'],
   errors: number | null,
 ): string | null {
-  if (beside?.health === 'crashLooping') return 'Its tasks end again and again.'
-  if (beside?.tasks.some((task) => isAnew(task, Date.parse(since))) === true) return 'One of its tasks ended.'
+  if (beside?.health === 'crashLooping') return 'Its tasks keep crashing.'
+  if (beside?.tasks.some((task) => isAnew(task, Date.parse(since))) === true)
+    return 'One of its tasks exited.'
   return errors !== null && errors > borneErrors && errors > 2 * (errorsBefore ?? 0)
-    ? `It wrote ${errors} error lines in a minute, after ${errorsBefore ?? 0} before.`
+    ? `It logged ${errors} error lines in one minute, up from ${errorsBefore ?? 0}.`
     : null
 }
 
-/** It stands in for one that ended without being told to. */
+/** Whether the task replaces one that exited unexpectedly. */
 const isAnew = ({ restarts, createdAt }: Task, since: number): boolean =>
   restarts > 0 && Date.parse(createdAt) > since

@@ -11,13 +11,13 @@ export interface AppTools extends ImageTools, StackActionTools {
   readonly buildSecrets: BuildSecrets
   /** Builds the image of a commit and delivers it to the nodes. */
   readonly buildVersion: typeof buildVersion
-  /** Commits a Dockerfile on the branch of an app's repository and pushes it. Errors: `git.*`, `input.invalid`. */
+  /** Commits a Dockerfile to the app's branch and pushes it. Throws `git.*` or `input.invalid`. */
   saveDockerfile(
     file: { readonly source: AppSource; readonly commit: string; readonly text: string },
     signal: AbortSignal,
   ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
   readonly repositories: Repositories
-  /** Holds files for a build. @returns the id to pass to `context` */
+  /** Caches a build context and returns the ID to pass to `context`. */
   keepContext(context: BuildContext): string
   /** Whether an operation on a service of this name is running in this process. */
   isChanging(name: string): boolean

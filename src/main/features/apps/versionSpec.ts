@@ -1,4 +1,4 @@
-// What an app's service becomes with a version that was built.
+// Applies a newly built version to an app's record and service spec.
 import { recordIn, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { argsIn } from '../../../shared/apps/dockerfileParts.ts'
 import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
@@ -14,11 +14,11 @@ import type { DeployPlan } from './planDeploy.ts'
 
 export interface Deployed extends Pick<AppVersion, 'at' | 'by'> {
   readonly plan: DeployPlan
-  /** Of its address, as `htpasswd` writes it; empty where none was typed. */
+  /** The basic auth entry in `htpasswd` format. Empty if no password was entered. */
   readonly login: string
 }
 
-/** @param before as it is by now: somebody may have changed settings during the build */
+/** @param before the freshly read record, because settings may have changed during the build */
 export function recordWith(
   { image }: BuiltVersion,
   { plan, at, by }: Deployed,
@@ -38,7 +38,7 @@ export function recordWith(
     blueGreen: action.blueGreen ?? before?.blueGreen ?? false,
     buildOn: action.buildOn ?? before?.buildOn ?? '',
     builtOn: builder.node.id,
-    // The swarm's own is not noted: the app goes on without it once it is removed.
+    // The built-in registry is not recorded, so that deploys keep working if it is removed.
     registry: registry === swarmRegistry ? '' : registry,
     healthCheck: action.healthCheck ?? before?.healthCheck,
     buildSecrets: buildSecrets === undefined ? (before?.buildSecrets ?? []) : Object.keys(buildSecrets),
@@ -50,8 +50,8 @@ export function recordWith(
 }
 
 /**
- * @param present null: it is new
- * Errors: `engine.conflict` where no node that may run it has the image: its tasks would wait for ever.
+ * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
+ * @param current null for a new app
  */
 export function specWith(built: BuiltVersion, deployed: Deployed, present: RawSpec | null): RawSpec {
   const { plan, login } = deployed
@@ -79,8 +79,8 @@ function refuseNowhere(
   throw new AppError('engine.conflict', `No node that may run ${app} has the image.`, {
     hint:
       missing.length === 0
-        ? `It may only run where ${listed(constraints)} holds.`
-        : `Left out: ${listed(missing)}. Deploy again once that is mended.`,
+        ? `Its placement constraints are ${listed(constraints)}.`
+        : `Skipped nodes: ${listed(missing)}. Fix the problem, then deploy again.`,
   })
 }
 

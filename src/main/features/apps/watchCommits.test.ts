@@ -1,4 +1,4 @@
-// From a new commit to its deploy, or to the words that say why not, with a real database.
+// Tests commit polling and auto-deploy against a real database.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -41,7 +41,6 @@ let store: Store
 let book: AppBook
 let newest: string | Error
 let deployed: string[]
-/** How often the commits were listed. */
 let listed: number
 let looks: number
 let pushedAt: number
@@ -108,7 +107,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-it('looks at once, and once, where a webhook told of a change', async () => {
+it('checks immediately, and only once, after a webhook delivery', async () => {
   await watch.takeTurn(began)
   newest = commit('b')
   pushedAt = began + 1000
@@ -125,7 +124,7 @@ it('never deploys a commit from a fork', async () => {
   expect(deployed).toEqual([])
 })
 
-it('deploys a new commit within a minute, and none that the app has a version of', async () => {
+it('deploys a new commit within a minute and ignores one that is already deployed', async () => {
   await watch.takeTurn(began)
   newest = commit('b')
   await watch.takeTurn(began + minute / 2)
@@ -135,12 +134,12 @@ it('deploys a new commit within a minute, and none that the app has a version of
   expect(book.commits('lab')).toMatchObject([{ app: 'shop', newest: commit('b'), problem: null }])
 })
 
-it('looks for commits of stacks that follow their branch, once a minute', async () => {
+it('checks the branches that stacks track once a minute', async () => {
   for (const at of [0, 0.5, 1]) await watch.takeTurn(began + at * minute)
   expect(looks).toBe(2)
 })
 
-it('deploys a commit at once that was found because somebody asked', async () => {
+it('deploys a commit found by a manual check on the next poll', async () => {
   await watch.takeTurn(began)
   newest = commit('b')
   await watch.look('lab', shop, new AbortController().signal)
@@ -148,7 +147,7 @@ it('deploys a commit at once that was found because somebody asked', async () =>
   expect(deployed).toHaveLength(1)
 })
 
-it('offers it only where auto-deploy is off, and looks less often', async () => {
+it('with auto-deploy off, lists pending commits and polls less often', async () => {
   watched = { ...watched, app: { ...shop, autoDeploy: false } }
   await watch.takeTurn(began)
   newest = commit('b')
@@ -164,7 +163,7 @@ it('offers it only where auto-deploy is off, and looks less often', async () => 
   expect(deployed).toEqual([])
 })
 
-it('leaves a commit alone that somebody began to deploy: it is under way, has failed, or was rolled back', async () => {
+it('ignores a commit that is already claimed', async () => {
   newest = commit('b')
   const claim = { commit: commit('b').slice(0, 12), by: 'mia', at: '2026-12-01T10:00:00Z' }
   watched = { ...watched, service: { labels: claimLabel(claim), update: settled } }
@@ -175,7 +174,7 @@ it('leaves a commit alone that somebody began to deploy: it is under way, has fa
   expect(deployed).toEqual(['shop'])
 })
 
-it('deploys a commit anew whose deploy ended with the program, but not for ever', async () => {
+it('retries an interrupted deploy a limited number of times', async () => {
   newest = commit('b')
   const short = commit('b').slice(0, 12)
   const startedAt = new Date(began).toISOString()
@@ -191,7 +190,7 @@ it('deploys a commit anew whose deploy ended with the program, but not for ever'
   expect(deployed).toEqual(['shop', 'shop'])
 })
 
-it('deploys an earlier version again after a forced push, unless somebody switched away from it', async () => {
+it('redeploys an earlier version after a force push, unless it was skipped', async () => {
   const later = shop.versions.map((each) => ({ ...each, image: 'shop@b', commit: commit('b').slice(0, 12) }))
   const app = { ...shop, versions: [...later, ...shop.versions], current: 'shop@b' }
   watched = { ...watched, app: { ...app, skipped: commit('a') } }
@@ -202,7 +201,7 @@ it('deploys an earlier version again after a forced push, unless somebody switch
   expect(deployed).toEqual(['shop'])
 })
 
-it('waits for the next new commit where somebody chose an older one', async () => {
+it('waits for a new commit after the user deploys an older one', async () => {
   newest = commit('b')
   watched = { ...watched, app: { ...shop, skipped: commit('b') } }
   await watch.takeTurn(began)
@@ -212,7 +211,7 @@ it('waits for the next new commit where somebody chose an older one', async () =
   expect(deployed).toEqual(['shop'])
 })
 
-it('keeps what it knew while the Git server is silent', async () => {
+it('keeps the last known commit while the Git server is not responding', async () => {
   await watch.takeTurn(began)
   const before = book.commits('lab')[0]
   newest = new Error('git.example was not read within 30 s.')
@@ -220,7 +219,7 @@ it('keeps what it knew while the Git server is silent', async () => {
   expect(book.commits('lab')).toEqual([{ ...before, problem: 'git.example was not read within 30 s.' }])
 })
 
-it('says why a deploy was refused, and tries again after half an hour', async () => {
+it('reports why a deploy was rejected and retries after 30 minutes', async () => {
   newest = commit('b')
   refusal = new Error('No node of this swarm is ready and active.')
   await watch.takeTurn(began)
@@ -247,7 +246,7 @@ it.each([
   expect(look).toHaveBeenCalledTimes(calls)
 })
 
-it('runs at most four checks at a time, across turns', async () => {
+it('runs at most four checks at a time, across polls', async () => {
   const finishers: Array<() => void> = []
   const look = () => new Promise<void>((resolve) => void finishers.push(resolve))
   branches = Array.from({ length: 8 }, (_, index) => ({ id: `slow${index}`, look }))

@@ -1,5 +1,5 @@
-// Looks for new commits of all apps and of stacks that follow their branch, in one program at a time, and deploys those of apps that
-// ask for it. A repository that a webhook told of is asked without waiting.
+// Polls for new commits of apps and Git-backed stacks, and deploys apps that have auto-deploy on. A webhook
+// triggers an immediate check. Runs only in the process that holds the lease.
 import { claimIn, newCommitOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
@@ -15,58 +15,56 @@ export interface WatchedApp {
   readonly connectionId: string
   readonly app: App
   readonly service: Pick<Service, 'labels' | 'update'>
-  /** Runs the next version; undefined where there is none. */
+  /** The canary service, if there is one. */
   readonly next?: (Pick<Service, 'health'> & { readonly tasks: readonly Task[] }) | undefined
-  /** An operation on it is under way here: of two builds at once, the older one could end last. */
+  /** An operation on the app is in progress. Builds must not overlap, because the older one could finish last. */
   readonly isChanging?: boolean
-  /** Nothing may be deployed there. */
   readonly readOnly: boolean
 }
 
 export interface FollowedRepository {
   readonly connectionId: string
   readonly url: string
-  /** What follows it, as in `shop` or `stack shop`. */
+  /** Display name of the app or stack, such as `shop` or `stack shop`. */
   readonly follower: string
 }
 
-/** A branch that a stack follows, or those that get previews. */
+/** A branch that a stack tracks, or the set of branches that get previews. */
 export interface FollowedBranch {
-  /** The same each time. */
+  /** Must be stable across polls. */
   readonly id: string
-  /** Left out where it is not known. */
+  /** Omitted if unknown. */
   readonly repository?: FollowedRepository | undefined
-  /** Asks for its commits, and sees to new ones. @param isPushed a webhook told of a change */
+  /** Checks for new commits and handles them. `isPushed` is true if a webhook reported a change. */
   readonly look: (signal: AbortSignal, isPushed: boolean) => Promise<void>
 }
 
 export interface CommitWatchParts {
   readonly book: Pick<AppBook, 'commits' | 'setCommits' | 'builds'>
-  /** Those of all clusters that are connected. */
+  /** The apps of all connected clusters. */
   readonly apps: () => readonly WatchedApp[]
-  /** The newest commit of an app's repository, in full. */
+  /** Returns the full hash of the branch's latest commit. */
   readonly newest: (app: App, signal: AbortSignal) => Promise<string>
-  /** That commit and those before it. */
+  /** Returns the branch's recent commits, newest first. */
   readonly recent: (app: App, signal: AbortSignal) => Promise<RepositoryCommit[]>
-  /** Begins to deploy it. Resolves once that is accepted. */
+  /** Resolves once the deploy has been accepted, without waiting for it to finish. */
   readonly deploy: (connectionId: string, app: App, signal: AbortSignal) => Promise<void>
   readonly followed: () => readonly FollowedBranch[]
-  /** When a webhook last told of a repository; 0 where none did. */
+  /** Time of the last webhook delivery for the repository, or 0 if there was none. */
   readonly pushedAt: (connectionId: string, url: string) => number
   readonly log: Log
 }
 
-/** Milliseconds. */
 const turnMs = 10_000
 const everyMs = { autoDeploy: 60_000, other: 10 * 60_000 }
-/** What was refused before it was built, as by a node that is away, is tried again. */
+/** How long to wait before retrying a deploy that could not start, for example because a node was down. */
 const againMs = 30 * 60_000
 const MAX_CONCURRENT_CHECKS = 4
 
 export class CommitWatch {
   readonly #parts: CommitWatchParts
   readonly #askedAt = new Map<string, number>()
-  /** Commits that could not be begun to deploy. */
+  /** Commits whose deploy could not be started. */
   readonly #refused = new Map<
     string,
     { readonly commit: string; readonly at: number; readonly why: string }
@@ -82,13 +80,13 @@ export class CommitWatch {
     this.#parts = parts
   }
 
-  /** @returns how to stop @param isOurs whether this program is the one that looks */
+  /** Returns a function that stops polling. */
   start(isOurs: () => boolean): () => void {
     this.#isOurs = isOurs
     const stop = startPeriodicJob({
       intervalMs: turnMs,
       log: this.#parts.log,
-      failureMessage: 'New commits could not be looked up',
+      failureMessage: 'Could not check for new commits',
       // Does not wait for the checks, so that a slow repository does not delay the others.
       run: () => this.#turn(),
     })
@@ -107,11 +105,10 @@ export class CommitWatch {
   #turn(): void {
     if (!this.#isOurs() || this.#ending.signal.aborted) return
     this.takeTurn().catch((error: unknown) =>
-      this.#parts.log('error', 'New commits could not be looked up', { error: String(error) }),
+      this.#parts.log('error', 'Could not check for new commits', { error: String(error) }),
     )
   }
 
-  /** All that are watched. */
   repositories(): FollowedRepository[] {
     return [
       ...this.#parts
@@ -121,7 +118,7 @@ export class CommitWatch {
     ]
   }
 
-  /** Asks the repositories whose time has come. */
+  /** Checks every repository that is due. */
   async takeTurn(now = Date.now()): Promise<void> {
     const { apps, followed, pushedAt } = this.#parts
     const askedAt = (key: string): number => this.#askedAt.get(key) ?? 0
@@ -170,7 +167,7 @@ export class CommitWatch {
     }
   }
 
-  /** Asks one repository now. What keeps it from answering is told in `problem`. */
+  /** Checks one repository now. A failure is returned in `problem` instead of thrown. */
   async look(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
     const { book, newest, recent } = this.#parts
     const known = book.commits(connectionId).find((each) => each.app === app.name)
@@ -179,10 +176,10 @@ export class CommitWatch {
       const readAt = new Date().toISOString()
       const commit = await newest(app, signal)
       const problem = this.#problemOf(connectionId, app, commit)
-      // What is deployed at once waits for nobody.
+      // A commit that is about to be deployed automatically does not count as pending.
       const waits = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
       const isListed = known?.recent[0]?.commit === commit
-      // The newest one is known without them.
+      // The list is optional, because the latest commit is already known.
       const list = !waits ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
@@ -190,12 +187,12 @@ export class CommitWatch {
       next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: errorMessage(error) }
     }
     book.setCommits(connectionId, next)
-    // Found because somebody asked: the next turn deploys it, without waiting for the minute to end.
+    // After a manual check, deploy on the next poll instead of waiting for the full interval.
     if (app.autoDeploy && newCommitOf(app, next) !== null) this.#askedAt.delete(keyOf(connectionId, app))
     return next
   }
 
-  /** Lists the newest commits of its branch, and keeps what that tells of the app. Errors: `git.*`. */
+  /** Lists the branch's recent commits and updates the app's stored commit status. Throws `git.*`. */
   async list(connectionId: string, app: App, signal: AbortSignal): Promise<RepositoryCommit[]> {
     const readAt = new Date().toISOString()
     const recent = await this.#parts.recent(app, signal)
@@ -207,7 +204,7 @@ export class CommitWatch {
     return recent
   }
 
-  /** Why this commit could not be begun to deploy. */
+  /** Returns the reason that this commit's deploy could not start, or null. */
   #problemOf(connectionId: string, app: App, commit: string): string | null {
     const refused = this.#refused.get(keyOf(connectionId, app))
     return refused?.commit === commit ? refused.why : null
@@ -220,14 +217,14 @@ export class CommitWatch {
     if (commit === null) return
     const refused = this.#refused.get(key)
     const isRefused = refused?.commit === commit
-    // It could not be read just now.
+    // The last check failed, so the commit may be outdated.
     if (commits.problem !== null && !isRefused) return
     if (isRefused && now - refused.at < againMs) return
     try {
       await this.#parts.deploy(connectionId, app, this.#ending.signal)
     } catch (error) {
       this.#ending.signal.throwIfAborted()
-      // Somebody else was quicker: another Swarmdeck, or another connection to the same swarm.
+      // Another Swarmdeck instance, or another connection to the same swarm, claimed the commit first.
       if (error instanceof AppError && error.details?.['claimed'] === true) return
       const why = `${commit.slice(0, 12)} could not be deployed: ${errorMessage(error)}`
       this.#refused.set(key, { commit, at: now, why })
@@ -237,8 +234,8 @@ export class CommitWatch {
 }
 
 /**
- * The commit that is to be deployed by itself, or null. One that somebody began to deploy before is not: it is under way, it
- * failed, or it was rolled back. Nor is one in whose place somebody chose another. One whose deploy ended with this program is.
+ * Returns the commit to deploy automatically, or null. Ignores a commit that the user skipped or that is already
+ * claimed, meaning in progress, failed or rolled back. A deploy interrupted by Swarmdeck exiting is retried.
  */
 export function commitToDeploy(
   { app, service, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,

@@ -1,5 +1,5 @@
-// Finds out whether a new version of an app listens on the port that requests are sent to, which the kernel of its node tells, and
-// whether its health check fails meanwhile.
+// Watches a new version during startup. Reads the node's /proc to see whether it listens on the expected port,
+// and tracks failing health checks.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -10,48 +10,47 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { listeningIn, type Listening } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-/** Milliseconds. */
 const everyMs = 3000
-/** Who listens elsewhere for so long listens there. */
+/** An app that listens only on other ports for this long is assumed to use the wrong port. */
 const settledMs = 30_000
-/** A task without a health check may run before it listens. */
+/** Without a health check, a task counts as running before it starts listening. */
 const startingMs = 20_000
-/** A node that did not tell so often is not waited for. */
+/** Stop watching after this many failed inspections. */
 const mostFailures = 3
 
-/** A check may come too early once. */
+/** The first health check may simply run too early. */
 const leastFailedChecks = 2
 
 const inspected = z.looseObject({
   State: z.looseObject({
     Pid: z.number(),
-    /** The last checks, the newest at the end. */
+    /** Recent health checks, oldest first. */
     Health: z.looseObject({ Log: z.array(z.looseObject({ ExitCode: z.number() })).nullish() }).nullish(),
   }),
 })
 type ContainerState = z.infer<typeof inspected>['State']
 
 export interface PortWatch {
-  /** What its newest task listens on; null while nobody knows. */
+  /** The ports that the newest task listens on. Null until known. */
   found: readonly Listening[] | null
-  /** Whether the last health checks of its newest task failed. */
+  /** Whether the newest task's recent health checks failed. */
   failsCheck: boolean
-  /** Aborts once it is plain that it listens elsewhere. */
+  /** Aborts once the app is known to listen on a different port. */
   readonly isElsewhere: AbortSignal
-  /** Once it listens there, or has had the time to. */
+  /** Resolves once the app listens on the expected port or the grace period ends. */
   settled(signal: AbortSignal): Promise<void>
   stop(): void
 }
 
 interface Watched {
   readonly id: string
-  /** Of the new version. */
+  /** The new version's image. */
   readonly image: string
-  /** Null: nobody wants to know. */
+  /** Null disables the watch. */
   readonly port: number | null
 }
 
-/** Looks at the tasks of a service that start or run. Their port is settled once one listens on it. */
+/** Polls the service's newest task. Stops reading ports once the expected one is open. */
 export function watchPort(
   service: Watched,
   around: StepTools,
@@ -76,7 +75,7 @@ export function watchPort(
       await pause(everyMs, ending.signal)
       const seen = await lookAt(service, around, tools, ending.signal, known.signal.aborted).catch(
         (error: unknown) => {
-          // Where there is no shell, there never will be one.
+          // A missing shell is permanent, so give up immediately.
           failures += error instanceof AppError && error.code === 'host.noShell' ? mostFailures : 1
           return null
         },
@@ -101,12 +100,12 @@ const isOpen = (all: readonly Listening[], port: number): boolean =>
   all.some((each) => each.port === port && !each.isLocal)
 
 interface Look {
-  /** Null where nobody asked, the container does not run, or its node tells nothing. */
+  /** Null if the ports were not read, the container is not running, or /proc is unreadable. */
   readonly ports: Listening[] | null
   readonly failsCheck: boolean
 }
 
-/** Null where no task has a container yet. */
+/** Returns null if no task has a container yet. */
 async function lookAt(
   { id, image }: Watched,
   around: StepTools,
@@ -146,7 +145,7 @@ async function portsOf(
   return code === 0 || stdout !== '' ? listeningIn(stdout) : null
 }
 
-/** Null where the container does not run, or its node tells nothing. */
+/** Returns null if the container is not running or /proc is unreadable. */
 export const listeningOn = async (
   host: Host,
   container: string,
@@ -155,16 +154,16 @@ export const listeningOn = async (
 
 export interface PortFinding {
   readonly text: string
-  /** The only other port that it may mean; null where that is not plain. */
+  /** The port that the app listens on instead. Null unless there is exactly one. */
   readonly instead: number | null
 }
 
-/** Null where it listens as it should, or nobody knows. */
+/** Returns null if the app listens on the expected port or its ports are unknown. */
 export function portFinding(found: readonly Listening[] | null, port: number): PortFinding | null {
   if (found === null || isOpen(found, port)) return null
   if (found.some((each) => each.port === port))
     return {
-      text: `The app listens on port ${port} of 127.0.0.1 only, where no request reaches it: have it listen on 0.0.0.0`,
+      text: `The app listens on port ${port} of 127.0.0.1 only, so requests cannot reach it. Have it listen on 0.0.0.0`,
       instead: null,
     }
   const others = found.filter(({ isLocal }) => !isLocal).map((each) => each.port)

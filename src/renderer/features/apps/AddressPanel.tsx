@@ -1,4 +1,4 @@
-// Where an app answers, and how Traefik knows its requests.
+// Shows and edits an app's address and its Traefik route.
 import { Button, PasswordInput, TagsInput, TextInput } from '@mantine/core'
 import { addressIn, loginKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
 import type { App } from '../../../shared/model/app.ts'
@@ -31,7 +31,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
     .filter(([key]) => key.startsWith('traefik.'))
     .map(([key, value]) => `${key}=${key === loginKey(app.name) ? value.replace(/:.*/, ':…') : value}`)
   const headers = Object.entries(address?.headers ?? {})
-  const why = isByHand ? 'The labels for Traefik were written by hand' : null
+  const why = isByHand ? 'The Traefik labels were set manually' : null
   return (
     <Panel
       title="Address"
@@ -77,7 +77,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
           ...(address === null
             ? [{ label: 'Port', value: String(app.port) }]
             : [{ label: 'Route', value: `${traefik ?? 'Traefik'} to port ${app.port}` }]),
-          ...(address?.user ? [{ label: 'Password', value: `asked for, user ${address.user}` }] : []),
+          ...(address?.user ? [{ label: 'Password', value: `required, user ${address.user}` }] : []),
           ...(headers.length === 0
             ? []
             : [
@@ -90,7 +90,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
       />
       {lines.length > 0 && (
         <details className={classes.labels}>
-          <summary>{lines.length} labels for Traefik</summary>
+          <summary>{lines.length} Traefik labels</summary>
           <div className={classes.labelLines}>
             <div>
               {lines.map((line) => (
@@ -146,12 +146,12 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
     >
       <TagsInput
         label="Domains"
-        // Nothing is proposed; an open list would take the first Escape.
+        // There are no suggestions, and an open dropdown would swallow the first Escape.
         dropdownOpened={false}
         description={
           hasTraefik
-            ? 'Traefik routes them to the app. None: a published port.'
-            : 'Needs Traefik: set it up on the Apps page.'
+            ? 'Traefik routes these domains to the app. Leave empty to use a published port.'
+            : 'Domains require the Traefik reverse proxy. Set it up on the Apps page.'
         }
         placeholder={isRouted ? '' : 'shop.example.com'}
         value={domains}
@@ -162,7 +162,7 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
       <TextInput
         {...plainText}
         label="Path"
-        description="Only requests beneath it. Empty: all."
+        description="Route only requests under this path. Leave empty to route all."
         placeholder="/shop"
         {...form.text('path')}
         disabled={!isRouted}
@@ -171,14 +171,16 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
         <TextInput
           {...plainText}
           label="User"
-          description="Empty: open to everybody."
+          description="Leave empty for public access."
           {...form.text('user')}
           disabled={!isRouted}
         />
         <PasswordInput
           label="Password"
           description={
-            address.user !== '' && user === address.user ? 'Empty: the present one stays.' : 'Kept as a hash.'
+            address.user !== '' && user === address.user
+              ? 'Leave empty to keep the current one.'
+              : 'Stored as a hash.'
           }
           {...form.text('password')}
           disabled={!isRouted || user === ''}

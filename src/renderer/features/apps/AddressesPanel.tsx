@@ -1,4 +1,4 @@
-// Where the apps answer: each domain with its certificate, as a visitor from here finds it.
+// Lists every app domain with its certificate status, as seen from this computer.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -16,7 +16,7 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import classes from './AppsPage.module.css'
 
-/** So many are asked without being asked to. */
+/** Only this many domains are checked automatically. The user can request more. */
 const askedAtOnce = 10
 
 function useSite(app: string, domain: string): SiteAnswer | 'unknown' | undefined {
@@ -24,7 +24,7 @@ function useSite(app: string, domain: string): SiteAnswer | 'unknown' | undefine
   return site.data ?? (site.error === null ? undefined : 'unknown')
 }
 
-/** As in `renews in 31 d`, or what is wrong. */
+/** Returns text such as `renews in 31 d`, or the problem. */
 const useCertificateWords = (site: SiteAnswer | 'unknown' | undefined): string => {
   const now = useNow()
   if (site === undefined) return 'checking'
@@ -60,9 +60,7 @@ export function AddressesPanel({ services }: { readonly services: readonly Servi
   return (
     <Panel title="Addresses and certificates" count={sites.length} flush={sites.length > 0}>
       {sites.length === 0 ? (
-        <p className={classes.faint}>
-          No app has a domain yet. An app without one answers on a published port.
-        </p>
+        <p className={classes.faint}>No app has a domain yet. Apps without a domain use a published port.</p>
       ) : (
         <ul className={classes.list} aria-label="Addresses and certificates">
           {sites.slice(0, shown).map(({ app, domain }) => (

@@ -1,4 +1,4 @@
-// The title row of an app: its state, its two pages, and what can be done with it.
+// The app page's header, with its status, tabs and actions.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots, IconExternalLink, IconGitCommit } from '@tabler/icons-react'
 import { Link, NavLink } from 'react-router'

@@ -1,4 +1,4 @@
-// What can be done with an app, at the end of its row and of its title.
+// The actions menu used in an app's table row and page header.
 import { Menu } from '@mantine/core'
 import {
   IconArrowsDiagonal,
@@ -35,7 +35,7 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
   const blocked = useBlocked()
   const isDemo = useClusterSelect(({ connection }) => connection.demo)
   const deploy = useDeployCommit(app)
-  const why = blocked ?? (isDemo ? 'The demo swarm builds no images' : null)
+  const why = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
   const item = (icon: ReactNode, words: string, onClick: () => void, disabled = blocked !== null) => (
     <Menu.Item disabled={disabled} leftSection={icon} onClick={onClick}>
       {words}
@@ -47,7 +47,7 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
       {why !== null && <Menu.Label>{why}</Menu.Label>}
       {item(
         <IconGitCommit {...drawn} />,
-        'Deploy newest commit…',
+        'Deploy latest commit…',
         () => void deploy.mutateAsync(null).catch(tellFailure),
         why !== null,
       )}

@@ -1,4 +1,4 @@
-// One app: its versions and builds at the left; where it answers and what it runs with at the right; its output in a tab.
+// The app detail page, with Overview and Logs tabs.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { Link, useParams } from 'react-router'
@@ -54,7 +54,9 @@ export function AppPage() {
           </Button>
         }
       >
-        {isRemoved ? 'Its repository stays.' : 'It may have been removed, or the address is mistyped.'}
+        {isRemoved
+          ? 'Its repository was not changed.'
+          : 'It may have been removed, or the address is mistyped.'}
       </EmptyState>
     )
   }
@@ -88,7 +90,7 @@ export function AppPage() {
   )
 }
 
-/** Of both versions while two run side by side. */
+/** Includes the canary's logs while one is running. */
 function AppLogs({ app: { serviceId, next } }: { readonly app: App }) {
   const nextId = next?.serviceId
   const target = useMemo<LogTarget>(

@@ -44,7 +44,7 @@ const answers: Answers = {
   'metrics.watch': () => [],
 }
 
-it('tells of each app what waits, where it answers, and which repository is silent', async () => {
+it("shows each app's pending commits, certificate status and repository errors", async () => {
   const route = {
     'traefik.enable': 'true',
     'traefik.http.routers.shop.rule': 'Host(`shop.lab`)',
@@ -56,7 +56,7 @@ it('tells of each app what waits, where it answers, and which repository is sile
       'apps.ask': () => {
         const renewsAt = new Date(Date.now() + 31.5 * 86_400_000).toISOString()
         const certificate = { issuer: 'Let’s Encrypt', staging: false, validTo: renewsAt, renewsAt }
-        return { status: 'ok', text: 'Answers with 200', hint: '', record: null, certificate }
+        return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
       },
     },
     picture: { services: [app('returns'), app('shop', route)] },
@@ -64,14 +64,14 @@ it('tells of each app what waits, where it answers, and which repository is sile
   const table = within(screen.getByRole('grid', { name: 'Apps' }))
   expect(await table.findByText('New commit bbbbbbb')).toBeVisible()
   expect(await table.findByText('renews in 31 d')).toBeVisible()
-  expect(table.getByText(/Not looked up since/)).toBeVisible()
-  const use = screen.getByRole('list', { name: 'What apps use' })
-  expect(use).toHaveTextContent(/1 repository could not be read.*shop: not looked up since/)
+  expect(table.getByText(/Not checked since/)).toBeVisible()
+  const use = screen.getByRole('list', { name: 'App infrastructure' })
+  expect(use).toHaveTextContent(/1 repository could not be read.*shop: not checked since/)
   expect(within(use).getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('offers new options to a Traefik that an earlier version set up', async () => {
+it('offers to update the options of a Traefik set up by an older release', async () => {
   const settings = proxySettings.parse({ node: 'node1', email: 'ops@lab.example' })
   const args = ['--providers.swarm.refreshSeconds=5']
   const traefik = service({
@@ -100,14 +100,14 @@ const returnsPage = (
   </Routes>
 )
 
-it('says that an app is gone which ran before', async () => {
+it('shows that a previously deployed app was removed', async () => {
   const build = { id: 1, app: 'returns', commit: 'aaaaaaaaaaaa', subject: '', by: 'mia', at, seconds: 60 }
   const builds = [{ ...build, state: 'deployed' as const, detail: '', node: '', listensOn: null }]
   drawCluster(returnsPage, { answers: { ...answers, 'apps.builds': () => builds } })
   expect(await screen.findByText('returns was removed')).toBeVisible()
 })
 
-it('says that auto-deploy skips the newest commit after a switch back to an older version', async () => {
+it('shows that auto-deploy skips the latest commit after switching to an older version', async () => {
   const newest = 'b'.repeat(40)
   const version = (image: string, commit: string) => ({ image, commit, at, subject: '', by: 'mia' })
   const record = recordLabel({
@@ -124,10 +124,10 @@ it('says that auto-deploy skips the newest commit after a switch back to an olde
     picture: { services: [app('returns', record)] },
   })
   expect(await screen.findByText('Skips bbbbbbb')).toBeVisible()
-  expect(screen.getByText(/skips the newest commit and waits for the next one/)).toBeVisible()
+  expect(screen.getByText(/skips the latest commit and waits for the next one/)).toBeVisible()
 })
 
-it('shows how the first build of an app goes, which has no service yet', async () => {
+it("shows the first build's progress before the app has a service", async () => {
   const page = drawCluster(returnsPage, { answers })
   page.operate(
     operation({

@@ -1,4 +1,4 @@
-// Apps: services that are built from a Git repository, with their version and their address.
+// Lists apps, which are services built from a Git repository.
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useMemo } from 'react'
@@ -36,7 +36,7 @@ const facets: readonly Facet<AppRow>[] = [
     id: 'commits',
     label: 'Commits',
     kind: 'menu',
-    of: ({ news }) => (news.commit === null ? 'Up to date' : 'Commits wait'),
+    of: ({ news }) => (news.commit === null ? 'Up to date' : 'Pending commits'),
   },
   { id: 'stack', label: 'Stack', kind: 'menu', of: ({ service }) => service.stack ?? 'No stack' },
   { id: 'type', label: 'Type', kind: 'menu', of: ({ app }) => typeNames[app.type] },

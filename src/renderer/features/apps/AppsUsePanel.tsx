@@ -1,4 +1,4 @@
-// What all apps rest on: Traefik, registries, the nodes that build, and the watch for new commits.
+// Shows the infrastructure that all apps share: Traefik, registries, build nodes and commit polling.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
@@ -42,8 +42,8 @@ export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
   const silent = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
   const [longest] = silent.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
   return (
-    <Panel title="What apps use" flush>
-      <ul className={classes.list} aria-label="What apps use">
+    <Panel title="App infrastructure" flush>
+      <ul className={classes.list} aria-label="App infrastructure">
         <ProxyItem />
         <OldOptionsItem />
         <RegistryItem apps={apps.filter(({ registry }) => registry === '')} />
@@ -51,7 +51,7 @@ export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
           <Item
             status="ok"
             name={formatList(registries)}
-            detail={`${formatPlural(apps.filter(({ registry }) => registry !== '').length, 'app')} pushed there`}
+            detail={`${formatPlural(apps.filter(({ registry }) => registry !== '').length, 'app')} pushed to external registries`}
           />
         )}
         <Item
@@ -59,21 +59,21 @@ export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
           name={builders.length === 0 ? 'Any node can build' : `Builds run on ${formatList(builders)}`}
           detail={
             builders.length === 0
-              ? 'the one with the earlier build, else one with room'
-              : 'as chosen for some apps; the others go where there is room'
+              ? 'prefers the node with the build cache, then the least loaded one'
+              : 'apps without a selected build node use the least loaded one'
           }
         />
         {longest === undefined ? (
           <Item
             status="ok"
-            name="New commits are looked up each minute"
-            detail="while Swarmdeck or its browser host runs"
+            name="New commits are checked every minute"
+            detail="while Swarmdeck or its browser host is running"
           />
         ) : (
           <Item
             status="warn"
             name={`${formatPlural(silent.length, 'repository', 'repositories')} could not be read`}
-            detail={`${longest.app}: not looked up since ${formatClock(longest.readAt ?? '')}`}
+            detail={`${longest.app}: not checked since ${formatClock(longest.readAt ?? '')}`}
           />
         )}
       </ul>
@@ -117,7 +117,7 @@ function ProxyItem() {
       <Item
         status="idle"
         name="Traefik is not set up"
-        detail="apps answer on published ports, without domains"
+        detail="this reverse proxy gives apps domains and HTTPS"
         action={dialog('Set up Traefik…')}
       />
     )
@@ -134,13 +134,13 @@ function ProxyItem() {
           {traefik.name} {imageParts(traefik.image).tag}
         </Link>
       }
-      detail={places.length === 0 ? 'runs nowhere' : `takes requests on ${formatList(places, 4)}`}
+      detail={places.length === 0 ? 'not running' : `accepts requests on ${formatList(places, 4)}`}
       action={settings === null ? undefined : dialog('Settings…')}
     />
   )
 }
 
-/** @param apps those that name no registry */
+/** @param apps the apps that do not use an external registry */
 function RegistryItem({ apps }: Pick<AppsUsePanelProps, 'apps'>) {
   const { connection, services, nodes, tasksByService } = useCluster()
   const blocked = useBlocked()
@@ -151,7 +151,7 @@ function RegistryItem({ apps }: Pick<AppsUsePanelProps, 'apps'>) {
       <Item
         status="idle"
         name="The swarm has no registry"
-        detail="Swarmdeck copies images over SSH while it runs"
+        detail="Swarmdeck copies images over SSH while it is running"
         action={
           <DisabledReason reason={blocked}>
             <Button size="xs" variant="default" onClick={() => openRegistryDialog(connection.id, choices)}>
@@ -179,7 +179,7 @@ function RegistryItem({ apps }: Pick<AppsUsePanelProps, 'apps'>) {
   )
 }
 
-/** Offers the options of this version to a Traefik that an earlier one set up. */
+/** Offers to update Traefik's options if an older Swarmdeck release set it up. */
 function OldOptionsItem() {
   const { connection, services } = useCluster()
   const traefik = services.find(({ labels }) => settingsIn(labels) !== null)

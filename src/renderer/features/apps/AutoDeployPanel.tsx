@@ -1,4 +1,4 @@
-// What is new in an app's repository, and whether it is deployed by itself.
+// Shows an app's pending commits and its auto-deploy settings.
 import { Button, Switch, TextInput } from '@mantine/core'
 import { waitingCommits } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
@@ -30,7 +30,7 @@ import {
 
 interface AutoDeployPanelProps {
   readonly app: App
-  /** Whether Traefik routes to it. */
+  /** Whether Traefik routes to the app. */
   readonly isRouted: boolean
 }
 
@@ -47,7 +47,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   const deploy = useDeployCommit(app)
   const refusal = deploy.error === null ? null : errorData(deploy.error)
   const isDemo = useClusterSelect(({ connection }) => connection.demo)
-  const why = blocked ?? (isDemo ? 'The demo swarm builds no images' : null)
+  const why = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
   return (
     <Panel
       title="Auto-deploy"
@@ -68,7 +68,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         facts={[
           { label: 'Repository', value: <span className={classes.mono}>{placeIn(app.source)}</span> },
           {
-            label: 'Looked up',
+            label: 'Last checked',
             value: (
               <>
                 {commits?.readAt ? <RelativeTime at={commits.readAt} suffix="ago" /> : 'not yet'}
@@ -77,7 +77,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
             ),
           },
           {
-            label: 'Command before',
+            label: 'Pre-deploy',
             value: (
               <>
                 {app.before === '' ? 'none ' : <span className={classes.mono}>{app.before} </span>}
@@ -85,9 +85,9 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
                   <Button
                     size="xs"
                     variant="subtle"
-                    aria-label="Change what runs before each new version"
+                    aria-label="Change the pre-deploy command"
                     onClick={() =>
-                      openDialog('Run before each new version', (control) => (
+                      openDialog('Pre-deploy command', (control) => (
                         <BeforeDialog connectionId={connectionId} app={app} control={control} />
                       ))
                     }
@@ -104,7 +104,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         <Switch
           className={classes.blueGreen ?? ''}
           label="Blue-green"
-          description="New versions start beside the live one and get no requests until you say so."
+          description="New versions start alongside the live one and receive no requests until you switch traffic."
           checked={app.blueGreen}
           disabled={change.isPending || blocked !== null || !isRouted}
           onChange={(event) =>
@@ -120,7 +120,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
         )}
         {running === undefined && news.detail !== '' && <p className={classes.faint}>{news.detail}</p>}
         {waiting.length > 0 && (
-          <ul className={classes.waiting} aria-label="Commits that wait">
+          <ul className={classes.waiting} aria-label="Pending commits">
             {waiting.map(({ commit, subject, by, at }) => (
               <li key={commit}>
                 <Button
@@ -147,18 +147,18 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
           <RepositoryLogin url={app.source.url} onSaved={() => deploy.mutate(null)} />
         )}
         <div className={classes.buttons}>
-          <DisabledReason reason={why ?? (running === undefined ? null : 'A deploy is under way')}>
+          <DisabledReason reason={why ?? (running === undefined ? null : 'A deploy is in progress')}>
             <Button
               size="xs"
               variant={news.commit === null ? 'default' : 'filled'}
               loading={deploy.isPending}
               onClick={() => deploy.mutate(null)}
             >
-              {news.commit === null ? 'Deploy newest commit…' : `Deploy ${news.commit.slice(0, 7)}…`}
+              {news.commit === null ? 'Deploy latest commit…' : `Deploy ${news.commit.slice(0, 7)}…`}
             </Button>
           </DisabledReason>
           <Button size="xs" variant="default" loading={lookUp.isPending} onClick={() => lookUp.mutate()}>
-            Look up now
+            Check now
           </Button>
         </div>
       </div>
@@ -186,7 +186,7 @@ function BeforeDialog({ connectionId, app, control }: BeforeDialogProps) {
     >
       <TextInput
         label="Command"
-        description="Runs once with the new image, the app’s environment and networks. If it fails, the earlier version stays."
+        description="Runs once before each deploy, with the new image and the app’s environment and networks. If it fails, the previous version keeps running."
         placeholder="npm run migrate"
         {...form.text('before')}
         {...plainText}

@@ -29,8 +29,8 @@ const build = (part: Partial<AppBuild>): AppBuild => ({
   ...part,
 })
 
-it('offers the port that the app listens on, and to build a version whose image is gone', async () => {
-  if (app === undefined) throw new Error('the service is an app')
+it('offers to use the detected port and to rebuild a version whose image was removed', async () => {
+  if (app === undefined) throw new Error('expected the service to be an app')
   const user = userEvent.setup()
   const page = drawCluster(
     <>

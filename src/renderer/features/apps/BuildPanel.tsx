@@ -1,4 +1,4 @@
-// The log of a build: of the one under way, else of the one that was chosen.
+// Shows the log of the running build, or of the selected one if none is running.
 import { Button, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
@@ -29,16 +29,16 @@ const nameOf = ({ commit, state, at }: AppBuild): string =>
 
 export interface BuildPanelProps {
   readonly name: string
-  /** Null before its first deploy. */
+  /** Null before the first deploy. */
   readonly app: App | null
-  /** Whether all of its tasks run. */
+  /** Whether all of the app's tasks are running. */
   readonly isHealthy?: boolean
 }
 
 export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
   const latest = useLatest(name, 'app.deploy')
   const builds = useAppBuilds().filter((each) => each.app === name)
-  // Its build is listed a moment after it has ended.
+  // Keep showing a finished operation until its build appears in the history.
   const isListed = builds.some(({ at }) => at >= (latest?.startedAt ?? ''))
   const running = latest?.state === 'running' || !isListed ? latest : undefined
   const [chosen, setChosen] = useState<number | null>(null)
@@ -78,11 +78,13 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
   if (build === undefined)
     return (
       <Panel title="Build" action={app !== null && <BuildSettings app={app} />}>
-        <p className={classes.faint}>None from here yet. Logs stay with the Swarmdeck that built.</p>
+        <p className={classes.faint}>
+          No builds yet. Logs are stored by the Swarmdeck installation that ran the build.
+        </p>
       </Panel>
     )
   const { status, word } = buildWords[build.state]
-  // By a change of settings, or by itself.
+  // A failed version can recover on its own or after a settings change.
   const isMended = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
   return (
     <Panel
@@ -146,7 +148,7 @@ function StopButton({ operationId }: { readonly operationId: string }) {
   )
 }
 
-/** Offers a build where variables that it reads were changed since the last one. */
+/** Offers a rebuild if variables used by the last build have changed. */
 function Unbuilt({ app }: { readonly app: App }) {
   const { unbuilt = [] } = app
   const deploy = useDeployCommit(app)
@@ -167,18 +169,18 @@ function Unbuilt({ app }: { readonly app: App }) {
   )
 }
 
-/** Offers the port that the newest build was found to listen on. */
+/** Offers to switch to the port that the latest build actually listens on. */
 function OtherPort({ app, build }: { readonly app: App; readonly build: AppBuild }) {
   const port = build.listensOn
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useBlocked()
   if (port === null || port === app.port) return null
-  // After a rollback the earlier version runs, which listens where it always did.
+  // After a rollback, the previous version still uses the old port, so changing the port needs a redeploy.
   const isThere = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>
       <StatusWord status="warn">
-        It listens on port {port}, and requests go to port {app.port}.
+        The app listens on port {port}, but requests go to port {app.port}.
       </StatusWord>
       {isThere ? (
         <ActionButton size="xs" action={{ kind: 'app.settings', app: app.name, port }}>
@@ -200,12 +202,12 @@ function OtherPort({ app, build }: { readonly app: App; readonly build: AppBuild
   )
 }
 
-/** As in `#4 [1/2] FROM node` and `[build 1/6] FROM node`. */
+/** Matches `#4 [1/2] FROM node` and `[build 1/6] FROM node`. */
 const isStep = /^(?:#\d+ )?\[(?:\S+ )?\d+\/\d+\]/
 
 interface LogTextProps {
   readonly lines: readonly BuildLine[]
-  /** Its end stays in sight. */
+  /** Keeps the log scrolled to the bottom. */
   readonly fromEnd?: boolean
 }
 

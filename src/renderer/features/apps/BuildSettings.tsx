@@ -1,4 +1,4 @@
-// Where an app is built, where its images go, and which secrets its build reads.
+// Edits an app's build node, registry, Dockerfile stage and build secrets.
 import { Button, Input, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import type { App } from '../../../shared/model/app.ts'
@@ -71,7 +71,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
         label="Node"
         description="Where the image is built."
         data={[
-          { value: '', label: 'The one with the cache, else the one with the most room' },
+          { value: '', label: 'Automatic (node with the build cache, or least loaded)' },
           ...nodes.map(({ id, hostname, state }) => ({
             value: id,
             label: state === 'ready' ? hostname : `${hostname} (${state})`,
@@ -82,7 +82,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       />
       <TextInput
         label="Registry"
-        description="Images are pushed there, with the login saved in Settings. Empty: to the swarm’s own registry, or without one to the nodes over SSH."
+        description="Images are pushed with the credentials saved in Settings. If empty, they go to the swarm’s registry, or are copied over SSH if there is none."
         placeholder="registry.example.com/shop"
         {...form.text('registry')}
         {...plainText}
@@ -90,7 +90,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       {app.type === 'dockerfile' && (
         <TextInput
           label="Stage"
-          description="The part of the Dockerfile that becomes the image, from the next build on. Empty: the last one."
+          description="The Dockerfile stage to use from the next build on. Leave empty for the last stage."
           placeholder="production"
           {...form.text('target')}
           {...plainText}
@@ -98,7 +98,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       )}
       <Input.Wrapper
         label="Build secrets"
-        description="For RUN --mount=type=secret,id=NAME. Not kept in the image; an empty value stays as it is."
+        description="For RUN --mount=type=secret,id=NAME. Not stored in the image. Leave a value empty to keep it."
         error={form.errors['buildSecrets']}
       >
         <KeyValueEditor

@@ -1,4 +1,4 @@
-// The latest builds of all apps, those under way first.
+// Lists recent builds of all apps, with running builds first.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
@@ -17,7 +17,7 @@ import { buildStatus } from './appWords.ts'
 export interface BuildsPanelProps {
   readonly apps: readonly App[]
   readonly builds: readonly AppBuild[]
-  /** Deploys under way. */
+  /** Deploys in progress. */
   readonly running: readonly Operation[]
 }
 
@@ -54,7 +54,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
         rowId={({ id }) => id}
         overflow="ellipsis"
         muted
-        empty="None from here yet. Builds of other Swarmdecks are in their own lists."
+        empty="No builds yet. Builds from other Swarmdeck installations are not listed here."
         columns={[
           {
             label: 'Result',
@@ -81,7 +81,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
             render: ({ by }) => by,
           },
           {
-            label: 'Took',
+            label: 'Duration',
             width: 104,
             align: 'right',
             cellProps: ({ seconds }) => ({ hidden: seconds === null }),

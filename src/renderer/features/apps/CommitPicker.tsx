@@ -1,4 +1,4 @@
-// Any commit of an app's repository: searched among the newest ones of its branch, or named by branch, tag or commit.
+// Picks a commit by searching the branch's recent commits or entering a branch, tag or hash.
 import { Combobox, TextInput, useCombobox } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useEffect } from 'react'
@@ -19,28 +19,28 @@ export interface CommitChoice {
   /** Branch, tag or commit. */
   readonly ref: string
   readonly kind: 'commit' | 'branch' | 'tag'
-  /** Null where only the repository knows it. */
+  /** Null if the ref has not been resolved to a commit yet. */
   readonly commit: RepositoryCommit | null
 }
 
 export interface CommitPickerProps {
   readonly app: App
-  /** Null where the repository did not tell them, or has yet to. */
+  /** Null while loading or if the repository could not be read. */
   readonly offers: CommitOffers | null
   readonly isLoading: boolean
   readonly typed: string
   readonly onType: (typed: string) => void
   readonly chosen: CommitChoice | null
   readonly onChoose: (choice: CommitChoice) => void
-  /** Enter, where nothing is marked in the list. */
+  /** Called on Enter if no option is highlighted. */
   readonly onEnter: () => void
   readonly onEscape: () => void
 }
 
-/** Branches and tags of one name part. */
+/** Applies separately to matching branches and matching tags. */
 const mostRefs = 8
 
-/** The newest commits; of all that the repository offers, what has `typed` in it, and else `typed` itself. */
+/** Returns the recent commits for an empty query. Otherwise returns the matches, or the query as a literal ref. */
 export function choicesFor(offers: CommitOffers | null, typed: string): CommitChoice[] {
   const text = typed.trim()
   const wanted = text.toLowerCase()
@@ -60,7 +60,7 @@ export function choicesFor(offers: CommitOffers | null, typed: string): CommitCh
   const found = [...named('branch', refs?.branches), ...named('tag', refs?.tags), ...listed]
   const isCommit = /^[0-9a-f]{4,40}$/.test(wanted)
   const isKnown = found.some(({ ref, kind }) => (kind === 'commit' ? ref.startsWith(wanted) : ref === text))
-  // An older commit, or whatever it is where the repository told nothing.
+  // Accept the hash of an older commit, or any text if the repository could not be read.
   const isUnlisted = !isKnown && (isCommit || offers === null)
   return isUnlisted ? [...found, { ref: text, kind: 'commit', commit: null }] : found
 }
@@ -70,7 +70,7 @@ export function CommitPicker(props: CommitPickerProps) {
   const combobox = useCombobox({ opened: true })
   const choices = choicesFor(offers, typed)
   const keyOf = ({ kind, ref }: CommitChoice): string => `${kind} ${ref}`
-  // What was marked may stand elsewhere by now.
+  // The options have changed, so the highlighted index is stale.
   useEffect(() => {
     if (typed === '') combobox.resetSelectedOption()
     else combobox.selectFirstOption()
@@ -88,7 +88,7 @@ export function CommitPicker(props: CommitPickerProps) {
       <Combobox.EventsTarget withExpandedAttribute>
         <TextInput
           aria-label="Commit, tag or branch"
-          placeholder="Find a commit, or enter another one, a tag or a branch"
+          placeholder="Search commits, or enter a hash, tag or branch"
           leftSection={<IconSearch size={15} stroke={1.6} aria-hidden />}
           value={typed}
           onChange={(event) => onType(event.currentTarget.value)}
@@ -112,14 +112,14 @@ export function CommitPicker(props: CommitPickerProps) {
             <Row app={app} choice={choice} />
           </Combobox.Option>
         ))}
-        {isLoading && <LoadingRows label="Reading the newest commits" rows={5} />}
+        {isLoading && <LoadingRows label="Loading recent commits" rows={5} />}
         {choices.length === 0 && !isLoading && (
           <Combobox.Empty>
             {offers === null
               ? 'Enter a commit, a tag or a branch'
               : typed === ''
                 ? 'The branch has no commits yet'
-                : `Nothing has “${typed.trim()}” in it`}
+                : `No matches for “${typed.trim()}”`}
           </Combobox.Empty>
         )}
       </Combobox.Options>

@@ -59,7 +59,7 @@ async function open(answers: Answers = {}) {
   return { page, dialog, field: dialog.getByRole('combobox', { name: 'Commit, tag or branch' }) }
 }
 
-it('switches to a commit that was built before, and builds any other, a tag too', async () => {
+it('switches to an already built commit, and builds any other commit or tag', async () => {
   const { page, dialog, field } = await open()
   const rows = await dialog.findAllByRole('option')
   expect(rows.map((row) => /Live|Built/.exec(row.textContent)?.[0])).toEqual([undefined, 'Live', 'Built'])
@@ -80,13 +80,13 @@ it('switches to a commit that was built before, and builds any other, a tag too'
   )
 })
 
-it('asks for the login that the repository wants, and takes a commit that is not listed', async () => {
+it('asks for repository credentials and accepts an unlisted commit', async () => {
   const { page, dialog, field } = await open({
     'apps.offers': () => {
       throw new AppError('git.loginNeeded', 'The repository is private, or is not there.')
     },
   })
-  expect(await dialog.findByRole('form', { name: 'Login for git.lab' })).toBeVisible()
+  expect(await dialog.findByRole('form', { name: 'Credentials for git.lab' })).toBeVisible()
   await userEvent.type(field, 'abc1234{Enter}')
   await waitFor(() => expect(page.inputsOf('apps.look')).toMatchObject([{ ref: 'abc1234' }]))
 })

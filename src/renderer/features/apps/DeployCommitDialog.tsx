@@ -1,4 +1,4 @@
-// Deploys a commit of one's choice: one that was built before runs within seconds, any other is built.
+// Deploys a chosen commit. Switches to it if it was built before, and builds it otherwise.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState } from 'react'
@@ -21,7 +21,7 @@ import { deployOf } from './useApps.ts'
 export interface DeployCommitProps {
   readonly connectionId: string
   readonly app: App
-  /** It builds nothing. */
+  /** The demo cannot build images. */
   readonly isDemo: boolean
 }
 
@@ -42,7 +42,7 @@ function DeployCommitDialog({
   const { source, type, port } = app
   const [typed, setTyped] = useState('')
   const [chosen, setChosen] = useState<CommitChoice | null>(null)
-  /** Its image is gone, though it was built before. */
+  /** The commit was built before, but its image has been removed. */
   const [isGone, setGone] = useState(false)
   const form = useRef<HTMLDivElement>(null)
   const offers = useQuery({
@@ -57,7 +57,7 @@ function DeployCommitDialog({
     queryFn: ({ signal }) => client.apps.look({ ...source, ref: chosen?.ref ?? '', type, port }, { signal }),
     enabled: isRead,
     retry: false,
-    // Its files are held for an hour.
+    // The server caches the build context for an hour.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })
@@ -85,7 +85,7 @@ function DeployCommitDialog({
   return (
     <div className={classes.deployCommit}>
       <p className={classes.faint}>
-        Newest commits of <span className={classes.mono}>{placeIn(source)}</span>
+        Recent commits of <span className={classes.mono}>{placeIn(source)}</span>
       </p>
       <CommitPicker
         app={app}
@@ -103,11 +103,13 @@ function DeployCommitDialog({
         <Refused error={errorData(failed.error)} url={source.url} onRetry={retry} />
       )}
       {isDemo && chosen !== null && built === undefined && (
-        <p className={classes.faint}>The demo swarm builds no images: choose one that was built before.</p>
+        <p className={classes.faint}>
+          The demo swarm cannot build images. Choose a commit that is already built.
+        </p>
       )}
       <div ref={form}>
         <ActionForm
-          // What was refused or computed for another commit says nothing of this one.
+          // Reset the preview and any error when the commit changes.
           key={`${chosen?.kind} ${chosen?.ref} ${isGone}`}
           connectionId={connectionId}
           actions={actions}
@@ -122,7 +124,7 @@ function DeployCommitDialog({
   )
 }
 
-/** The version of a commit that can take over as it is. */
+/** Returns the commit's built version, unless it is already live or the canary. */
 function switchable(app: App, commit: string) {
   const version = builtVersion(app, commit)
   return version === currentVersion(app) || version?.image === app.next?.version.image ? undefined : version

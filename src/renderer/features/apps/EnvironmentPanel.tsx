@@ -1,4 +1,4 @@
-// What an app's containers are given: variables, secrets, volumes, networks and memory, with the way to change them.
+// Shows and edits an app's variables, secrets, volumes, networks and memory limit.
 import { Button, Input, MultiSelect, NumberInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -28,11 +28,11 @@ import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 interface Environment {
   readonly env: readonly KeyValue[]
   readonly secrets: readonly string[]
-  /** The path in the container by the volume's name. */
+  /** Maps volume names to container paths. */
   readonly volumes: readonly KeyValue[]
-  /** By name, without the one by which Traefik reaches it. */
+  /** Network names, excluding Traefik's network. */
   readonly networks: readonly string[]
-  /** Empty: none. */
+  /** Empty means no limit. */
   readonly memoryMiB: number | string
 }
 
@@ -75,7 +75,7 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
       title="Settings"
       count={count}
       action={
-        <DisabledReason reason={blocked ?? (found === null ? 'The settings are not read yet' : null)}>
+        <DisabledReason reason={blocked ?? (found === null ? 'The settings are still loading' : null)}>
           <Button
             size="xs"
             variant="default"
@@ -107,7 +107,7 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
         <ErrorNotice error={errorData(query.error)} onRetry={() => void query.refetch()} />
       )}
       {query.isPending && <LoadingRows label="Reading the settings" rows={3} />}
-      {count === 0 && <p className={classes.faint}>No variables, secrets, volumes and networks.</p>}
+      {count === 0 && <p className={classes.faint}>No variables, secrets, volumes or networks.</p>}
       {found !== null && count !== 0 && (
         <dl className={classes.env}>
           {found.env.map(({ key, value }) => (
@@ -163,7 +163,7 @@ interface Form extends Environment {
   readonly healthCheck: string
 }
 
-/** As `app.settings` takes them. */
+/** Converts form values to `app.settings` fields. */
 const settingsOf = ({ env, secrets, volumes, networks, memoryMiB, port, healthCheck }: Form) => ({
   env: Object.fromEntries(env.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
   secrets,
@@ -206,7 +206,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       {errors['env'] !== undefined && <p className={classes.faint}>{errors['env']}</p>}
       <MultiSelect
         label="Secrets"
-        description="Each is a file of its name in /run/secrets."
+        description="Each secret is mounted as a file in /run/secrets."
         data={[...new Set([...(names?.secrets ?? []), ...found.secrets])]}
         value={[...values.secrets]}
         onChange={(secrets) => form.set({ secrets })}
@@ -216,7 +216,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       />
       <Input.Wrapper
         label="Volumes"
-        description="The volume’s name, and its path in the container. Data on a node’s own disk keeps the app there."
+        description="The volume name and its path in the container. A local volume pins the app to its node."
         error={errors['volumes']}
       >
         <KeyValueEditor
@@ -237,7 +237,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       <div className={classes.pair}>
         <NumberInput
           label="Memory limit"
-          description="Per task. Empty: none."
+          description="Per task. Leave empty for no limit."
           suffix=" MiB"
           {...form.field('memoryMiB')}
           error={errors['memoryLimit']}
@@ -245,7 +245,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
         />
         <NumberInput
           label="Port"
-          description="Where the app listens."
+          description="The port that the app listens on."
           {...form.field('port')}
           min={1}
           max={65_535}
@@ -253,7 +253,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       </div>
       <TextInput
         label="Health check"
-        description="A path, as in /healthz, a command, or “port”: whether the app listens there. Empty: none."
+        description="A path such as /healthz, a command, or “port” to check that the app is listening. Leave empty for no check."
         {...form.text('healthCheck')}
         {...plainText}
       />

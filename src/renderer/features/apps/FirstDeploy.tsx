@@ -1,4 +1,4 @@
-// An app that has no service yet: how its first build goes, or why it failed.
+// Shows the progress or failure of an app's first deploy, before its service exists.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AppBuild } from '../../../shared/model/app.ts'
@@ -20,7 +20,7 @@ import { rebuildOf } from './previews/PreviewOfPanel.tsx'
 
 export interface FirstDeployProps {
   readonly name: string
-  /** The latest deploy; undefined where this program has been started anew since. */
+  /** The latest deploy. Undefined if Swarmdeck has restarted since then. */
   readonly operation: Operation | undefined
   readonly build: AppBuild | undefined
 }

@@ -27,7 +27,7 @@ function Field() {
   )
 }
 
-it('offers overlay networks, and tells by which names the app reaches the services there', async () => {
+it('lists overlay networks and the DNS names of the services on them', async () => {
   drawCluster(<Field />)
   const field = screen.getByRole('combobox', { name: 'Networks' })
   await userEvent.click(field)
@@ -37,7 +37,7 @@ it('offers overlay networks, and tells by which names the app reaches the servic
     'All networks of shop',
   ])
   await userEvent.type(field, 'back{ArrowDown}{Enter}')
-  // Two answer to “cache”.
+  // Two services share the alias “cache”.
   expect(field).toHaveAccessibleDescription('Reaches db, mail_cache and redis')
   await userEvent.type(field, 'of shop{ArrowDown}{Enter}')
   expect(field).toHaveAccessibleDescription('Reaches db, mail_cache, redis and web')

@@ -1,4 +1,4 @@
-// The networks that an app joins, and what it reaches there.
+// Selects an app's networks and shows which services it can reach on them.
 import { MultiSelect } from '@mantine/core'
 import { nextIn } from '../../../shared/apps/appRecord.ts'
 import type { Network } from '../../../shared/model/network.ts'
@@ -6,14 +6,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../ui/format.ts'
 
 export interface NetworksFieldProps {
-  /** Its name. */
+  /** The app's name. */
   readonly app: string
   readonly value: readonly string[]
   readonly onChange: (names: readonly string[]) => void
-  /** Of the cluster. */
+  /** All networks in the cluster. */
   readonly networks: readonly Network[]
   readonly services: readonly Service[]
-  /** Joined without being chosen. */
+  /** Traefik's network, which is joined automatically and not offered. */
   readonly proxys?: string | null
   readonly error?: string | undefined
 }
@@ -24,7 +24,7 @@ export function NetworksField(props: NetworksFieldProps) {
     .filter(({ scope, ingress, name }) => scope === 'swarm' && !ingress && name !== proxys)
     .toSorted((a, b) => a.name.localeCompare(b.name))
   const stacks = Map.groupBy(offered, ({ stack }) => stack)
-  /** A stack's networks by the option that chooses them all. */
+  /** Maps each "All networks of …" option to the stack's networks. */
   const together = new Map<string, readonly string[]>()
   const data = [...stacks].flatMap(([stack, all]) => {
     const names = all.map(({ name }) => name)
@@ -39,13 +39,13 @@ export function NetworksField(props: NetworksFieldProps) {
       placeholder={value.length === 0 ? 'none' : ''}
       description={
         value.length === 0
-          ? 'On the network of a database, the app reaches it by name.'
+          ? 'Overlay networks connect services across nodes. Join one to reach its services by name.'
           : reached.length === 0
-            ? 'No other service is there yet.'
+            ? 'No other services use these networks yet.'
             : `Reaches ${inShort(reached)}`
       }
       inputWrapperOrder={['label', 'input', 'description', 'error']}
-      // One that is gone meanwhile can still be taken out.
+      // Include selected networks that no longer exist, so that they can be deselected.
       data={[...new Set([...data, ...value])]}
       value={[...value]}
       onChange={(chosen) => onChange([...new Set(chosen.flatMap((name) => together.get(name) ?? name))])}
@@ -57,8 +57,8 @@ export function NetworksField(props: NetworksFieldProps) {
 }
 
 /**
- * The names by which DNS knows the services on these networks. A service of a stack has a short one, unless another one there has
- * the same: that would lead to either.
+ * Returns the DNS names of the services on these networks. Uses a stack service's short alias, unless another
+ * service shares it and makes it ambiguous.
  */
 export function reachedNames(
   app: string,
@@ -66,7 +66,7 @@ export function reachedNames(
   networks: readonly Network[],
   services: readonly Service[],
 ): string[] {
-  // A service names its networks by id or by name.
+  // A service can refer to a network by ID or by name.
   const keys = networks.flatMap(({ id, name }) => (joined.includes(name) ? [id, name] : []))
   const there = services.filter(
     (each) =>
@@ -88,5 +88,5 @@ export function reachedNames(
     .toSorted()
 }
 
-/** `db and redis`; of many, the first. */
+/** Formats as `db and redis`, truncating long lists. */
 export const inShort = (names: readonly string[]): string => formatList(names, 8)

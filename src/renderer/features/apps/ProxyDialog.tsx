@@ -1,4 +1,4 @@
-// Sets up Traefik in front of the apps, or changes the settings of the one that runs.
+// Dialog for setting up Traefik or changing its settings.
 import { Select, Switch, TextInput } from '@mantine/core'
 import type { ProxySettings } from '../../../shared/model/proxy.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
@@ -7,7 +7,10 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 
-/** @param managers their host names @param settings those of the Traefik that runs, or null */
+/**
+ * @param managers the managers' hostnames
+ * @param settings the current settings, or null if Traefik is not set up
+ */
 export const openProxyDialog = (
   connectionId: string,
   managers: readonly string[],
@@ -50,7 +53,7 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       isReady={settings === null || form.isDirty}
     >
       <TextInput
-        label="E-mail for Let’s Encrypt"
+        label="Email for Let’s Encrypt"
         type="email"
         placeholder="ops@example.com"
         {...form.text('email')}
@@ -59,23 +62,23 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
       />
       <Select
         label="Manager"
-        description="Domains lead to this node. Certificates are stored on it."
+        description="Traefik is a reverse proxy that routes domains to your apps. Point your domains to this node, which also stores the certificates."
         data={[...managers]}
         {...form.select('node')}
       />
       <TextInput
         label="Domain for new apps"
-        description="Optional. With example.com, the app shop is offered shop.example.com."
+        description="Optional. With example.com, an app named shop defaults to shop.example.com."
         placeholder="example.com"
         {...form.text('domain')}
         {...plainText}
       />
       <Switch
         label="Staging certificates"
-        description="For testing: browsers do not trust them. Turn this off once a domain answers."
+        description="For testing only, because browsers do not trust them. Turn this off once a domain works."
         {...form.checkbox('staging')}
       />
-      <Switch label="Redirect http to https" {...form.checkbox('redirect')} />
+      <Switch label="Redirect HTTP to HTTPS" {...form.checkbox('redirect')} />
     </DraftActionForm>
   )
 }

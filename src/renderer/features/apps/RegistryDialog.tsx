@@ -1,11 +1,11 @@
-// Sets up the swarm's own registry.
+// Dialog for setting up the built-in registry.
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { DataNodeField, type NodeChoice } from '../stacks/templates/DataNodeField.tsx'
 
-/** @param choices the one with the most free disk first */
+/** @param choices sorted by free disk space, largest first */
 export const openRegistryDialog = (connectionId: string, choices: readonly NodeChoice[]): void =>
   openDialog(
     'Set up a registry',

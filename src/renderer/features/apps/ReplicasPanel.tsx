@@ -1,4 +1,4 @@
-// How many replicas of an app run and where, and the rule that scales it.
+// Shows an app's replicas, the nodes they run on and its autoscaling rule.
 import { useCallback } from 'react'
 import { Link } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
@@ -75,7 +75,7 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
   )
 }
 
-/** Of the active rule that scales a service by its load. */
+/** Returns the trigger of the service's active autoscaling rule. */
 function useLoadRule(service: string) {
   const client = useClient()
   const connectionId = useConnectionId()

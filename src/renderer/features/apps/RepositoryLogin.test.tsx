@@ -15,7 +15,7 @@ it('saves the credentials on Enter inside another form, without submitting that 
     { answers: { 'apps.saveLogin': () => ({ server: 'https://git.example.com', persistent: true }) } },
   )
   expect(document.querySelector('form form')).toBeNull()
-  await userEvent.type(screen.getByLabelText(/User name/), 'ada')
+  await userEvent.type(screen.getByLabelText(/Username/), 'ada')
   await userEvent.type(screen.getByLabelText('Access token'), 'secret{Enter}')
   await waitFor(() => expect(onSaved).toHaveBeenCalledOnce())
   expect(page.inputsOf('apps.saveLogin')).toEqual([{ url, username: 'ada', token: 'secret' }])

@@ -1,4 +1,4 @@
-// Asks for the login of a Git server that wants one, and keeps it sealed.
+// Prompts for a Git server's credentials and saves them encrypted.
 import { Button, PasswordInput, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { KeyboardEvent } from 'react'
@@ -12,7 +12,7 @@ import { useSecretsKept } from '../connections/secretsKept.ts'
 import classes from './Apps.module.css'
 
 export interface RepositoryLoginProps {
-  /** Of the repository. */
+  /** The repository URL. */
   readonly url: string
   readonly onSaved: () => void
 }
@@ -40,18 +40,23 @@ export function RepositoryLogin({ url, onSaved }: RepositoryLoginProps) {
   const server = URL.parse(url)?.host ?? 'the Git server'
   return (
     // Not a form element, because it appears inside other forms and forms cannot be nested.
-    <div role="form" className={classes.login} aria-label={`Login for ${server}`} onKeyDown={saveOnEnter}>
+    <div
+      role="form"
+      className={classes.login}
+      aria-label={`Credentials for ${server}`}
+      onKeyDown={saveOnEnter}
+    >
       <div className={classes.pair}>
-        <TextInput label={`User name at ${server}`} {...form.text('username')} {...plainText} />
+        <TextInput label={`Username for ${server}`} {...form.text('username')} {...plainText} />
         <PasswordInput label="Access token" {...form.text('token')} autoComplete="new-password" />
       </div>
       {form.failure !== null && <ErrorNotice error={form.failure} />}
       <div>
         <Button variant="default" loading={form.isPending} disabled={!form.isValid} onClick={save}>
-          Save login and read
+          Save and retry
         </Button>
         <p className={classes.faint}>
-          Used for all repositories of {server}, never sent to the swarm. {kept}
+          Used for all repositories on {server} and never sent to the swarm. {kept}
         </p>
       </div>
     </div>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { certificateInWords } from './SiteState.tsx'
 
-test('says how long a certificate is valid and when it is renewed', () => {
+test("describes a certificate's validity and renewal date", () => {
   const now = Date.parse('2026-12-01T10:00:00Z')
   const certificate = {
     issuer: 'Let’s Encrypt',

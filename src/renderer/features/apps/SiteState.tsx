@@ -1,4 +1,4 @@
-// One address of an app: what answers there, its certificate, and what to do where something is missing.
+// Shows the status and certificate of one app address, with a hint if something is wrong.
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -16,10 +16,10 @@ import { SiteLink } from './SiteLink.tsx'
 
 interface SiteStateProps {
   readonly app: string
-  /** Null: its published port. */
+  /** Null checks the published port. */
   readonly domain: string | null
   readonly url: string
-  /** Whether a task of it runs. */
+  /** Whether the app has a running task. */
   readonly isRunning: boolean
 }
 
@@ -62,7 +62,7 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   )
 }
 
-/** As in `Let's Encrypt, valid 61 d, renews in 31 d`. */
+/** Example: `Let's Encrypt, valid 61 d, renews in 31 d`. */
 export function certificateInWords(
   { issuer, staging, validTo, renewsAt }: NonNullable<SiteAnswer['certificate']>,
   now: number,

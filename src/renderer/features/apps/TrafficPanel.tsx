@@ -1,4 +1,4 @@
-// Two versions of an app side by side: what share of the requests each has, how they do, and how that is changed.
+// Compares the live version with the canary and controls the traffic split between them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { nextShare, shareStepMs, shareSteps } from '../../../shared/apps/appRecord.ts'
@@ -69,13 +69,13 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
   return (
     <Panel
       title="Traffic"
-      count="both versions run"
+      count="both versions running"
       action={
         <>
           {grows && percent < 100
-            ? button(`Hold at ${percent} %`, percent, false, false)
+            ? button(`Hold at ${percent}%`, percent, false, false)
             : percent < 100 &&
-              button('Raise step by step', percent === 0 ? nextShare(0) : percent, true, false)}
+              button('Increase gradually', percent === 0 ? nextShare(0) : percent, true, false)}
           {button(`All to ${oldName}`, 0)}
           {button(`All to ${newName}`, 100)}
         </>
@@ -83,11 +83,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
     >
       <div className={classes.trafficBody}>
         <div>
-          <div
-            className={classes.traffic}
-            role="img"
-            aria-label={`${percent} % of requests go to ${newName}`}
-          >
+          <div className={classes.traffic} role="img" aria-label={`${percent}% of requests go to ${newName}`}>
             {percent < 100 && <span data-version="old" style={{ flexGrow: 100 - percent }} />}
             {percent > 0 && <span data-version="new" style={{ flexGrow: percent }} />}
           </div>
@@ -119,15 +115,15 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
       </div>
       {next.wentBack !== '' && (
         <p className={classes.wentBack}>
-          <StatusWord status="bad">{newName} lost its requests</StatusWord>{' '}
+          <StatusWord status="bad">Traffic to {newName} was rolled back</StatusWord>{' '}
           <RelativeTime at={next.since} suffix="ago" />. {next.wentBack}
         </p>
       )}
       <div className={classes.settle}>
         <p className={classes.faint}>
           {percent === 100
-            ? `No task restarts when shares change. ${oldName} is replaced after 30 min.`
-            : 'No task restarts when shares change.'}
+            ? `Changing the split restarts no tasks. ${oldName} is replaced after 30 min.`
+            : 'Changing the split restarts no tasks.'}
         </p>
         <ActionButton size="xs" action={{ kind: 'app.settle', app: app.name, keep: 'present' }}>
           Remove {newName}…
@@ -153,9 +149,9 @@ interface StepsProps {
   readonly onSend: (percent: number) => void
 }
 
-/** The shares to choose from, with the time of each where they follow by themselves. */
+/** Lists the traffic percentages. During a gradual rollout, also shows when each one is due. */
 function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }: StepsProps) {
-  /** To the next step; it is taken within half a minute. */
+  /** Time until the next step, which is applied within 30 seconds of being due. */
   const leftSeconds = useAtNow((now) =>
     Math.max(0, Math.ceil((Date.parse(since) + shareStepMs - now) / 60_000) * 60),
   )
@@ -168,7 +164,7 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
     return seconds === 0 ? 'now' : `in ${formatSeconds(seconds)}`
   }
   return (
-    <section className={classes.steps} aria-label="Shares">
+    <section className={classes.steps} aria-label="Traffic split">
       <p className={classes.faint}>Requests to {name}</p>
       <ul>
         {shareSteps.map((step) => (
@@ -182,7 +178,7 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
                 disabled={isPending || step === percent}
                 onClick={() => onSend(step)}
               >
-                {step} %
+                {step}%
               </Button>
             </DisabledReason>
             <span>{timeOf(step)}</span>
@@ -190,7 +186,8 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
         ))}
       </ul>
       <p className={classes.faint}>
-        Goes back by itself if a new task ends, or if error lines double and exceed 10 a minute.
+        Traffic is rolled back automatically if a new task exits, or if error lines double and exceed 10 per
+        minute.
       </p>
     </section>
   )
@@ -215,18 +212,17 @@ interface SideProps {
   readonly percent: number
   readonly running: number
   readonly desired: number
-  /** In the last minute; null: its log cannot be read. */
+  /** Error lines in the last minute. Null if the log cannot be read. */
   readonly errors: number | null | undefined
   readonly load: PerTask
-  /** What it is compared with. */
   readonly than?: PerTask
 }
 
-/** Percent that are worth a word. */
+/** Smaller differences in memory use are not shown. */
 const worthTelling = 10
 
 function Side({ kind, version, name, percent, running, desired, errors, load, than }: SideProps) {
-  const unmeasured = running === 0 ? 'No task runs' : 'Not measured yet'
+  const unmeasured = running === 0 ? 'No running tasks' : 'Not measured yet'
   const more =
     load.memory === null || !than?.memory ? 0 : Math.round((100 * (load.memory - than.memory)) / than.memory)
   return (
@@ -235,7 +231,7 @@ function Side({ kind, version, name, percent, running, desired, errors, load, th
         <span className={classes.swatch} data-version={kind} aria-hidden="true" />
         <strong>{kind === 'old' ? 'Old' : 'New'}</strong>
         <span className={classes.mono}>{name}</span>
-        <b>{percent} %</b>
+        <b>{percent}%</b>
       </div>
       <p className={classes.faint}>{version?.subject ?? ''}</p>
       <dl className={classes.sideFacts}>
@@ -248,15 +244,15 @@ function Side({ kind, version, name, percent, running, desired, errors, load, th
           {errors === undefined || errors === null ? (
             <UnknownValue reason={errors === null ? 'Its log cannot be read' : 'Not counted yet'} />
           ) : (
-            `${errors} a minute`
+            `${errors} per minute`
           )}
         </dd>
-        <dt>CPU a task</dt>
+        <dt>CPU per task</dt>
         <dd>{load.cpu === null ? <UnknownValue reason={unmeasured} /> : `${formatLoad(load.cpu)} cores`}</dd>
-        <dt>Memory a task</dt>
+        <dt>Memory per task</dt>
         <dd data-more={more >= worthTelling || undefined}>
           {load.memory === null ? <UnknownValue reason={unmeasured} /> : formatBytes(load.memory)}
-          {Math.abs(more) >= worthTelling && `, ${more > 0 ? '+' : '−'}${Math.abs(more)} %`}
+          {Math.abs(more) >= worthTelling && `, ${more > 0 ? '+' : '−'}${Math.abs(more)}%`}
         </dd>
       </dl>
     </section>

@@ -1,4 +1,4 @@
-// The versions of an app: the latest run again within seconds, earlier ones after another build.
+// Lists an app's versions. Recent ones can be restored within seconds, and older ones need a rebuild.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
@@ -17,26 +17,26 @@ import classes from './Apps.module.css'
 import { currentVersion } from './appWords.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
-/** Whoever looks for older ones has the list of builds. */
+/** Older versions still appear in the build history. */
 const mostGone = 3
 
 interface VersionsPanelProps {
   readonly app: App
-  /** Of its service. */
+  /** The status of the app's service. */
   readonly state: StatusAndWord
-  /** Whether Traefik routes to it: then two versions can share the requests. */
+  /** Whether Traefik routes to the app, which a canary requires. */
   readonly isRouted: boolean
 }
 
 export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
   const current = currentVersion(app)
-  const unfit = app.next === null ? null : 'Two versions run already'
+  const unfit = app.next === null ? null : 'Two versions are already running'
   const why = useBlocked() ?? unfit
   const act = useAct()
   const stateOf = (version: AppVersion): StatusAndWord => {
     if (version === current) return state.status === 'ok' ? { status: 'ok', word: 'Live' } : state
     if (version.image !== app.next?.version.image) return { status: 'idle', word: 'Earlier' }
-    return { status: 'busy', word: `New, ${app.next.percent} %` }
+    return { status: 'busy', word: `New, ${app.next.percent}%` }
   }
   const build = useDeployCommit(app)
   const gone = useAppBuilds().filter(
@@ -49,7 +49,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
   return (
     <Panel
       title="Versions"
-      count={`${app.versions.length}, their images ${isInSwarmRegistry(app.current) ? 'are in the swarm’s registry' : app.registry === '' ? 'stay on the nodes' : `are in ${app.registry}`}`}
+      count={`${app.versions.length}, stored ${isInSwarmRegistry(app.current) ? 'in the swarm’s registry' : app.registry === '' ? 'on the nodes' : `in ${app.registry}`}`}
       flush
     >
       <ul className={classes.versions} aria-label="Versions">
@@ -85,7 +85,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
                           disabled={why !== null}
                           onClick={() => act({ kind: 'app.beside', app: app.name, image: version.image })}
                         >
-                          Start beside the live version…
+                          Start as canary…
                         </Menu.Item>
                       )}
                       <Menu.Item disabled={why !== null} onClick={() => build.mutate(version.commit)}>
@@ -100,7 +100,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
         ))}
         {gone.slice(0, mostGone).map(({ id, commit, subject, at, by }) => (
           <li key={id} className={classes.version}>
-            <StatusWord status="idle">Image gone</StatusWord>
+            <StatusWord status="idle">No image</StatusWord>
             <span className={classes.mono}>{commit.slice(0, 7)}</span>
             <span title={subject}>{subject}</span>
             <span className={classes.faint}>

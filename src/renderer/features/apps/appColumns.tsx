@@ -1,4 +1,4 @@
-// The columns of the table of apps. Each cell has two lines.
+// Columns for the apps table. Each cell has two lines.
 import { addressIn } from '../../../shared/apps/appAddress.ts'
 import { originOf } from '../../../shared/apps/appPreviews.ts'
 import type { App } from '../../../shared/model/app.ts'
@@ -22,12 +22,11 @@ import { SiteLink } from './SiteLink.tsx'
 export interface AppRow {
   readonly app: App
   readonly service: Service
-  /** A deploy of it is under way. */
   readonly isDeploying: boolean
   readonly news: CommitNews
 }
 
-/** Of two versions, or of a deploy, before that of its tasks. */
+/** A service problem takes precedence, followed by a deploy in progress and then a canary. */
 export function appStatus({ app, service, isDeploying }: AppRow): StatusAndWord {
   const status = serviceStatus(service)
   if (status.status === 'bad' || status.status === 'warn') return status
@@ -82,7 +81,7 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
       text: ({ app }) => `${currentVersion(app)?.commit ?? ''} ${currentVersion(app)?.subject ?? ''}`,
       cell: ({ app }) => {
         const version = currentVersion(app)
-        if (version === undefined) return <Dash label="an image that was set by hand" />
+        if (version === undefined) return <Dash label="an image that was set manually" />
         return (
           <>
             <div className={classes.mono}>{version.commit.slice(0, 7)}</div>
@@ -92,7 +91,7 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
               </div>
             ) : (
               <div className={classes.second} data-status="busy">
-                {app.next.version.commit.slice(0, 7)} gets {app.next.percent} % of requests
+                {app.next.version.commit.slice(0, 7)} gets {app.next.percent}% of requests
               </div>
             )}
           </>
@@ -161,7 +160,7 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
       sortBy: ({ app }) => -Date.parse(currentVersion(app)?.at ?? ''),
       cell: ({ app }) => {
         const version = currentVersion(app)
-        if (version === undefined) return <Dash label="not known" />
+        if (version === undefined) return <Dash label="unknown" />
         return (
           <>
             <div>

@@ -1,4 +1,4 @@
-// Apps in words.
+// Display text and statuses for apps, commits and builds.
 import { newCommitOf, waitingCommits } from '../../../shared/apps/appRecord.ts'
 import {
   mostCommits,
@@ -11,7 +11,7 @@ import {
 } from '../../../shared/model/app.ts'
 import type { Status, StatusAndWord } from '../../ui/status.ts'
 
-/** As in `github.com/example/shop · main · web`. */
+/** Example: `github.com/example/shop · main · web`. */
 export const placeIn = ({ url, ref, path }: AppSource): string =>
   [
     url
@@ -24,31 +24,31 @@ export const placeIn = ({ url, ref, path }: AppSource): string =>
     .filter((part) => part !== '')
     .join(' · ')
 
-/** The version that the service runs; undefined where its image was changed by hand. */
+/** Returns undefined if the service's image was changed manually. */
 export const currentVersion = ({ versions, current }: App): AppVersion | undefined =>
   versions.find(({ image }) => image === current)
 
-/** The version of a commit, whose image is kept; undefined where it has to be built. */
+/** Returns undefined if the commit has no retained image and must be built. */
 export const builtVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
   versions.find((version) => commit.startsWith(version.commit))
 
 export interface CommitNews {
   readonly status: Status
   readonly text: string
-  /** The commit that could be deployed, its first 12 digits; null where there is none. */
+  /** The first 12 characters of the deployable commit, or null if there is none. */
   readonly commit: string | null
-  /** More about it; may be empty. */
+  /** May be empty. */
   readonly detail: string
 }
 
-/** What a repository has that the app does not run. @param clock a time of day in words */
+/** Summarizes the commits that have not been deployed yet. */
 export function commitNews(
   app: App,
   commits: AppCommits | undefined,
   builds: readonly AppBuild[],
   clock: (iso: string) => string,
 ): CommitNews {
-  if (commits === undefined) return { status: 'idle', text: 'Not looked up yet', commit: null, detail: '' }
+  if (commits === undefined) return { status: 'idle', text: 'Not checked yet', commit: null, detail: '' }
   const newest = newCommitOf(app, commits)?.slice(0, 12) ?? null
   const short = newest?.slice(0, 7) ?? ''
   const { length } = waitingCommits(app, commits)
@@ -56,26 +56,25 @@ export function commitNews(
     length === 0
       ? `New commit ${short}`
       : length === 1
-        ? '1 commit waits'
-        : `${length === mostCommits ? 'Over ' : ''}${length} commits wait`
+        ? '1 pending commit'
+        : `${length === mostCommits ? 'Over ' : ''}${length} pending commits`
   const failed = builds.find((each) => each.app === app.name && each.commit === newest)
   if (failed !== undefined && failed.state !== 'deployed')
     return { status: 'bad', text: `Deploy of ${short} failed`, commit: newest, detail: failed.detail }
   if (commits.problem !== null) {
-    const text =
-      commits.readAt === null ? 'Not looked up yet' : `Not looked up since ${clock(commits.readAt)}`
+    const text = commits.readAt === null ? 'Not checked yet' : `Not checked since ${clock(commits.readAt)}`
     return newest === null
       ? { status: 'warn', text, commit: null, detail: commits.problem }
       : { status: 'warn', text: waiting, commit: newest, detail: commits.problem }
   }
   const skipped = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
-  // Its version is kept, but another one runs.
+  // The latest commit is built, but the user switched to another version.
   if (newest === null && skipped !== null && builtVersion(app, skipped) !== currentVersion(app))
     return {
       status: 'idle',
       text: `Skips ${skipped.slice(0, 7)}`,
       commit: null,
-      detail: 'Auto-deploy skips the newest commit and waits for the next one.',
+      detail: 'Auto-deploy skips the latest commit and waits for the next one.',
     }
   return newest === null
     ? { status: 'ok', text: 'No new commit', commit: null, detail: '' }
@@ -85,7 +84,7 @@ export function commitNews(
         commit: newest,
         detail:
           skipped !== null
-            ? 'Another commit was chosen in its place. Auto-deploy waits for the next new one.'
+            ? 'Another commit was deployed instead. Auto-deploy waits for the next new commit.'
             : '',
       }
 }
@@ -110,7 +109,7 @@ export const buildWords: Readonly<Record<AppBuild['state'], StatusAndWord>> = {
   stopped: { status: 'idle', word: 'Stopped' },
 }
 
-/** What became of a build by now. @param app undefined where it was removed */
+/** @param app undefined if the app was removed */
 export function buildStatus({ state, commit }: AppBuild, app: App | undefined): StatusAndWord {
   if (state !== 'deployed') return buildWords[state]
   if (app !== undefined && currentVersion(app)?.commit === commit) return { status: 'ok', word: 'Live' }

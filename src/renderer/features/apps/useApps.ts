@@ -1,4 +1,4 @@
-// What the pages of apps ask for, and how the newest commit of one is deployed.
+// Queries and mutations shared by the app pages.
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Client } from '../../../shared/contract/index.ts'
@@ -17,7 +17,6 @@ export const useAppCommits = (): readonly AppCommits[] =>
 export const useAppBuilds = (): readonly AppBuild[] =>
   useQuery(appBuildsQuery(useClient(), useConnectionId())).data ?? none
 
-/** What is under way with an app; undefined where nothing of that kind is. */
 export function useRunning(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
   const connectionId = useConnectionId()
   return useOperations().find(
@@ -26,7 +25,7 @@ export function useRunning(app: string, kind: 'app.deploy' | 'app.beside' | 'app
   )
 }
 
-/** Under way or ended; undefined where this program knows of none. */
+/** Includes finished operations, as long as this process still knows about them. */
 export function useLatest(app: string, kind: 'app.deploy' | 'app.remove') {
   const connectionId = useConnectionId()
   return useOperations()
@@ -36,7 +35,7 @@ export function useLatest(app: string, kind: 'app.deploy' | 'app.remove') {
     .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))[0]
 }
 
-/** Asks the repository now; what the page shows follows. */
+/** Checks the repository for new commits now and refreshes the app queries. */
 export function useLookUp(app: string) {
   const client = useClient()
   const connectionId = useConnectionId()
@@ -48,7 +47,7 @@ export function useLookUp(app: string) {
   })
 }
 
-/** Reads the repository and asks whether a commit of it shall be deployed: the one that is named, else the newest. */
+/** Inspects the given ref, or the latest commit if null, and opens the deploy confirmation. */
 export function useDeployCommit(app: App) {
   const client = useClient()
   const act = useAct()
@@ -61,7 +60,6 @@ export function useDeployCommit(app: App) {
 
 type Found = Awaited<ReturnType<Client['apps']['look']>>
 
-/** What was found in its repository, as the next version of an app. */
 export const deployOf = (app: App, { plan, context, commit, subject }: Found): ActionInput => ({
   kind: 'app.deploy',
   app: app.name,
@@ -75,7 +73,7 @@ export const deployOf = (app: App, { plan, context, commit, subject }: Found): A
   port: app.port,
 })
 
-/** Runs an action that needs no question: nothing restarts. */
+/** For actions that restart nothing and therefore need no confirmation. */
 export function useRunAtOnce() {
   const client = useClient()
   const connectionId = useConnectionId()

@@ -1,4 +1,4 @@
-// Changes which previews of an app are made by themselves, and what they get.
+// Changes which previews are created automatically and what they inherit from the app.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isAutomatic, previewSettingsLabel, previewsOf } from '../../../../shared/apps/appPreviews.ts'
 import { previewSettings } from '../../../../shared/model/appPreview.ts'
@@ -16,7 +16,7 @@ import { previewedApp } from './makePreview.ts'
 
 type ChangePreviews = ActionOf<'app.previews'>
 
-/** Errors: `engine.notFound`, `input.invalid` at `secrets` and `networks` where there is no such thing. */
+/** Throws `engine.notFound`, or `input.invalid` at `secrets` or `networks` if one does not exist. */
 async function checked(engine: Engine, wish: ChangePreviews, tools: ActionTools, signal: AbortSignal) {
   const { app, secrets, networks } = wish
   const found = await previewedApp(engine, app, signal)
@@ -38,7 +38,7 @@ export async function previewChanging(
   const environment = inherited(own, wish, any)
   const { length: running } = previewsOf(app, state.services.values())
   const made = [
-    ...(branches.length === 0 ? [] : [`branches that fit ${listed(branches)}`]),
+    ...(branches.length === 0 ? [] : [`branches that match ${listed(branches)}`]),
     ...(pullRequests ? ['open pull requests'] : []),
   ]
   return {
@@ -49,9 +49,9 @@ export async function previewChanging(
         ? consequence(
             'busy',
             `Up to ${counted(most, 'preview')} ${most === 1 ? 'is' : 'are'} built for ${made.join(', and for ')}.`,
-            'Whoever can push a branch runs its code on your nodes. Pull requests from forks are never built by themselves.',
+            'Anyone who can push a branch can run code on your nodes. Pull requests from forks are never built automatically.',
           )
-        : consequence('idle', 'Previews are made by hand only.'),
+        : consequence('idle', 'Previews are only created manually.'),
       ...sharesInWords(app, sharesOf(own, environment, record.buildSecrets), environment),
       ...(running === 0
         ? []
@@ -59,7 +59,7 @@ export async function previewChanging(
             consequence(
               'idle',
               `${counted(running, 'existing preview')} ${running === 1 ? 'keeps its' : 'keep their'} settings.`,
-              'Rebuild a preview to give it these.',
+              'Rebuild a preview to apply the new settings.',
             ),
           ]),
     ],

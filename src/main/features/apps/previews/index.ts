@@ -1,4 +1,4 @@
-// Previews of apps: what their actions use, what their pages ask for, and the repositories that are watched for them.
+// Wires up preview environments: action tools, handlers and repository polling.
 import { demoCommit, demoRepositories } from '../../../../demo/previews.ts'
 import { markIn } from '../../../../shared/apps/appPreviews.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
@@ -64,7 +64,7 @@ export function openPreviews({ clusters }: Core, { git, contexts, book, run, isC
       const engine = await clusters.engine(connectionId, signal)
       const { Spec: own } = await readService(engine, app, signal)
       const mark = markIn(labelsOf(own))
-      if (mark === null) throw new AppError('engine.notFound', `${app} is no preview.`)
+      if (mark === null) throw new AppError('engine.notFound', `${app} is not a preview.`)
       const { spec, record } = await previewedApp(engine, mark.of, signal)
       const state = await clusters.get(connectionId).feed.synced(signal)
       const buildSecrets = mark.isFork ? [] : record.buildSecrets
@@ -79,7 +79,7 @@ export function openPreviews({ clusters }: Core, { git, contexts, book, run, isC
         if (readOnly || !isLive(clusters.picture(id))) return []
         const services = () => {
           const state = clusters.picture(id)
-          // Without a picture, every app would seem to be gone.
+          // Without a live snapshot, every app would appear to have been removed.
           return isLive(state) ? [...state.services.values()] : []
         }
         return tending.followed({ id, services, ...tools(id), run: (wish) => run(id, wish) })

@@ -1,4 +1,4 @@
-// What a preview gets of its app, and what the two have in common. Pure.
+// Computes what a preview inherits from its parent app and what the two share.
 import { z } from 'zod'
 import { loginKey, networkOfProxy, routerOf } from '../../../../shared/apps/appAddress.ts'
 import {
@@ -17,10 +17,10 @@ import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
 import { withoutRoute } from '../../../core/proxy/proxy.ts'
 
-/** Named as `app.deploy` names it. */
+/** Field names match `app.deploy`. */
 export interface Environment {
   readonly env: Record<string, string>
-  /** Names of the variables that lead to a database. */
+  /** Names of the variables that point to a database. */
   readonly data: readonly string[]
   readonly secrets: string[]
   readonly networks: string[]
@@ -52,7 +52,7 @@ export function environmentOf(
   const labels = labelsOf(spec)
   const record = recordIn(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
-  // Each app gets its own.
+  // The generated PORT is not inherited, because every app gets its own.
   const isGiven = ([name, value]: [string, string]): boolean =>
     name !== 'PORT' || value !== String(record?.port)
   const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isGiven))
@@ -97,7 +97,10 @@ export function inherited(
   }
 }
 
-/** The labels that a preview's service begins with: its mark, and what guards the address of its app. @param labels of the app */
+/**
+ * A preview's initial labels: the preview marker, plus the parent app's basic auth and custom middlewares.
+ * @param labels the parent app's labels
+ */
 export function inheritedLabels(
   name: string,
   mark: PreviewMark,
@@ -112,7 +115,7 @@ export function inheritedLabels(
   }
 }
 
-/** @param buildSecrets names of the app's that the preview's builds read */
+/** @param buildSecrets names of the parent app's build secrets that the preview uses */
 export function sharesOf(app: Environment, preview: Environment, buildSecrets: string[]): PreviewShares {
   const both = (ours: readonly string[], theirs: readonly string[]) =>
     ours.filter((each) => theirs.includes(each))
@@ -139,7 +142,7 @@ export function sharesOf(app: Environment, preview: Environment, buildSecrets: s
   }
 }
 
-/** Every name is told: what is left out here would be the surprise. */
+/** Lists are never truncated, so that nothing is shared without the user seeing it. */
 export function sharesInWords(app: string, shares: PreviewShares, preview: Environment): Consequence[] {
   const all = (names: readonly string[]): string => listed(names, Infinity)
   const named = (kind: string, names: readonly string[]): string[] =>
@@ -151,7 +154,7 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
   const reaching = [...named('secret', shares.secrets), ...named('network', shares.networks)]
   const shared = [
     ...say('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
-    ...say('warn', 'Shares', reaching, `A preview reaches what ${app} reaches with them.`),
+    ...say('warn', 'Shares', reaching, `With these, a preview has the same access as ${app}.`),
     ...say('ok', 'Shares', [...named('variable', plain), ...named('build secret', shares.buildSecrets)]),
   ]
   return [
@@ -160,7 +163,7 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
           consequence(
             'ok',
             `Shares no variable, secret or network with ${app}.`,
-            'Behind Traefik, both are on its network.',
+            'If they have domains, both are on Traefik’s network.',
           ),
         ]
       : shared),
@@ -182,12 +185,12 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
           consequence(
             data.length + reaching.length > 0 ? 'warn' : 'busy',
             `“${preview.before}” runs before each version.`,
-            shares.before === '' ? '' : `It is the command of ${app}, run with the code of the branch.`,
+            shares.before === '' ? '' : `This command comes from ${app} and runs with the branch’s code.`,
           ),
         ]),
     ...say(
       'ok',
-      'Gets an empty volume of its own at',
+      'Gets its own empty volume at',
       preview.volumes.length === 0 ? [] : [all(preview.volumes.map(({ path }) => path))],
     ),
   ]

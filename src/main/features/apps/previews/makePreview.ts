@@ -1,4 +1,4 @@
-// Makes a preview: finds out what it is of and what it gets, then deploys it as any other app.
+// Creates a preview: resolves its branch and environment, then deploys it like any other app.
 import { buildOf } from '../deployNewest.ts'
 import { deployApp as deployWish } from '../../../../shared/actions/apps.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
@@ -29,7 +29,7 @@ import { environmentOf, inherited, sharesInWords, sharesOf, type Environment } f
 
 type MakePreview = ActionOf<'app.preview'>
 
-/** The app that previews are of. Errors: `engine.notFound`, `input.invalid` where it is a preview itself. */
+/** Throws `engine.notFound`, or `input.invalid` if the app is itself a preview. */
 export async function previewedApp(engine: Engine, app: string, signal: AbortSignal) {
   const { Spec: spec } = await readService(engine, app, signal)
   const labels = labelsOf(spec)
@@ -37,14 +37,14 @@ export async function previewedApp(engine: Engine, app: string, signal: AbortSig
   if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
   const mark = markIn(labels)
   if (mark !== null)
-    throw new AppError('input.invalid', `${app} is a preview itself.`, {
+    throw new AppError('input.invalid', `${app} is already a preview.`, {
       field: 'app',
-      hint: `Make previews of ${mark.of}.`,
+      hint: `Create the preview from ${mark.of} instead.`,
     })
   return { spec, labels, record }
 }
 
-/** What it is of, and where the repository has that. Errors: `input.invalid`, `git.*`. */
+/** Resolves the requested branch or pull request to a Git ref. Throws `input.invalid` or `git.*`. */
 async function originAsked(
   { app: of, branch, pullRequest: number, automatic }: MakePreview,
   url: string,
@@ -53,27 +53,27 @@ async function originAsked(
   signal: AbortSignal,
 ): Promise<{ readonly mark: PreviewMark; readonly ref: string }> {
   if (branch !== undefined && number === undefined) {
-    // Git would take a tag, a commit or the commits of a fork, too.
+    // Verify that it is a branch, because Git would also accept a tag, a commit or a fork's ref.
     const isBranch = maxAgeMs > 0 || (await repositories.branches(url, signal, branch)).commits.has(branch)
     if (!isBranch)
       throw new AppError('input.invalid', `The repository has no branch ${branch}.`, { field: 'branch' })
     return { mark: { of, branch, pullRequest: null, isFork: false }, ref: branch }
   }
   if (branch !== undefined || number === undefined)
-    throw new AppError('input.invalid', 'Name either a branch or a pull request.', { field: 'branch' })
+    throw new AppError('input.invalid', 'Specify either a branch or a pull request.', { field: 'branch' })
   const found = await repositories.pullRequest(url, number, maxAgeMs, signal)
   const { isFork } = found
   if (!found.isOpen || (isFork && automatic))
     throw new AppError(
       'input.invalid',
-      `Pull request #${number} ${found.isOpen ? 'comes from a fork, which is only built by hand' : 'is closed'}.`,
+      `Pull request #${number} ${found.isOpen ? 'comes from a fork and can only be built manually' : 'is closed'}.`,
       { field: 'pullRequest' },
     )
   const pullRequest = { number, title: found.title.slice(0, 200), url: found.url }
   return { mark: { of, branch: found.branch, pullRequest, isFork }, ref: isFork ? found.ref : found.branch }
 }
 
-/** A preview that is built again keeps the databases that were added to it. */
+/** A rebuilt preview keeps the databases that were attached to it. */
 const withDatabases = (
   given: Environment,
   present: Environment,
@@ -113,8 +113,8 @@ async function planPreview(
       ? previewNames(mark, address.domains[0] ?? '', services)
       : { name: existing.name, domain: addressIn(existing.name, existing.labels)?.domains[0] ?? '' }
   if (tools.isChanging(names.name))
-    throw new AppError('engine.conflict', `${names.name} is being deployed or removed just now.`, {
-      hint: 'Wait until that has ended.',
+    throw new AppError('engine.conflict', `${names.name} is currently being deployed or removed.`, {
+      hint: 'Wait for that operation to finish.',
     })
   const own = environmentOf(spec, state)
   const given = inherited(own, previewSettingsIn(labels), { ...mark, ...names })
@@ -141,10 +141,10 @@ async function planPreview(
   }
 }
 
-/** The dialog asks again every few seconds. */
+/** The dialog refreshes every few seconds, so it uses cached responses. */
 const dialogAgeMs = 60_000
 
-/** Errors: as `makePreview`, as far as they can be told without a clone. */
+/** Throws the `createPreview` errors that can be detected without cloning. */
 export async function previewMaking(
   engine: Engine,
   wish: MakePreview,
@@ -165,26 +165,26 @@ export async function previewMaking(
             consequence(
               'bad',
               'Code from a fork is built and run on your nodes.',
-              'Read its changes first. Its later commits are not built by themselves.',
+              'Review the changes first. Later commits are not built automatically.',
             ),
           ]
         : []),
       consequence(
         'busy',
         isThere
-          ? `${name} is built again, with the present settings for previews.`
+          ? `${name} is rebuilt with the current preview settings.`
           : `${name} starts 1 task, ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
         isThere
           ? 'Its volumes keep their data. Changes to its own settings are replaced.'
           : domain === ''
             ? ''
-            : `That name must lead to Traefik, as by a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
+            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
       ),
       ...sharesInWords(wish.app, plan.shares, isThere ? { ...environment, volumes: [] } : environment),
       consequence(
         'ok',
-        `${mark.isFork ? 'It' : 'It follows new commits, and'} is removed when ${end}.`,
-        'Its images and volumes go with it.',
+        `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${end}.`,
+        'Its images and volumes are removed with it.',
       ),
     ],
     confirm: isThere ? 'Rebuild preview' : 'Create preview',
@@ -194,7 +194,7 @@ export async function previewMaking(
   }
 }
 
-/** Errors: `input.invalid` at the field, `engine.conflict` where there is a newer commit than the named one, those of `deployApp`. */
+/** Throws `input.invalid`, `engine.conflict` if the requested commit is not the latest, or a `deployApp` error. */
 export async function makePreview(
   engine: Engine,
   wish: MakePreview,
@@ -215,7 +215,7 @@ export async function makePreview(
       'engine.conflict',
       `${originOf(mark)} has a newer commit: ${found.commit.slice(0, 7)}.`,
       {
-        hint: 'Read its changes, then choose it again.',
+        hint: 'Review the new changes, then try again.',
       },
     )
   const headers = { ...address.headers, 'X-Robots-Tag': 'noindex' }

@@ -1,4 +1,4 @@
-// Previews and the webhook in the whole application, on the demo swarm and over real HTTP.
+// Integration tests for previews and the webhook, using the demo swarm and a real HTTP server.
 import { createHmac } from 'node:crypto'
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -44,7 +44,7 @@ describe('a preview', () => {
     await run({ kind: 'app.settings', app: 'shop_web', env, secrets: [], networks: [], before: 'migrate' })
   })
 
-  it('gets no variable, and runs no command, until the settings say so', async () => {
+  it('inherits no variables or command unless configured to', async () => {
     const before = await told(ofBranch)
     expect(before).toEqual(
       expect.arrayContaining([
@@ -72,14 +72,14 @@ describe('a preview', () => {
     )
   })
 
-  it('of a fork shares nothing, and is built by hand only, at the commit that was read', async () => {
+  it('of a fork shares nothing and is only built manually, at the reviewed commit', async () => {
     const ofFork = { kind: 'app.preview', app: 'shop_web', pullRequest: 218 } as const
     expect(await told(ofFork)).toContain('ok Shares no variable, secret or network with shop_web.')
-    await expect(run({ ...ofFork, automatic: true })).rejects.toThrow('only built by hand')
+    await expect(run({ ...ofFork, automatic: true })).rejects.toThrow('only be built manually')
     await expect(run({ ...ofFork, commit: '0000000' })).rejects.toThrow('has a newer commit')
   })
 
-  it('is refused at its field where there is no such branch', async () => {
+  it('of an unknown branch is rejected with a field error', async () => {
     await expect(run({ ...ofBranch, branch: 'refs/pull/218/head' })).rejects.toMatchObject({
       field: 'branch',
     })
@@ -91,7 +91,7 @@ describe('the webhook', () => {
   let secret = ''
   const hex = (text: string): string => createHmac('sha256', secret).update(text).digest('hex')
   const gitHub = (text = body) => ({ 'x-github-event': 'push', 'x-hub-signature-256': `sha256=${hex(text)}` })
-  /** By a public name, as a reverse proxy passes it on. */
+  /** Uses a public Host header, as a reverse proxy would. */
   const send = (headers: Record<string, string>, text = body, path = `/hooks/${connectionId}`) =>
     new Promise<number | undefined>((done, fail) => {
       const options = { method: 'POST', headers: { host: 'deploy.example.com', ...headers } }
@@ -101,12 +101,12 @@ describe('the webhook', () => {
     })
   const last = async () => (await client.webhooks.get({ connectionId })).last
 
-  it('refuses everything while it is off', async () => {
+  it('rejects all requests while disabled', async () => {
     expect(await send(gitHub())).toBe(401)
     expect(await last()).toBeNull()
   })
 
-  it('takes the signatures of GitHub, GitLab and Gitea', async () => {
+  it('accepts GitHub, GitLab and Gitea signatures', async () => {
     ;({ secret } = await client.webhooks.renew({ connectionId }))
     const form = new URLSearchParams({ payload: body }).toString()
     const ofGitLab = JSON.stringify({ project: { path_with_namespace: 'Team/Other' } })
@@ -141,7 +141,7 @@ describe('the webhook', () => {
     }
   })
 
-  it('refuses a changed body, no signature, a page, and too much', async () => {
+  it('rejects a modified body, a missing signature, a browser request and an oversized body', async () => {
     expect(await send(gitHub(), `${body} `)).toBe(401)
     expect(await last()).toMatchObject({
       state: 'refused',
@@ -153,12 +153,12 @@ describe('the webhook', () => {
     expect(await send(gitHub(large), large)).toBe(413)
   })
 
-  it('opens nothing else under its public name', async () => {
+  it('exposes no other paths on its public hostname', async () => {
     for (const path of ['/', '/api/apps', '/hooks/../api/apps'])
       expect(await send(gitHub(), body, path)).toBe(403)
   })
 
-  it('refuses the old secret once it is renewed', async () => {
+  it('rejects the old secret after renewal', async () => {
     const renewed = await client.webhooks.renew({ connectionId })
     expect(await send(gitHub())).toBe(401)
     ;({ secret } = renewed)

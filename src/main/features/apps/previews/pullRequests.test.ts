@@ -1,4 +1,4 @@
-// Pull requests from a server of one's own, whose kind is not known before. Gitea is asked for real in previews.lab.ts.
+// Covers self-hosted servers of unknown type. previews.lab.ts tests against a real Gitea.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -24,7 +24,7 @@ it('uses the fetch of the host, which knows the system proxy and certificates', 
   ).toEqual([])
 })
 
-it('reads merge requests of GitLab', async () => {
+it('reads GitLab merge requests', async () => {
   const common = {
     title: 'Search',
     state: 'opened',
@@ -42,7 +42,7 @@ it('reads merge requests of GitLab', async () => {
   ])
 })
 
-it('reads those of GitHub, where one from a deleted fork has no repository', async () => {
+it('reads GitHub pull requests, including one from a deleted fork', async () => {
   const base = { ref: 'main', sha: 'abc', repo: { id: 1 } }
   const answer = [base.repo, { id: 2 }, null].map((repo) => ({
     number: 1,
@@ -56,10 +56,10 @@ it('reads those of GitHub, where one from a deleted fork has no repository', asy
   expect(found.map(({ isFork }) => isFork)).toEqual([false, true, true])
 })
 
-it('says that a login is needed, instead of finding none', async () => {
+it('reports that credentials are needed instead of returning an empty list', async () => {
   await expect(read('/api/v3/repos/shop/web/pulls', [], null)).rejects.toMatchObject({
-    message: expect.stringContaining('the server answers with 404'),
-    hint: expect.stringContaining('saved login'),
+    message: expect.stringContaining('the server returned HTTP 404'),
+    hint: expect.stringContaining('saved credentials'),
   })
 })
 

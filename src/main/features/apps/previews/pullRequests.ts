@@ -1,4 +1,4 @@
-// Pull requests, from the API of GitHub, GitLab or Gitea: Git itself does not tell which are open, nor which come from forks.
+// Reads pull requests from the GitHub, GitLab or Gitea API. Git alone cannot tell which are open or from forks.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
@@ -6,14 +6,14 @@ import { jsonOf } from '../../../core/platform/jsonOf.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
 import { repositoryAt, shown } from '../../../core/git/gitAddress.ts'
 
-/** A page links to it. */
+/** Rendered as a link, so only HTTP and HTTPS URLs are allowed. */
 const link = z
   .string()
   .regex(/^https?:\/\//i)
   .catch('')
 const side = z.object({ ref: z.string(), sha: z.string(), repo: z.object({ id: z.number() }).nullish() })
 
-/** Gitea answers as GitHub does. */
+/** Gitea uses the same response format. */
 const ofGitHub = z
   .object({
     number: z.number().int(),
@@ -26,7 +26,8 @@ const ofGitHub = z
   })
   .transform(({ number, title, html_url: url, state, user, head, base }): PullRequest => {
     const ref = `refs/pull/${number}/head`
-    // A fork that was deleted has no repository. Gitea takes pull requests without a branch from whoever may read.
+    // A deleted fork has no repository. Gitea lets anyone with read access open a pull request without a branch,
+    // so those count as forks too.
     const isFork = !head.repo || head.repo.id !== base.repo?.id || head.ref === ref
     const by = user?.login ?? ''
     return {
@@ -67,15 +68,15 @@ const ofGitLab = z
   }))
 
 interface Api {
-  /** Of the list; each pull request is beneath it, by its number. */
+  /** The list endpoint. Append a number to get one pull request. */
   readonly url: string
-  /** The query for the newest open ones. */
+  /** Query string for the most recent open pull requests. */
   readonly open: string
   readonly item: z.ZodType<PullRequest>
   readonly authorization: string | null
 }
 
-/** Those that a repository's server may have. The login goes to that server only. */
+/** The APIs to try for a repository. Credentials are sent only to the repository's own server. */
 function apisOf(url: string, { gitLogin }: GitDeps): Api[] {
   const { origin, path, login: inAddress } = repositoryAt(url)
   if (origin === null) return []
@@ -95,7 +96,7 @@ function apisOf(url: string, { gitLogin }: GitDeps): Api[] {
   }
   if (origin === 'https://github.com') return [gitHub('https://api.github.com')]
   if (origin === 'https://gitlab.com') return [gitLab]
-  // Gitea may be served beneath a path.
+  // Gitea may be hosted under a subpath.
   const parts = path.split('/')
   const gitea = {
     url: [origin, ...parts.slice(0, -2), 'api/v1/repos', ...parts.slice(-2), 'pulls'].join('/'),
@@ -112,7 +113,7 @@ const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
 /** By server and token, because a limit covers all repositories. GitHub may ban clients that ignore it. */
 const rateLimitedUntil = new Map<string, number>()
 
-/** Errors: `git.failed`. */
+/** Throws `git.failed`. */
 async function ask<T>(
   url: string,
   git: GitDeps,
@@ -122,7 +123,7 @@ async function ask<T>(
   const failed = (why: string, hint: string): AppError =>
     new AppError('git.failed', `Pull requests of ${shown(url)} could not be read: ${why}.`, { hint })
   const apis = apisOf(url, git)
-  if (apis.length === 0) throw failed('it is on no Git server', 'Preview its branches instead.')
+  if (apis.length === 0) throw failed('it is not hosted on a Git server', 'Preview its branches instead.')
   const statuses: number[] = []
   for (const api of apis) {
     const [address, schema] = question(api)
@@ -136,14 +137,14 @@ async function ask<T>(
         throw failed(
           `the rate limit of ${origin} is used up until ${time} UTC`,
           authorization === null
-            ? 'Save a login for this server: a token has a higher limit.'
-            : 'Swarmdeck tries again then.',
+            ? 'Save credentials for this server. Requests with a token have a higher limit.'
+            : 'Swarmdeck will retry after that.',
         )
       }
       refuseIfLimited()
       const response = await get(address, authorization, git, signal).catch(() => {
         signal.throwIfAborted()
-        throw failed(`${origin} does not answer`, 'Check the network between here and the server.')
+        throw failed(`${origin} is not responding`, 'Check the network connection to the server.')
       })
       rateLimitedUntil.set(key, rateLimitEnd(response))
       refuseIfLimited()
@@ -158,8 +159,8 @@ async function ask<T>(
   }
   const status = statuses.find((each) => each !== 404) ?? 404
   throw failed(
-    status === 200 ? 'the server is no GitHub, GitLab or Gitea' : `the server answers with ${status}`,
-    'A private repository needs a saved login whose token may read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
+    status === 200 ? 'the server is not GitHub, GitLab or Gitea' : `the server returned HTTP ${status}`,
+    'A private repository needs saved credentials with a token that can read pull requests. On GitLab, use an access token with the scope read_api; a deploy token does not work.',
   )
 }
 
@@ -183,7 +184,7 @@ async function get(address: string, authorization: string | null, git: GitDeps, 
   return { status: response.status, headers: response.headers, text: await response.text() }
 }
 
-/** Newest first; a folder of this machine has none. Errors: `git.failed`. */
+/** Newest first. Returns an empty list for a local folder. Throws `git.failed`. */
 export const openPullRequests = async (
   url: string,
   git: GitDeps,
@@ -193,7 +194,7 @@ export const openPullRequests = async (
     ? []
     : ask(url, git, (api) => [`${api.url}?${api.open}`, z.array(api.item)], signal)
 
-/** Errors: `git.failed`, also where there is none of this number. */
+/** Throws `git.failed`, including when the pull request does not exist. */
 export const onePullRequest = (
   url: string,
   number: number,

@@ -1,4 +1,4 @@
-// What removing a preview does beyond removing an app: its own volumes go, and it stays away until its next commit.
+// Extra steps for removing a preview: delete its volumes, and do not recreate it until the next commit.
 import {
   dismissedLabel,
   fitsAny,
@@ -14,7 +14,7 @@ import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts
 import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 
-/** Those that were made for a preview, on the nodes where it ran; none for an app that is no preview. */
+/** The volumes created for a preview, on every node where it ran. Empty for a regular app. */
 export function ownVolumes(
   { id, name: preview, labels, data }: Service,
   { nodes, tasks }: Pick<ClusterState, 'nodes' | 'tasks'>,
@@ -30,7 +30,7 @@ export function ownVolumes(
     .flatMap((name) => places.map((node) => ({ node: node.id, name })))
 }
 
-/** Notes with its app that a preview is not wanted; null where it would not come back by itself. */
+/** Records the removal on the parent app. Returns null if the preview would not be recreated automatically. */
 export function dismissing({ labels }: Service, { services }: Pick<ClusterState, 'services'>): Step | null {
   const mark = markIn(labels)
   const app = [...services.values()].find(({ name }) => name === mark?.of)
@@ -47,7 +47,7 @@ export function dismissing({ labels }: Service, { services }: Pick<ClusterState,
     async *take(around, ending) {
       yield { detail: '' }
       await changeService(await around.engine(ending), app.id, { apply }, ending)
-      return { state: 'done', detail: 'Its next commit gets a preview again' }
+      return { state: 'done', detail: 'The next commit recreates the preview' }
     },
   }
 }

@@ -1,15 +1,15 @@
-// What previews ask of an app's repository. The demo has a stand-in.
+// Repository access for previews. The demo uses a fake implementation.
 import type { AppSource, AppWishes } from '../../../../shared/model/app.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
 import { branchesOf, type Branches, type GitDeps } from '../../../core/git/cloneGit.ts'
 import { lookAtSource, type FoundApp } from '../lookAtSource.ts'
 import { onePullRequest, openPullRequests } from './pullRequests.ts'
 
-/** Errors of all: `git.*`. `maxAgeMs`: an answer that is no older will do, since servers limit how often their API is asked. */
+/** All methods throw `git.*`. Git servers have rate limits, so `maxAgeMs` allows a cached response. */
 export interface Repositories {
-  /** @param only asks for this one: a list of thousands is cut short */
+  /** @param only query a single branch, because very long branch lists are truncated */
   branches(url: string, signal: AbortSignal, only?: string): Promise<Branches>
-  /** The newest open ones. */
+  /** The most recent open pull requests. */
   pullRequests(url: string, maxAgeMs: number, signal: AbortSignal): Promise<readonly PullRequest[]>
   pullRequest(url: string, number: number, maxAgeMs: number, signal: AbortSignal): Promise<PullRequest>
   look(source: AppSource, wishes: AppWishes, signal: AbortSignal): Promise<FoundApp>

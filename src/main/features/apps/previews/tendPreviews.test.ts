@@ -1,4 +1,4 @@
-// Which previews come and go by themselves, with a real repository.
+// Tests automatic preview creation and removal against a real Git repository.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -76,7 +76,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(folder, { recursive: true }))
 
-/** @returns what one look did */
+/** @returns the actions run by one poll */
 async function tend(): Promise<Action[]> {
   const ran: Action[] = []
   const known = async (): Promise<PullRequest[]> =>
@@ -99,7 +99,7 @@ async function tend(): Promise<Action[]> {
 const missing = (): string[] =>
   tending.report('lab', 'shop').missing.map(({ branch, state }) => `${branch} ${state}`)
 
-it('makes previews of branches that fit, one at a time and up to the limit, but none of the app’s own', async () => {
+it('creates previews for matching branches one at a time, up to the limit, skipping the app’s branch', async () => {
   services = [shop({ branches: ['*'], most: 2 })]
   expect(await tend()).toEqual([{ kind: 'app.preview', app: 'shop', branch: 'a', automatic: true }])
   changing = ['shop-preview-a']
@@ -112,7 +112,7 @@ it('makes previews of branches that fit, one at a time and up to the limit, but 
   expect(missing()).toEqual(['c waiting'])
 })
 
-it('tries a commit that failed, or whose preview was removed, no more', async () => {
+it('does not retry a commit that failed or whose preview was removed', async () => {
   const commit = git('rev-parse', 'main').slice(0, 12)
   services = [shop({ branches: ['a', 'b'] }, dismissedLabel({}, 'b', commit))]
   const about = { id: 1, subject: '', by: '', at: '', seconds: 1, node: '', listensOn: null }
@@ -124,7 +124,7 @@ it('tries a commit that failed, or whose preview was removed, no more', async ()
   expect(await tend()).toMatchObject([{ branch: 'b' }])
 })
 
-it('removes a preview whose branch is gone, but none while the repository is out of reach or empty', async () => {
+it('removes the preview of a deleted branch, but not while the repository is unreachable or empty', async () => {
   services = [shop(), preview('a'), preview('b')]
   git('branch', '-D', 'a')
   renameSync(url, `${url}.away`)
@@ -135,11 +135,11 @@ it('removes a preview whose branch is gone, but none while the repository is out
   rmSync(url, { recursive: true })
   renameSync(`${url}.away`, url)
   expect(await tend()).toMatchObject([
-    { kind: 'app.remove', app: 'shop-preview-a', because: 'the branch a is gone' },
+    { kind: 'app.remove', app: 'shop-preview-a', because: 'the branch a was deleted' },
   ])
 })
 
-it('keeps a preview whose branch lies beyond the end of a long list', async () => {
+it('keeps a preview whose branch is missing from a truncated list', async () => {
   const commit = git('rev-parse', 'main')
   const names = Array.from(
     { length: 1500 },
@@ -151,7 +151,7 @@ it('keeps a preview whose branch lies beyond the end of a long list', async () =
   expect(await tend()).toEqual([])
 })
 
-it('previews open pull requests, never those from forks, and removes one only when it is said to be closed', async () => {
+it('previews open pull requests except forks, and removes a preview only once the server reports it closed', async () => {
   services = [shop({ pullRequests: true })]
   requests = [request(2, 'b', { isFork: true }), request(1, 'a')]
   expect(await tend()).toMatchObject([{ kind: 'app.preview', pullRequest: 1 }])

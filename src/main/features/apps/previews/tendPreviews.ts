@@ -1,5 +1,5 @@
-// Keeps the previews of an app as its repository is: removes those whose branch or pull request is gone, and makes those that its
-// settings ask for. Only a clear answer removes one: a repository that cannot be read changes nothing.
+// Keeps an app's previews in sync with its repository: creates the ones its settings call for and removes those
+// whose branch or pull request is gone. Nothing is removed while the repository cannot be read.
 import { action, type Action, type ActionInput } from '../../../../shared/actions/index.ts'
 import { addressIn } from '../../../../shared/apps/appAddress.ts'
 import {
@@ -25,13 +25,12 @@ import type { Repositories } from './repositories.ts'
 
 type Labelled = Pick<Service, 'name' | 'labels'>
 
-/** A cluster that is connected and may be changed. */
+/** A connected cluster that is not read-only. */
 export interface TendedCluster {
   readonly id: string
-  /** As they are now. */
   readonly services: () => readonly Labelled[]
   readonly repositories: Repositories
-  /** Whether an operation on a service of this name is under way. */
+  /** Whether an operation on the named service is in progress. */
   readonly isChanging: (name: string) => boolean
   readonly run: (wish: Action) => Promise<unknown>
 }
@@ -48,9 +47,9 @@ interface Wanted {
   readonly commit: string
 }
 
-/** Without a webhook, the API of a Git server is asked this often: GitHub answers 60 times an hour without a login. */
+/** Applies between webhook deliveries. GitHub allows 60 unauthenticated requests per hour. */
 const pullRequestsEveryMs = 5 * 60_000
-/** What was refused before it was built is tried again. */
+/** How long to wait before retrying a preview that was rejected before its build started. */
 const againMs = 30 * 60_000
 
 export class PreviewTending {
@@ -60,10 +59,10 @@ export class PreviewTending {
     string,
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
-  /** Of each app, the preview that was begun last: it has no service while it is built. */
+  /** The most recently started preview per app. Tracked here because it has no service until it is built. */
   readonly #begun = new Map<string, string>()
 
-  /** Apps that a webhook told of while they were deployed, as after a merge. */
+  /** Remembers webhooks that arrive while the app is being deployed, for example after a merge. */
   readonly #pushed = new Set<string>()
 
   constructor(book: Pick<AppBook, 'builds' | 'forget'>) {
@@ -74,7 +73,7 @@ export class PreviewTending {
     return this.#reports.get(`${connectionId} ${app}`) ?? { problems: [], missing: [] }
   }
 
-  /** One for each app that has previews or wants some. */
+  /** Returns one entry per app that has previews or creates them automatically. */
   followed(cluster: TendedCluster): FollowedBranch[] {
     const urls = new Map<string, string>()
     for (const { name, labels } of cluster.services()) {
@@ -94,7 +93,7 @@ export class PreviewTending {
     }))
   }
 
-  /** @param isPushed a webhook told of a change */
+  /** @param isPushed whether a webhook reported a change */
   async tend(cluster: TendedCluster, app: string, isPushed: boolean, signal: AbortSignal): Promise<void> {
     const key = `${cluster.id} ${app}`
     if (isPushed) this.#pushed.add(key)
@@ -129,7 +128,7 @@ export class PreviewTending {
       if (branches === null || branches.commits.size === 0) return null
       const isListed = isFork || branches.commits.has(branch)
       if (!isListed && !(await repositories.branches(url, signal, branch)).commits.has(branch))
-        return `the branch ${branch} is gone`
+        return `the branch ${branch} was deleted`
       if (pullRequest === null || open === null || open.some(({ number }) => number === pullRequest.number))
         return null
       const { isOpen } = await repositories.pullRequest(url, pullRequest.number, maxAgeMs, signal)
@@ -145,7 +144,7 @@ export class PreviewTending {
     const isKnown = branches !== null && (open !== null || !settings.pullRequests)
     const wanted = branches && wantedOf(service, source, branches, settings.pullRequests ? (open ?? []) : [])
     const missing = wanted === null ? before : await this.#make(cluster, service, wanted)
-    // Builds of a preview that never ran go with its branch, too.
+    // When a branch is deleted, also delete the build history of a preview that never started.
     for (const { name, branch } of before)
       if (
         isKnown &&
@@ -158,7 +157,10 @@ export class PreviewTending {
     this.#reports.set(key, { problems: [...problems], missing })
   }
 
-  /** Begins one at most, so that a new pattern does not fill the nodes with builds. @returns those that have no preview */
+  /**
+   * Starts at most one preview, so that a new branch pattern does not flood the nodes with builds.
+   * @returns the branches that still have no preview
+   */
   async #make(
     cluster: TendedCluster,
     app: Labelled,
@@ -179,10 +181,11 @@ export class PreviewTending {
       const note = (state: PreviewReport['missing'][number]['state'], why: string): void =>
         void missing.push({ name, branch: mark.branch, pullRequest, state, why })
       const failure = this.#failureOf(cluster.id, name, commit)
-      if (isDismissed(app.labels, mark.branch, commit)) note('removed', 'It comes back with its next commit')
+      if (isDismissed(app.labels, mark.branch, commit))
+        note('removed', 'The next commit recreates the preview')
       else if (failure !== null) note('failed', failure)
       else if (previews.length >= most) note('waiting', `The limit of ${counted(most, 'preview')} is reached`)
-      else if (isBuilding) note('waiting', 'Another preview is built first')
+      else if (isBuilding) note('waiting', 'Waiting for another preview to finish building')
       else {
         const what = pullRequest === null ? { branch: mark.branch } : { pullRequest }
         try {
@@ -198,7 +201,7 @@ export class PreviewTending {
     return missing
   }
 
-  /** Why this commit is not tried again; null where it is. */
+  /** Returns the earlier failure that prevents retrying this commit, or null. */
   #failureOf(connectionId: string, name: string, commit: string): string | null {
     const refused = this.#refused.get(`${connectionId} ${name}`)
     if (refused?.commit === commit && Date.now() - refused.at < againMs) return refused.why
@@ -215,7 +218,7 @@ const previewsIn = ({ services }: TendedCluster, app: string): Preview[] =>
     return mark === null || url === undefined ? [] : [{ name, mark, url }]
   })
 
-/** Pull requests first, newest first. Each branch is there once, and the app's own never. */
+/** Pull requests come first, newest first. Excludes duplicates and the app's own branch. */
 function wantedOf(
   { name: of, labels }: Labelled,
   source: AppSource,
@@ -228,7 +231,7 @@ function wantedOf(
   return [...new Set([...requested.map(({ branch }) => branch), ...fitting])].flatMap((branch) => {
     const commit = commits.get(branch)
     if (commit === undefined || branch === (source.ref || head)) return []
-    // A branch that fits has its preview whether its pull request is open or not.
+    // A branch that matches a pattern keeps its preview even after its pull request closes.
     const pullRequest = fitsAny(patterns, branch)
       ? null
       : (requested.find((each) => each.branch === branch) ?? null)

@@ -1,4 +1,4 @@
-// The stack of a swarm's own registry: a store with its volume on one node, and a relay on every node.
+// The stack for the built-in registry: a store with its volume on one node, and a relay on every node.
 import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
 import { pinnedImage } from '../../../../shared/imageTags.ts'
@@ -8,7 +8,7 @@ import { registryPort } from '../../../../shared/apps/swarmRegistry.ts'
 export const storeImage = pinnedImage('registry')
 export const relayImage = pinnedImage('nginx')
 export const registryUser = 'swarm'
-/** In the containers of both services. */
+/** Mounted in both the store and the relay. */
 export const passwordFile = '/run/secrets/password'
 /** The default path of registry 2. Newer stores use it too, so that one cleanup script works for both. */
 export const storeConfig = '/etc/docker/registry/config.yml'
@@ -71,7 +71,7 @@ volumes:
   images: {}
 `
 
-// Without a cache: it would go on listing layers that were deleted.
+// No cache is configured, because it would keep listing deleted layers.
 const store = `version: 0.1
 log:
   level: warn
@@ -122,10 +122,13 @@ END
 exec nginx -c /tmp/nginx.conf
 `
 
-/** With a new password. @param node host name of the one that keeps the images */
+/**
+ * Generates a new password on every call.
+ * @param node hostname of the node that stores the images
+ */
 export async function registryFiles(node: string): Promise<StackSource> {
   const password = randomBytes(24).toString('hex')
-  // The registry checks the hash at each request. A password of 192 bits needs no slow one.
+  // The registry verifies the hash on every request, and a random 192-bit password is safe with a low cost.
   const htpasswd = `${registryUser}:${await hash(password, 4)}\n`
   const texts = {
     'docker-compose.yml': compose(node),

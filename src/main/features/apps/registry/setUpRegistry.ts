@@ -1,4 +1,4 @@
-// Starts a swarm's own registry, as a stack like any other.
+// Deploys the built-in registry as a regular stack.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { recordIn } from '../../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -10,18 +10,18 @@ import { deployHeld, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../tools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 
-/** Errors: `input.invalid` at `node`, `engine.conflict` naming what is in the way. */
+/** Throws `input.invalid` at `node`, or `engine.conflict` if the stack name or port is taken. */
 function refuseObstacles({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
   const services = [...state.services.values()]
   if (services.some(({ stack }) => stack === registryStack))
-    throw new AppError('engine.conflict', 'This swarm has its own registry already.', {
-      hint: `Change or remove it on the page of the stack ${registryStack}.`,
+    throw new AppError('engine.conflict', 'This swarm already has a registry.', {
+      hint: `Change or remove it on the ${registryStack} stack’s page.`,
     })
   const node = [...state.nodes.values()].find((each) => each.hostname === hostname)
   if (node === undefined)
     throw new AppError('input.invalid', `There is no node ${hostname} in this swarm.`, { field: 'node' })
   if (node.state !== 'ready' || node.availability !== 'active')
-    throw new AppError('input.invalid', `${hostname} takes no tasks now.`, {
+    throw new AppError('input.invalid', `${hostname} is not accepting tasks.`, {
       field: 'node',
       hint: 'Choose another node, or activate it.',
     })
@@ -44,26 +44,26 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
         consequence(
           'busy',
           `The registry starts on ${wish.node}, and a small relay on every node.`,
-          `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings stay as they are.`,
+          `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings are not changed.`,
         ),
         consequence(
           'ok',
           'Nodes that join later pull app images without Swarmdeck.',
           apps === 0
-            ? 'New apps push there.'
+            ? 'New apps push their images to this registry.'
             : `${counted(apps, 'app')} ${apps === 1 ? 'moves' : 'move'} there with the next deploy. Nothing restarts now.`,
         ),
         consequence(
           'ok',
-          `Each node uses it at ${swarmRegistry}, with a login.`,
-          'The password is generated and kept as a secret.',
+          `Each node accesses it at ${swarmRegistry} with a password.`,
+          'The password is generated and stored as a secret.',
         ),
         consequence(
           'warn',
-          `Other machines can reach its login over IPv6, in plain HTTP. Block port ${registryPort}/tcp in your firewall.`,
-          'Requests from other machines over IPv4 are refused.',
+          `Other hosts can try to log in over IPv6, using plain HTTP. Block port ${registryPort}/tcp in your firewall.`,
+          'IPv4 requests from other hosts are refused.',
         ),
-        consequence('idle', 'Each deploy deletes the versions that its app no longer keeps.'),
+        consequence('idle', 'Each deploy deletes images that are no longer in the app’s version history.'),
       ],
       confirm: 'Set up registry',
       destructive: false,

@@ -1,4 +1,4 @@
-// What apps do with a swarm's own registry: choose it, read its login, and delete old versions.
+// Selects the built-in registry for an app, reads its credentials and deletes old versions.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
@@ -13,7 +13,7 @@ import { passwordFile, registryUser, storeConfig, storeFolder } from './registry
 
 type Tools = Pick<ActionTools, 'picture' | 'nodeHost'>
 
-/** Why a build cannot go to the swarm's registry; null where it can. */
+/** Explains why the image cannot be pushed to the built-in registry, or returns null if it can. */
 export function whyNotPushed(
   store: Pick<Service, 'running'>,
   builder: Pick<SwarmNode, 'hostname' | 'availability'>,
@@ -24,17 +24,20 @@ export function whyNotPushed(
     : null
 }
 
-/** Where an app that names no registry is pushed; empty: its image is copied to the nodes. */
+/** The registry for an app that specifies none. Empty means that the image is copied to the nodes. */
 export function usualRegistry(services: Iterable<Service>, builder: SwarmNode): string {
   const store = storeIn(services)
   return store === undefined || whyNotPushed(store, builder) !== null ? '' : swarmRegistry
 }
 
-/** For one node; milliseconds. */
+/** Per node. */
 const readingMs = 15_000
 const mostAsked = 5
 
-/** X-Registry-Auth, read from a container that has the secret: no engine gives a secret back. Null where none answers. */
+/**
+ * Builds the X-Registry-Auth header. Docker never returns a secret's value, so the password is read from a
+ * container that mounts it. Returns null if no container responds.
+ */
 export async function registryLogin(tools: Tools, signal: AbortSignal): Promise<string | null> {
   const state = await tools.picture(signal)
   const isConnected = ({ node }: Place): number => Number(node === state.info?.nodeId)
@@ -49,9 +52,10 @@ export async function registryLogin(tools: Tools, signal: AbortSignal): Promise<
 }
 
 /**
- * $1 the app; then the digests that stay. It works on the files, since the registry's API lists no version without a tag.
- * An index keeps the manifests that it names. What came after the newest kept version may be a deploy that is under way.
- * The registry is paused for the sweep, so that no version arrives between the marking of layers and their deletion.
+ * Arguments: the app name, then the digests to keep. Works on the files, because the registry API does not list
+ * untagged manifests. Also keeps manifests referenced by a kept index, and anything newer than the newest kept
+ * version, which may belong to a deploy in progress. The registry is paused during garbage collection so that no
+ * push lands between marking and deleting layers.
  */
 const tidy = `set -e
 root=${storeFolder}/docker/registry/v2
@@ -85,9 +89,9 @@ registry garbage-collect ${storeConfig} >/dev/null
 `
 
 /**
- * Deletes the other versions of an app, and frees their layers.
- * @param images those that stay, by their digests
- * @returns the host name of the registry's node where that failed
+ * Deletes an app's old versions and frees their layers.
+ * @param images the images to keep, referenced by digest
+ * @returns the hostname of the registry's node if pruning failed, otherwise an empty list
  */
 export async function tidyRegistry(
   tools: Tools,
@@ -109,7 +113,7 @@ export async function tidyRegistry(
 
 interface Place {
   readonly service: string
-  /** Its id. */
+  /** The node ID. */
   readonly node: string
 }
 
@@ -123,7 +127,7 @@ function placesOf(service: string, { services, tasks }: ClusterState): Place[] {
 
 const containers = z.array(z.looseObject({ Id: z.string() }))
 
-/** @returns its output */
+/** @returns the command's stdout */
 async function runIn(
   { service, node }: Place,
   command: readonly string[],
@@ -134,7 +138,8 @@ async function runIn(
   const query = { filters: JSON.stringify({ label: [`com.docker.swarm.service.name=${service}`] }) }
   const request = { method: 'GET', path: '/containers/json', query, about: 'the containers' } as const
   const [container] = containers.parse(await engineRequest(engine, request, signal))
-  if (container === undefined) throw new AppError('engine.notFound', `${service} has no container there.`)
+  if (container === undefined)
+    throw new AppError('engine.notFound', `${service} has no container on this node.`)
   const { code, stdout, stderr } = await execIn(engine, container.Id, command, { signal })
   if (code !== 0) throw new AppError('engine.failed', `${service}: ${stderr.trim()}`)
   return stdout.toString()

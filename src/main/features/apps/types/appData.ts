@@ -1,19 +1,19 @@
-// Whether an app keeps data in its own files: a database in a file, or a folder that its Dockerfile names a volume.
+// Detects whether an app stores data on disk, in an embedded database or a Dockerfile VOLUME.
 import { posix } from 'node:path'
 import type { AppData, AppPlan } from '../../../../shared/model/app.ts'
 import { denoSources } from './deno.ts'
 import { exampleNames, type AppFolder } from './detect.ts'
 
-/** Those that name an app's packages. */
+/** Files that list an app's dependencies. */
 const manifests =
   /^(?:package\.json|requirements\.txt|pyproject\.toml|Pipfile|go\.mod|composer\.json|Gemfile|deno\.jsonc?)$|^(?:[\w .-]+\/){0,3}(?:Cargo\.toml|[^/]+\.[cf]sproj)$/
 const inFile =
   /["'/\s](?:better-)?sqlite3?["'\s@=~<>]|go-sqlite3|modernc\.org\/sqlite|glebarez\/sqlite|aiosqlite|rusqlite|sqlx-sqlite|\.Sqlite(?:\.Core)?"/i
-/** One that is used in production, beside the file for developers. */
+/** If an app has one of these, its SQLite dependency is assumed to be for development only. */
 const byServer =
   /["'/\s](?:pg|postgres|mysql2?|mariadb|mongoose|mongodb|tedious|trilogy)["'\s]|psycopg|asyncpg|mysqlclient|pymysql|lib\/pq|jackc\/pgx|go-sql-driver|(?:tokio|sqlx)-postgres|Npgsql|\.SqlServer"|\.MySql"/i
 
-/** Null where nothing tells of it. */
+/** Returns null if there is no sign of local data. */
 export async function dataIn(
   folder: AppFolder,
   plan: Pick<AppPlan, 'type' | 'dockerfile'>,
@@ -32,7 +32,7 @@ export async function dataIn(
     (path) => manifests.test(path) && !/(?:^|[/.])(?:tests?|examples?)[/.]/i.test(path),
   )
   const sources = plan.type === 'deno' ? await denoSources(folder) : ''
-  // Without a path, it lies among the files of Deno itself.
+  // Without a path argument, Deno stores the database in its own cache folder.
   if (/\bDeno\.openKv\b/.test(sources))
     return {
       because: 'Deno KV',
@@ -55,7 +55,7 @@ export async function dataIn(
     /sqlite:|=\s*["']?sqlite\b/.test(example) ||
     /["'](?:node:sqlite|jsr:@db\/sqlite)|\/x\/sqlite/.test(sources)
   if (!isInFile) return null
-  // Rails keeps nothing but data in storage/. A volume on its older place, db/, would hide new migrations.
+  // Rails keeps only data in storage/. A volume on the older location, db/, would hide new migrations.
   const workdir = [...plan.dockerfile.matchAll(/^\s*WORKDIR\s+(\/[\w./-]+)\s*$/gim)].at(-1)?.[1]
   const ofRails =
     workdir !== undefined && /database:\s*storage\//.test(settings) ? posix.join(workdir, 'storage') : '/'

@@ -1,4 +1,4 @@
-// Deno apps: with a server of their own, or a build that results in static pages.
+// Detects Deno servers and static sites.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { jsoncOf } from '../../../core/platform/jsonOf.ts'
@@ -15,7 +15,7 @@ import {
 } from './detect.ts'
 import { served } from './staticSite.ts'
 
-/** Its images have no tags for a major or minor release. */
+/** Deno images have no major or minor version tags. */
 const latest = '2.8.0'
 
 /** Completes a short version, which has no image. */
@@ -35,7 +35,7 @@ const task = z.union([
 ])
 const config = z.object({
   tasks: z.record(z.string(), task).default({}),
-  /** Of a package.json, which Deno runs as tasks, too. */
+  /** Deno also runs package.json scripts as tasks. */
   scripts: z.record(z.string(), z.string()).default({}),
   importMap: z.string().optional(),
 })
@@ -47,7 +47,6 @@ const frameworks = [
   [/\bhono\b/, 'Hono'],
 ] as const
 
-/** Commands that serve an app while it is written. */
 const forDevelopers = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
 const entries = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
 const serves = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
@@ -60,7 +59,7 @@ export const deno: Detect = async (folder, wishes) => {
   const packageText = (await read('package.json')) ?? ''
   const tasks = { ...config.safeParse(jsoncOf(packageText)).data?.scripts, ...own?.tasks }
   const entry = await entryOf(folder)
-  // Projects for Node.js have Deno's files, too: to publish on JSR, or for the functions of a host.
+  // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions.
   const isDeno = [...paths].some((path) =>
     /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
   )
@@ -78,7 +77,7 @@ export const deno: Detect = async (folder, wishes) => {
     wishes.version ?? (await pinnedIn(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
   )
   const build = wishes.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
-  // Members of a workspace are needed to install anything. Deno 1 installs only what a program imports.
+  // Installing in a workspace needs all of its members. Deno 1 installs only what the program imports.
   const needsAll = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
   const first = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),
@@ -127,7 +126,7 @@ export const deno: Detect = async (folder, wishes) => {
     dockerfile: lines(
       `FROM denoland/deno:${version}`,
       ...built,
-      // What it imports by address would be fetched at each start.
+      // Otherwise URL imports would be downloaded on every start.
       main !== undefined && `RUN deno cache ${main}`,
       `ENV HOST=0.0.0.0 PORT=${port}`,
       `EXPOSE ${port}`,
@@ -144,7 +143,7 @@ interface Entry {
 
 const isForServe = (text: string): boolean => /^export default\b/m.test(text) && !serves.test(text)
 
-/** The file that starts a server, the highest first. */
+/** Finds the file that starts a server, preferring top-level files. */
 async function entryOf({ paths, read }: AppFolder): Promise<Entry | undefined> {
   const files = [...paths]
     .filter((path) => entries.test(path))
@@ -159,7 +158,7 @@ async function entryOf({ paths, read }: AppFolder): Promise<Entry | undefined> {
   )
 }
 
-/** What starts its server; null where it seems to have none. */
+/** Returns null if the app does not appear to have a server. */
 async function serverOf(
   folder: AppFolder,
   tasks: Readonly<Record<string, string>>,
@@ -170,7 +169,7 @@ async function serverOf(
   )
   if (name !== undefined) {
     const command = tasks[name] ?? ''
-    // Without the task runner in between, the app itself gets the signal to stop.
+    // Bypass the task runner so that the app receives the stop signal directly.
     const isDirect = /^deno (?:run|serve)(?: [\w./=:,-]+)+$/.test(command)
     return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
   }
@@ -184,7 +183,7 @@ async function serverOf(
   }
 }
 
-/** The program's files in the upper folders, as one text. */
+/** Concatenates the source files in the top three folder levels. */
 export async function denoSources({ paths, read }: AppFolder): Promise<string> {
   const files = [...paths].filter(
     (path) =>

@@ -1,56 +1,55 @@
-// What the types of apps share: what they see of a folder, and the lines of their Dockerfiles.
+// Types and Dockerfile helpers shared by the language detectors.
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan, AppWishes } from '../../../../shared/model/app.ts'
 
 export interface AppFolder {
-  /** All files, relative, with `/` between their parts. */
+  /** Relative paths of all files, separated by `/`. */
   readonly paths: ReadonlySet<string>
-  /** Null where there is no such file. */
+  /** Returns null if the file does not exist. */
   readonly read: (path: string) => Promise<string | null>
-  /** What is built from then; left out: the folder itself. */
+  /** If set, the workspace is the build context instead of this folder. */
   readonly workspace?: Workspace
 }
 
-/** Folders of a repository that install their packages together. */
+/** A monorepo whose packages are installed together. */
 export interface Workspace extends AppFolder {
-  /** Where the app lies in it, with `/` at its end. */
+  /** The app's folder within the workspace, with a trailing `/`. */
   readonly place: string
 }
 
-/** @param place with `/` at its end */
+/** @param prefix the subfolder, with a trailing `/` */
 export const within = ({ paths, read }: AppFolder, place: string): AppFolder => ({
   paths: new Set([...paths].filter((path) => path.startsWith(place)).map((path) => path.slice(place.length))),
   read: (path) => read(`${place}${path}`),
 })
 
-/** Files that name an app's variables for those who set it up. */
 export const exampleNames = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example']
 
 export interface Detected extends Omit<AppPlan, 'type' | 'variables' | 'data'> {
-  /** Variables without which it does not start. */
+  /** Variables that the app needs in order to start. */
   readonly needs?: readonly string[]
 }
 
-/** Null where the folder holds no app of this type. */
+/** Returns null if the folder contains no app of this type. */
 export type Detect = (folder: AppFolder, wishes: AppWishes) => Promise<Detected | null>
 
 export const unreadable = (path: string, line?: number): AppError =>
   new AppError(
     'input.invalid',
-    `${path} cannot be read${line === undefined ? '' : `: line ${line} has a mistake`}.`,
+    `${path} cannot be read${line === undefined ? '' : `: line ${line} has a syntax error`}.`,
     {
       field: 'type',
-      hint: 'Correct the file in the repository, or add a Dockerfile.',
+      hint: 'Fix the file in the repository, or add a Dockerfile.',
     },
   )
 
 export const needsRoot = (path: string): AppError =>
   new AppError('input.invalid', `${path} needs files outside this folder.`, {
     field: 'type',
-    hint: 'Name the folder of the whole workspace or solution. The build command then says which app is built.',
+    hint: 'Enter the root folder of the workspace or solution, and select the app in the build command.',
   })
 
-/** The release that version managers take: from a file of the language's own, else from that of asdf or mise. */
+/** Reads the pinned version from the language's version file, falling back to asdf and mise. */
 export async function pinnedIn(
   { read }: AppFolder,
   tool: string,
@@ -65,24 +64,23 @@ export async function pinnedIn(
   return undefined
 }
 
-/** Folders that compiled programs read while they run; what is embedded does no harm there. */
+/** Folders that compiled programs often read at runtime. Copying them is harmless if they are embedded. */
 const atRunTime =
   /^(templates?|views|static|public|assets|web|www|migrations|locales?|conf|configs?|configuration)\//
 
-/** COPY for each of those. */
 export const besideProgram = ({ paths }: AppFolder): string[] =>
   [...new Set([...paths].flatMap((path) => atRunTime.exec(path)?.[1] ?? []))].map(
     (name) => `COPY ${name} ./${name}`,
   )
 
-/** The lines of a Dockerfile; those that are false or empty are left out. */
+/** Joins Dockerfile lines, skipping false and empty ones. */
 export const lines = (...all: ReadonlyArray<string | false>): string =>
   `${all.filter((line) => line !== false && line !== '').join('\n')}\n`
 
 /**
- * RUN with a command of the user or the repository. What Docker would read as its own syntax (flags, a heredoc, a line that goes on)
- * stays the shell's.
- * @param caches folders that stay on the node from build to build and are not part of the image
+ * Builds a RUN instruction for a command from the user or the repository. Uses the exec form if Docker would
+ * otherwise interpret part of it as a flag, a heredoc or a line continuation.
+ * @param caches cache mounts, which persist on the node between builds and are not part of the image
  */
 export function run(command: string, ...caches: readonly string[]): string {
   const mounts = caches.map((target) => `--mount=type=cache,target=${target} `).join('')
@@ -90,23 +88,22 @@ export function run(command: string, ...caches: readonly string[]): string {
   return `RUN ${mounts}${isPlain ? command : execForm(['sh', '-c', command])}`
 }
 
-/** CMD in its exec form, so that the app itself gets the signal to stop. */
+/** Uses the exec form so that the app receives the stop signal directly. */
 export const startWith = (command: string): string =>
   `CMD ${execForm(/^[\w@%+:,./-]+(?: +[\w@%+:,./=-]+)*$/.test(command) ? command.split(/ +/) : ['sh', '-c', command])}`
 
 const execForm = (words: readonly string[]): string =>
   `[${words.map((word) => JSON.stringify(word)).join(', ')}]`
 
-/** Debian packages that an image lacks. */
 export const install = (packages: readonly string[]): string =>
   (packages.length > 0 &&
     `RUN apt-get update && apt-get install -y --no-install-recommends ${[...new Set(packages)].join(' ')} && rm -rf /var/lib/apt/lists/*`) ||
   ''
 
 /**
- * The newest version that a range allows, as `>=3.9,<3.13`, `^8.2 || ^8.3`, `20.x` or `3.12.4`.
- * @param known newest first; the first is taken where the range says nothing
- * @returns what the range names itself where none that is known fits
+ * Finds the newest version that satisfies a range such as `>=3.9,<3.13`, `^8.2 || ^8.3`, `20.x` or `3.12.4`.
+ * If no known version matches, returns the version written in the range.
+ * @param known newest first; the first one is the default for an empty range
  */
 export function newestIn(range: string | null | undefined, known: readonly [string, ...string[]]): string {
   const depth = known[0].split('.').length
@@ -118,7 +115,7 @@ export function newestIn(range: string | null | undefined, known: readonly [stri
         const order = compare(version, bound, depth)
         if (sign.startsWith('!')) return order !== 0
         if (sign.startsWith('>')) return order >= 0
-        // `<3.13` and `<3.13.0` leave out 3.13; `<3.13.5` does not.
+        // `<3.13` and `<3.13.0` exclude 3.13, but `<3.13.5` does not.
         if (sign === '<')
           return order < 0 || (order === 0 && /[1-9]/.test(bound.split('.').slice(depth).join('')))
         if (sign === '<=') return order <= 0
@@ -137,14 +134,14 @@ export function newestIn(range: string | null | undefined, known: readonly [stri
   )
 }
 
-/** By their first `depth` numbers, as far as both have them. */
+/** Compares up to `depth` components, ignoring any that only one version has. */
 function compare(one: string, other: string, depth: number): number {
   const others = other.split('.').slice(0, depth)
   const difference = one.split('.').map((part, index) => Number(part) - Number(others[index] ?? part))
   return difference.find((each) => each !== 0) ?? 0
 }
 
-/** The port that a source text listens on by itself, where it says so. */
+/** Finds a hard-coded listen port in source code. */
 export function portIn(text: string | null): number | undefined {
   const found =
     /(?:\blisten\(\s*|\bListenAndServe\(\s*"[^":]*:|\.(?:Run|Listen|Start)\(\s*"[^":]*:|\bport\s*=\s*|\b(?:serve|listen)\(\s*\{[^}]*?\bport:\s*)(\d{2,5})\b/.exec(

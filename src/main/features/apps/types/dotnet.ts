@@ -1,4 +1,4 @@
-// .NET apps: the web project of a solution, published into the image of the runtime.
+// Detects .NET apps and publishes the solution's web project into the runtime image.
 import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
@@ -11,16 +11,16 @@ const latest = '10.0'
 
 interface Project {
   readonly path: string
-  /** Without comments. */
+  /** The project file, with XML comments removed. */
   readonly text: string
-  /** Paths of the projects that it is built with. */
+  /** Paths from its ProjectReference elements. */
   readonly references: readonly string[]
 }
 
 export const dotnet: Detect = async (folder, wishes) => {
   const { paths } = folder
   const isAtTop = [...paths].some((path) => /^[^/]+\.(?:slnx?|[cf]sproj|vbproj)$/.test(path))
-  // Somewhere below an app in another language, it is a client or a sample.
+  // A project nested inside an app in another language is probably a client library or a sample.
   const isOther = ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
   if (!isAtTop && isOther && wishes.type === undefined) return null
   const projects = await projectsIn(folder)
@@ -50,13 +50,13 @@ export const dotnet: Detect = async (folder, wishes) => {
       `${project.path} is written for .NET Framework, which runs on Windows only.`,
       {
         field: 'type',
-        hint: 'Move it to .NET 8 or later, or name the folder of another app.',
+        hint: 'Migrate it to .NET 8 or later, or enter the folder of another app.',
       },
     )
   const version = wishes.version ?? releases.toSorted((a, b) => Number(b) - Number(a))[0] ?? latest
   const flags = [
     targets.includes(';') ? ` -f net${version}` : '',
-    // The image of the SDK has no linker.
+    // The SDK image has no linker, which AOT publishing needs.
     propertyIn(settings, 'PublishAot') === 'true' ? ' -p:PublishAot=false' : '',
   ].join('')
   const build = wishes.build || `dotnet publish ${quoted(project.path)} -c Release -o /out${flags}`
@@ -120,10 +120,10 @@ export const dotnet: Detect = async (folder, wishes) => {
   }
 }
 
-/** What restoring reads beside the projects. */
+/** Files that `dotnet restore` reads in addition to the project files. */
 const isShared = /(?:^|\/)(?:global\.json|nuget\.config|[^/]+\.(?:props|targets))$/i
 
-/** Holds nothing that a shell or a Dockerfile would read as its own. */
+/** Excludes build output and paths with characters that are special to a shell or a Dockerfile. */
 const isPlain = (path: string): boolean =>
   /^[\p{L}\w.][\p{L}\p{M}\w ./-]*$/u.test(path) && !/(?:^|\/)(?:bin|obj|node_modules)\//.test(path)
 const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${path}"`)
@@ -131,7 +131,7 @@ const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `"${p
 const textAt = async ({ read }: AppFolder, path: string): Promise<string> =>
   ((await read(path)) ?? '').replaceAll(/<!--[\s\S]*?-->/g, '')
 
-/** @param texts the one that counts first */
+/** @param texts in order of precedence */
 const propertyIn = (texts: readonly string[], name: string): string | undefined =>
   new RegExp(String.raw`<${name}(?:\s[^>]*)?>([^<]*)<`).exec(texts.join('\n'))?.[1]?.trim()
 
@@ -154,7 +154,7 @@ const isWeb = ({ text }: Project): boolean => /["']Microsoft\.NET\.Sdk\.Web["'/]
 const isInBrowser = ({ text }: Project): boolean =>
   /["']Microsoft\.NET\.Sdk\.BlazorWebAssembly["'/]/i.test(text)
 
-/** Those that can be started, the most likely first: web projects, else pages for the browser, else other programs. */
+/** Returns runnable projects, most likely first. Prefers web projects, then Blazor WebAssembly, then executables. */
 function appsAmong(projects: readonly Project[]): Project[] {
   const own = projects.filter(
     ({ path, text }) =>

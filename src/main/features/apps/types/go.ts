@@ -1,4 +1,4 @@
-// Go apps: one program in a small image.
+// Detects Go apps and builds a single binary into a small image.
 import {
   besideProgram,
   lines,
@@ -12,7 +12,6 @@ import {
 
 const latest = '1.25'
 
-/** Packages that are written in C. */
 const needsC = /\b(?:mattn\/go-sqlite3|confluent-kafka-go|h2non\/bimg|gorm\.io\/driver\/sqlite)\b/
 
 export const go: Detect = async (folder, wishes) => {
@@ -21,7 +20,7 @@ export const go: Detect = async (folder, wishes) => {
   const workspace = await read('go.work')
   if (module === null && workspace === null) return null
   const named = /^go (\d+\.\d+)/m.exec(module ?? workspace ?? '')?.[1]
-  // Since 1.21 each release also builds what was written for the ones before, as they did.
+  // Since Go 1.21, newer toolchains preserve the behavior of the version declared in go.mod.
   const version =
     wishes.version ?? (named === undefined || newestIn(`>=${named}`, ['1.20']) === '1.20' ? latest : named)
   const from = await mainOf(folder)
@@ -62,7 +61,10 @@ export const go: Detect = async (folder, wishes) => {
   }
 }
 
-/** The folder of `package main`: the highest one, and among equals the one that is named like a server. Null where there is none: tools are often written in Go. */
+/**
+ * Finds the shallowest `package main`, preferring server-like folder names. Returns null if there is none, since
+ * a go.mod may exist only for tooling.
+ */
 async function mainOf({
   paths,
   read,

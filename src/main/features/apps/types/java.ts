@@ -1,7 +1,7 @@
-// Java apps that are one jar: by Maven or Gradle.
+// Detects Java apps that Maven or Gradle builds into a single jar.
 import { lines, run, startWith, type AppFolder, type Detect } from './detect.ts'
 
-/** With long-term support: each also builds what was written for those before. */
+/** LTS releases. Each one can also build code for older releases. */
 const releases = ['25', '21', '17', '11', '8'] as const
 
 export const java: Detect = async (folder, wishes) => {
@@ -23,7 +23,7 @@ export const java: Detect = async (folder, wishes) => {
       'WORKDIR /src',
       'COPY . .',
       run(build, made.cache),
-      // The largest one holds its packages, too.
+      // The largest jar is the one that bundles the dependencies.
       `RUN mv "$(ls -S ${made.jars} | head -n 1)" /app.jar`,
       `FROM eclipse-temurin:${version}-jre`,
       'WORKDIR /app',
@@ -38,12 +38,12 @@ export const java: Detect = async (folder, wishes) => {
 
 interface Made {
   readonly title: string
-  /** The Java release that it is written for. */
+  /** The Java release that the project targets. */
   readonly release: number
   readonly image: (version: string) => string
   readonly build: string
   readonly cache: string
-  /** Where its jars are then, as the shell finds them. */
+  /** Shell glob for the built jars. */
   readonly jars: string
   readonly because: string
 }
@@ -57,7 +57,7 @@ const titleIn = (text: string): string =>
         ? 'Ktor'
         : 'Java'
 
-/** `1.8` is 8. */
+/** The patterns treat `1.8` as Java 8. */
 const releaseIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 17)
 
 async function withMaven({ paths, read }: AppFolder): Promise<Made | null> {
@@ -116,7 +116,7 @@ async function withGradle({ paths, read }: AppFolder): Promise<Made | null> {
       /(?:JavaLanguageVersion\.of\(|JavaVersion\.VERSION_(?:1_)?|jvmToolchain\(|sourceCompatibility\s*=\s*['"]?(?:1\.)?)(\d+)/,
     ),
     image: (version) =>
-      // Gradle 8 runs on no later Java than 24.
+      // Gradle 8 supports Java only up to version 24.
       hasWrapper
         ? `eclipse-temurin:${version}-jdk`
         : `gradle:${Number.parseInt(version, 10) < 25 ? 8 : 9}-jdk${version}`,

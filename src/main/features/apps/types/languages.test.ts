@@ -67,7 +67,7 @@ const ruby: readonly Case[] = [
     },
   ],
   [
-    'Rack with a gem of its own',
+    'Rack with a local gem',
     { Gemfile: "ruby '>= 3.1', '< 3.4'\ngem 'thin'\ngem 'shop', path: 'shop'", 'config.ru': '' },
     {
       title: 'Rack',
@@ -76,7 +76,11 @@ const ruby: readonly Case[] = [
       dockerfile: like(/COPY \. \.\nRUN bundle install/),
     },
   ],
-  ['pages with a Gemfile of tools', { Gemfile: "gem 'jekyll'", 'index.html': '' }, { type: 'static' }],
+  [
+    'a static site with a Gemfile for tooling',
+    { Gemfile: "gem 'jekyll'", 'index.html': '' },
+    { type: 'static' },
+  ],
 ]
 
 const crate = (name: string, more = ''): string => `[package]\nname = "${name}"\n[dependencies]\n${more}\n`
@@ -108,13 +112,13 @@ const rust: readonly Case[] = [
     },
   ],
   [
-    'the program that the build command names',
+    'the binary selected by the build command',
     workspace,
     { start: '/app/admin' },
     { type: 'rust', build: 'cargo install --path crates/admin --bin admin --root /out' },
   ],
   [
-    'Rocket with a toolchain file, SQLite and a program of another name',
+    'Rocket with a toolchain file, SQLite and a custom binary name',
     {
       'Cargo.toml': `${crate('shop', 'rocket = "0.5"\nrusqlite = "0.32"')}[[bin]]\nname = "till"\npath = "src/main.rs"`,
       'src/main.rs': '',
@@ -169,7 +173,7 @@ COPY . .
     },
   ],
   [
-    'the project that the build command names',
+    'the project selected by the build command',
     solution,
     { start: 'dotnet Shop.Api.dll' },
     { build: 'dotnet publish src/Api/Api.csproj -o /out' },
@@ -234,7 +238,7 @@ const deno: readonly Case[] = [
     },
   ],
   [
-    'Fresh, whose task "start" is for developers',
+    'Fresh, whose "start" task runs a dev server',
     {
       'deno.json': json({
         tasks: { start: 'deno run -A --watch dev.ts', preview: { command: 'deno run -A main.ts' } },
@@ -275,7 +279,7 @@ describe('a repository', () => {
     [{ 'Web.csproj': solution['src/Web/Web.csproj'] }, /needs files outside this folder/],
     [{ 'Web.csproj': project('.Web', '<TargetFramework>net48</TargetFramework>') }, /Windows only/],
     [{ 'deno.json': '{ "tasks": ' }, /^deno\.json cannot be read/],
-  ])('with %j is refused with the reason', async (files, message) => {
+  ])('with %j is rejected with a reason', async (files, message) => {
     await expect(detect(files)).rejects.toMatchObject({ field: 'type', message: like(message) })
   })
 })

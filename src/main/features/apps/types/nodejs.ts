@@ -1,4 +1,4 @@
-// Node.js apps: with a server of their own, or a build that results in static pages.
+// Detects Node.js servers and static sites.
 import { jsonOf } from '../../../core/platform/jsonOf.ts'
 import {
   install,
@@ -34,20 +34,20 @@ const manifestIn = (text: string | null): Manifest => {
   return isManifest(parsed) ? parsed : {}
 }
 
-/** With long-term support, newest first. */
+/** LTS releases, newest first. */
 const releases = ['26', '24', '22', '20', '18'] as const
 
 interface Framework {
-  /** The package that tells it. */
+  /** The dependency that identifies the framework. */
   readonly name: string
   readonly title: string
-  /** Its server, where no script starts one. */
+  /** The default start command if there is no start script. */
   readonly start?: string
-  /** Where its build puts static pages. */
+  /** The output folder of a static build. */
   readonly pages?: string
 }
 
-/** The first that is installed counts: frameworks bring bundlers and servers along. */
+/** The first match wins. Frameworks come first because they depend on bundlers and servers. */
 const frameworks: readonly Framework[] = [
   { name: 'next', title: 'Next.js', start: 'npx next start' },
   { name: 'nuxt', title: 'Nuxt', start: 'node .output/server/index.mjs' },
@@ -77,13 +77,13 @@ const frameworks: readonly Framework[] = [
   { name: 'parcel', title: 'Parcel', pages: 'dist' },
 ]
 
-/** Commands that serve pages while they are written, and are no server for others. */
+/** These are not suitable for production. */
 const forDevelopers =
   /\b(?:next dev|nuxt dev|nuxi dev|react-scripts start|ng serve|vue-cli-service serve|gatsby develop|astro dev|docusaurus start|webpack(?:-dev-server| serve)|eleventy --serve|vitepress dev)\b|\bvite(?! (?:build|preview))\b|\bparcel(?! build)\b/
 
 const runsFile = /\b(?:node|nodemon|tsx|ts-node|bun|pm2(?:-runtime)?(?: start)?) (?!-)\S/
 
-/** Debian packages that others need, which the slim image lacks. */
+/** Debian packages that these npm packages need and the slim image lacks. */
 const systemPackages: Readonly<Record<string, readonly string[]>> = {
   '@prisma/client': ['openssl'],
   prisma: ['openssl'],
@@ -115,7 +115,7 @@ export const nodejs: Detect = async (folder, wishes) => {
   const scriptOf = (name: string): string => `${manager.name} run ${name}`
   const build = wishes.build ?? (buildScript === undefined ? '' : scriptOf(buildScript))
 
-  // Scripts that run while installing, and workspaces, need the other files.
+  // Install scripts and workspaces need the rest of the source files.
   const needsAll =
     manifest.workspaces !== undefined ||
     top.paths.has('pnpm-workspace.yaml') ||
@@ -144,7 +144,7 @@ export const nodejs: Detect = async (folder, wishes) => {
     !needsAll && 'COPY . .',
     ...builtBefore.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
     workspace !== undefined && `WORKDIR /app/${place.slice(0, -1)}`,
-    // SvelteKit's automatic adapter then takes the one for Node.js.
+    // This makes SvelteKit's adapter-auto choose the Node.js adapter.
     '@sveltejs/adapter-auto' in packages && 'ENV GCP_BUILDPACKS=1',
     build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${place}.next/cache`] : [])),
   ]
@@ -156,7 +156,7 @@ export const nodejs: Detect = async (folder, wishes) => {
       : await pagesOf(member, own.scripts ?? {}, framework)
   const title = framework?.title ?? 'Node.js'
   const where = [
-    workspace === undefined ? '' : ` in a workspace of ${manager.name}`,
+    workspace === undefined ? '' : ` in a workspace (${manager.name})`,
     from && `, ${from}`,
   ].join('')
   const common = { title, version, build, takes: ['version', 'build', 'start'] as const }
@@ -196,26 +196,26 @@ export const nodejs: Detect = async (folder, wishes) => {
   }
 }
 
-/** Node.js and its package manager in the image of another language, whose build makes its assets with them. */
+/** Adds Node.js and its package manager to another language's image, for building assets. */
 export async function nodeBeside(folder: AppFolder): Promise<string[]> {
   const manifest = manifestIn(await folder.read('package.json'))
   const { version } = await releaseOf([folder], manifest.engines?.node)
   const { get } = await managerOf(folder, manifest, false)
   return [
     `COPY --from=node:${version}-slim /usr/local/ /usr/local/`,
-    // The image's yarn is a link to another folder.
+    // The copied yarn is a symlink to a folder that was not copied.
     get === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${get}`,
   ]
 }
 
-/** Installs what the package.json of such an app names. */
+/** Installs the package.json dependencies in an image prepared by `addNodeRuntime`. */
 export async function packagesBeside(folder: AppFolder): Promise<string[]> {
   const text = await folder.read('package.json')
   const manager = await managerOf(folder, manifestIn(text), false)
   return text === null ? [] : [run(manager.install, ...manager.caches)]
 }
 
-/** The file that names the very release its developers use comes first, as long as `engines` allows it. */
+/** Prefers the version in .nvmrc or .node-version, as long as `engines` allows it. */
 async function releaseOf(
   folders: readonly AppFolder[],
   engines: string | undefined,
@@ -229,7 +229,7 @@ async function releaseOf(
   return { version: newestIn(engines, releases), from: '' }
 }
 
-/** Folders of those that an app needs from its workspace and that have to be built, each after what it needs itself. */
+/** Returns the folders of the app's workspace dependencies that have a build script, in dependency order. */
 async function membersBefore({ paths, read, place }: Workspace): Promise<string[]> {
   const files = [...paths].filter((path) => /^[\w@./-]+\/package\.json$/.test(path))
   const members = await Promise.all(
@@ -249,7 +249,10 @@ async function membersBefore({ paths, read, place }: Workspace): Promise<string[
   return members.filter(({ folder }) => `${folder}/` === place).flatMap(needed)
 }
 
-/** The folder of the workspace that a script leads to, as `yarn --cwd apps/web build`, with a `/` at its end; else empty. */
+/**
+ * Finds the workspace folder that a script such as `yarn --cwd apps/web build` targets. Returns it with a
+ * trailing `/`, or an empty string.
+ */
 async function memberOf({ paths, read }: AppFolder, script = ''): Promise<string> {
   const place = /(?:--cwd|--prefix|--dir|-C)[ =](?:\.\/)?([\w./-]+)/.exec(script)?.[1]
   if (place !== undefined) return paths.has(`${place}/package.json`) ? `${place}/` : ''
@@ -264,17 +267,17 @@ async function memberOf({ paths, read }: AppFolder, script = ''): Promise<string
 
 interface Manager {
   readonly name: 'npm' | 'pnpm' | 'yarn' | 'bun'
-  /** Empty where there is none. */
+  /** The lock file's name, or empty if there is none. */
   readonly lock: string
-  /** Installs itself; empty where the image has it. */
+  /** The command that installs the package manager. Empty if the image includes it. */
   readonly get: string
   readonly install: string
-  /** Installs what one member of a workspace needs, and the root, which has tools for all. */
+  /** Installs the dependencies of one workspace member and of the root, which holds shared tools. */
   readonly installOne: (name: string, place: string) => string
   readonly caches: readonly string[]
 }
 
-/** By its lock file. Corepack is not used: Node 25 came without it, and old ones refuse today's signatures. */
+/** Detected from the lock file. Avoids Corepack: Node 25 dropped it, and old versions reject current signatures. */
 async function managerOf(
   { paths, read }: AppFolder,
   { packageManager = '', pnpm, name = '' }: Manifest,
@@ -286,7 +289,8 @@ async function managerOf(
   if (pnpmLock !== null || wanted?.[1] === 'pnpm') {
     const format = /^lockfileVersion: '?(\d+)/m.exec(pnpmLock ?? '')?.[1]
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
-    // Since version 10, packages run their install scripts only if somebody allowed them; older ones write the same lock file.
+    // pnpm 10 runs install scripts only for approved packages. Older versions write the same lock file format, so
+    // the project may have no approval list.
     const isChosen = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
@@ -314,9 +318,9 @@ async function managerOf(
         : isClassic
           ? 'yarn install --frozen-lockfile'
           : 'yarn install --immutable'
-    // Releases before 4 can do it with a plugin only.
+    // Before Yarn 4, `workspaces focus` needs a plugin.
     const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasOwn ? '' : '4'), 10) >= 4
-    // The image has it up to Node.js 25; it also starts the release that a repository brings.
+    // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
     const classic = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
@@ -327,7 +331,7 @@ async function managerOf(
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
       installOne: (member) => (canFocus ? `yarn workspaces focus ${member} ${name}`.trimEnd() : install),
-      // Later versions may run packages out of their cache.
+      // Yarn 2 and later may load packages from the cache at runtime, so it must stay in the image.
       caches: isClassic ? ['/usr/local/share/.cache/yarn'] : [],
     }
   }
@@ -355,7 +359,7 @@ async function managerOf(
   }
 }
 
-/** What starts its server; null where it seems to have none. */
+/** Returns null if the app does not appear to have a server. */
 async function serverOf(
   { paths, read }: AppFolder,
   { scripts = {}, main }: Manifest,
@@ -366,12 +370,12 @@ async function serverOf(
     (name) =>
       scripts[name] !== undefined &&
       !forDevelopers.test(scripts[name]) &&
-      // Where a build makes pages, other scripts only show them.
+      // For a static site, a start script is only a preview server unless it runs a file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
   if (script !== undefined) {
     const command = scripts[script] ?? ''
-    // Without the package manager in between, the app itself gets the signal to stop.
+    // Bypass the package manager so that the app receives the stop signal directly.
     const isDirect = /^node(?: [\w./=-]+)+$/.test(command) && scripts[`pre${script}`] === undefined
     return {
       start: isDirect ? command : script === 'start' ? `${manager} start` : `${manager} run ${script}`,
@@ -403,7 +407,7 @@ const configOf = async (name: string, { paths, read }: AppFolder): Promise<strin
   return file === undefined ? null : read(file)
 }
 
-/** Where a build without a server puts its pages; null where none is known. */
+/** Returns the output folder of a static build, or null if it is unknown. */
 async function pagesOf(
   folder: AppFolder,
   scripts: Readonly<Record<string, string>>,
@@ -425,7 +429,8 @@ function angularPages(text: string | null): string {
   const [, plain, parts = ''] = /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
   const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(parts)?.[1] ?? `dist/${name}`
   const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(parts)?.[1] ?? 'browser'
-  // This builder puts pages beside those of a server. Other settings may be named like it.
+  // The application builder writes browser and server output to separate subfolders. Match the "builder" key,
+  // because other settings also end in ":application".
   const hasBoth = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
   return hasBoth && browser !== '' ? `${path}/${browser}` : path
 }

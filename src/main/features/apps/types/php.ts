@@ -1,10 +1,10 @@
-// PHP apps under Apache, with Composer's packages and the extensions that they name.
+// Detects PHP apps and serves them with Apache, installing Composer packages and required extensions.
 import { jsonOf } from '../../../core/platform/jsonOf.ts'
 import { install, lines, newestIn, run, startWith, type Detect } from './detect.ts'
 
 const releases = ['8.4', '8.3', '8.2', '8.1', '8.0', '7.4'] as const
 
-/** Extensions that the image has not, with the Debian packages that they are built with. */
+/** Extensions that the image lacks, with the Debian packages needed to compile them. */
 const extensions: Readonly<Record<string, readonly string[]>> = {
   bcmath: [],
   calendar: [],
@@ -25,7 +25,6 @@ const extensions: Readonly<Record<string, readonly string[]>> = {
   xsl: ['libxslt1-dev'],
   zip: ['libzip-dev'],
 }
-/** Those that PECL has. */
 const fromPecl = ['apcu', 'igbinary', 'mongodb', 'redis']
 
 export const php: Detect = async ({ paths, read }, wishes) => {

@@ -1,9 +1,9 @@
-// Python apps: how they install, and which server runs them.
+// Detects Python apps, their package manager and their server.
 import { install, lines, newestIn, portIn, run, startWith, type AppFolder, type Detect } from './detect.ts'
 
 const releases = ['3.13', '3.12', '3.11', '3.10', '3.9'] as const
 
-/** Debian packages by what is built with them; most packages bring all they need. */
+/** Debian packages needed by specific Python packages. Most others ship self-contained wheels. */
 const systemPackages: ReadonlyArray<readonly [RegExp, readonly string[]]> = [
   [/\bpsycopg2?\b(?!-binary|\[binary)/, ['gcc', 'libc6-dev', 'libpq-dev']],
   [/\bmysqlclient\b/, ['gcc', 'libc6-dev', 'default-libmysqlclient-dev', 'pkg-config']],
@@ -28,7 +28,7 @@ export const python: Detect = async (folder, wishes) => {
     !paths.has('manage.py')
   )
     return null
-  // uv takes nothing but the release that is named.
+  // uv accepts only the exact pinned version.
   const release = paths.has('uv.lock') ? /\d+(?:\.\d+)+/ : /\d+\.\d+/
   const named = release.exec((await read('.python-version')) ?? (await read('runtime.txt')) ?? '')?.[0]
   const range = /^(?:requires-python|python|python_version)\s*=\s*"([^"]+)"/m.exec(
@@ -37,12 +37,12 @@ export const python: Detect = async (folder, wishes) => {
   const exact = paths.has('uv.lock') ? /^\s*==\s*(\d+(?:\.\d+){2})$/.exec(range ?? '')?.[1] : undefined
   const version = wishes.version ?? named ?? exact ?? newestIn(range, releases)
 
-  // Comments name packages that are not installed.
+  // Strip comments, which may mention packages that are not installed.
   const needs = `${requirements ?? ''}\n${project ?? ''}\n${pipfile ?? ''}`
     .replaceAll(/#.*$/gm, '')
     .toLowerCase()
   const lacking = systemPackages.flatMap(([test, packages]) => (test.test(needs) ? packages : []))
-  // Many ask git for their version when they start; without a repository they go on, without the program they end.
+  // Many apps run git at startup to get their version. They tolerate a missing repository but crash without git.
   const texts = await textsOf(folder, isOfApp)
   if (texts.some(([, text]) => /['"]git(?: (?:describe|log|rev-parse|show)\b|['"], ?['"])/.test(text)))
     lacking.push('git')
@@ -76,7 +76,7 @@ export const python: Detect = async (folder, wishes) => {
   }
 }
 
-/** Whether a Pipfile.lock has the packages that the Pipfile names, in the versions that it pins: pipenv refuses an older one. */
+/** Whether Pipfile.lock matches the Pipfile's packages and pinned versions. pipenv rejects a stale lock file. */
 function locks(pipfile: string, lock: string): boolean {
   const packages = /^\[packages\]\s*$([\s\S]*?)(?=^\[|$(?![\s\S]))/m.exec(pipfile)?.[1] ?? ''
   const locked = lock.toLowerCase().replaceAll('_', '-')
@@ -88,7 +88,10 @@ function locks(pipfile: string, lock: string): boolean {
   })
 }
 
-/** The packages before the other files, so that they stay cached. @param server is installed, too; may be empty */
+/**
+ * Installs dependencies before copying the source, so that their layer stays cached.
+ * @param server an additional package to install, or empty
+ */
 function installed(
   { paths }: AppFolder,
   requirements: string | null,
@@ -99,7 +102,7 @@ function installed(
   const pip = (what: string): string => run(`pip install ${what}`, '/root/.cache/pip')
   const more = server === '' ? [] : [pip(server)]
   if (paths.has('uv.lock')) {
-    // Members of a workspace are needed to install anything.
+    // Installing in a workspace needs all of its members.
     const isWhole = /^\[tool\.uv\.(?:workspace|sources)/m.test(project ?? '')
     const sync = (flags: string): string => run(`uv sync --frozen --no-dev${flags}`, '/root/.cache/uv')
     return [
@@ -133,7 +136,7 @@ function installed(
       'COPY . .',
     ]
   if (requirements !== null) {
-    // `-r base.txt`, `-e .` and `./library` are files beside it.
+    // `-r base.txt`, `-e .` and `./library` refer to other files in the repository.
     const isWhole = /^\s*(?:-[rce]\b|--requirement|--constraint|--editable|\.)/m.test(requirements)
     const packages = pip('-r requirements.txt')
     return isWhole
@@ -155,7 +158,7 @@ function installed(
 
 interface Server {
   readonly title: string
-  /** The package that it is started with; empty where the app starts itself. */
+  /** The server package, such as gunicorn. Empty if the app runs its own server. */
   readonly server: string
   readonly build: string
   readonly start: string
@@ -220,7 +223,7 @@ async function serverOf(folder: AppFolder, needs: string, main: string | undefin
   }
 }
 
-/** As `shop.main:app`: where the app of a framework is made, the file that lies highest first. */
+/** Finds the application object, such as `shop.main:app`, searching the shallowest files first. */
 async function appIn(folder: AppFolder, framework: string): Promise<string | undefined> {
   const texts = await textsOf(folder, isOfApp)
   const made = new RegExp(String.raw`^(\w+)(?:\s*:\s*\w+)?\s*=\s*(?:\w+\.)?${framework}\(`, 'm')
@@ -243,7 +246,7 @@ const moduleOf = (path: string): string =>
     .replace(/(?:\/__init__)?\.py$/, '')
     .replaceAll('/', '.')
 
-/** Python files in the upper folders, the highest first. */
+/** Reads Python files up to four levels deep, shallowest first. */
 async function textsOf(
   { paths, read }: AppFolder,
   isWanted: (path: string) => boolean,

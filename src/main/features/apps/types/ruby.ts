@@ -1,10 +1,10 @@
-// Ruby apps with a Gemfile: Rails, Sinatra, and whatever else has a config.ru.
+// Detects Ruby apps with a Gemfile: Rails, Sinatra and other Rack apps.
 import { install, lines, newestIn, pinnedIn, run, startWith, type AppFolder, type Detect } from './detect.ts'
 import { nodeBeside, packagesBeside } from './nodejs.ts'
 
 const releases = ['3.4', '3.3', '3.2', '3.1'] as const
 
-/** Debian packages by the gems that need them. */
+/** Debian packages needed by specific gems. */
 const systemPackages: Readonly<Record<string, readonly string[]>> = {
   pg: ['libpq-dev'],
   mysql2: ['default-libmysqlclient-dev'],
@@ -15,7 +15,7 @@ const systemPackages: Readonly<Record<string, readonly string[]>> = {
   mini_magick: ['imagemagick'],
 }
 
-/** Gems that make assets with Node.js. */
+/** Gems that build assets with Node.js. */
 const withNode = /^(?:(?:js|css)bundling-rails|webpacker|shakapacker|vite_rails|execjs|terser|uglifier)$/
 const withAssets = /^(?:propshaft|sprockets(?:-rails)?|sassc?-rails|webpacker|shakapacker|vite_rails)$/
 
@@ -36,7 +36,7 @@ export const ruby: Detect = async (folder, wishes) => {
   const start = wishes.start || app.start
   const port = wishes.port ?? 3000
   const hasNode = isRails && gems.some((name) => withNode.test(name))
-  // Other files that the Gemfile reads, and gems that lie in the repository.
+  // The Gemfile may load other files or refer to gems inside the repository.
   const needsAll =
     /\b(?:gemspec|eval_gemfile|require_relative|instance_eval)\b|\bpath(?::| *=>| +['"])/.test(gemfile) ||
     [...paths].some((path) => path.startsWith('vendor/cache/'))
@@ -60,7 +60,7 @@ export const ruby: Detect = async (folder, wishes) => {
       needsAll ? 'COPY . .' : `COPY ${first.join(' ')} ./`,
       'RUN bundle install',
       !needsAll && 'COPY . .',
-      // Ruby has had no web server of its own since 3.0. The copy above would undo this.
+      // Ruby has not bundled a web server since 3.0. This must follow the COPY, which would overwrite the Gemfile.
       !hasServer && 'RUN bundle add puma',
       ...(hasNode ? await packagesBeside(folder) : []),
       build !== '' && run(build),
@@ -76,13 +76,13 @@ export const ruby: Detect = async (folder, wishes) => {
 const packagesOf = (gem: string): readonly string[] =>
   Object.hasOwn(systemPackages, gem) ? (systemPackages[gem] ?? []) : []
 
-/** Rails does not start in production without one of them. */
+/** Rails does not start in production without one of these variables. */
 const keyOf = ({ paths }: AppFolder): string =>
   paths.has('config/credentials.yml.enc') || paths.has('config/credentials/production.yml.enc')
     ? 'RAILS_MASTER_KEY'
     : 'SECRET_KEY_BASE'
 
-/** Bundler refuses any other release than the one that a Gemfile names, so that comes first. */
+/** The Gemfile's version takes precedence, because Bundler rejects any other. */
 async function releaseOf(folder: AppFolder, gemfile: string, lock: string): Promise<string> {
   const range = /^\s*ruby[\s(]+((?:['"][^'"]+['"][, ]*)+)/m.exec(gemfile)?.[1]
   return (
@@ -100,12 +100,12 @@ interface Server {
   readonly because: string
 }
 
-/** Null where the Gemfile is one of tools, such as Jekyll or fastlane. */
+/** Returns null if the Gemfile only lists tools such as Jekyll or fastlane. */
 async function serverOf({ paths, read }: AppFolder, gems: readonly string[]): Promise<Server | null> {
   const application = await read('config/application.rb')
   if (application !== null && /Rails::Application/.test(application)) {
     const server = 'bundle exec rails server -b 0.0.0.0'
-    // A database in a file is the task's own. One on a server is migrated once, by the command before each version.
+    // SQLite is local to the task, so it is migrated at startup. The pre-deploy command migrates a database server.
     const isOwn = gems.includes('sqlite3') && !gems.some((name) => /^(?:pg|mysql2|trilogy)$/.test(name))
     const hasAssets =
       gems.some((name) => withAssets.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)
@@ -137,7 +137,7 @@ async function serverOf({ paths, read }: AppFolder, gems: readonly string[]): Pr
   return null
 }
 
-/** How each starts a config.ru. */
+/** The command that runs config.ru with each server. */
 const servers: Readonly<Record<string, string>> = {
   puma: 'puma -b tcp://0.0.0.0:$PORT',
   falcon: 'falcon serve -b http://0.0.0.0:$PORT',

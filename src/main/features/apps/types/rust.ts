@@ -1,4 +1,4 @@
-// Rust apps: one program of a package or a workspace, in a small image.
+// Detects Rust apps and builds one binary from a package or workspace into a small image.
 import { posix } from 'node:path'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { z } from 'zod'
@@ -27,7 +27,7 @@ const frameworks = [
   ['tiny_http', 'Rust'],
 ] as const
 
-/** Debian packages that the images lack, by what Cargo's files name: to build, and to run. */
+/** Extra Debian packages for building and running, selected by patterns in the Cargo files. */
 const systemPackages: ReadonlyArray<readonly [RegExp, build: readonly string[], run: readonly string[]]> = [
   [/\b(?:prost|tonic)-build\b/, ['protobuf-compiler'], []],
   [/"cmake"/, ['cmake'], []],
@@ -45,7 +45,7 @@ export const rust: Detect = async (folder, wishes) => {
   const programs = await programsIn(folder)
   const program = programs.find(({ name }) => wishes.build?.split(/[\s=]+/).includes(name)) ?? programs[0]
   if (program === undefined) return null
-  // Projects in other languages have tools that are written in Rust.
+  // Projects in other languages may include tools written in Rust.
   const isTool =
     program.framework === undefined &&
     ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
@@ -53,9 +53,9 @@ export const rust: Detect = async (folder, wishes) => {
 
   const toolchain = (await read('rust-toolchain.toml')) ?? (await read('rust-toolchain'))
   const channel = /^\s*(?:channel\s*=\s*["'])?(\d+\.\d+(?:\.\d+)?|nightly|beta)/m.exec(toolchain ?? '')?.[1]
-  // rustup fetches these by itself.
+  // rustup downloads these channels automatically.
   const isUnstable = channel === 'nightly' || channel === 'beta'
-  // `rust-version` only names the oldest release that will do.
+  // `rust-version` is ignored because it is only the minimum supported version.
   const version =
     wishes.version ?? (isUnstable ? undefined : channel) ?? (await pinnedIn(folder, 'rust')) ?? '1'
   const locked = paths.has('Cargo.lock') ? ' --locked' : ''
@@ -116,7 +116,7 @@ export const rust: Detect = async (folder, wishes) => {
   }
 }
 
-/** The program runs on the Debian that it was built on. Images of older releases exist for older ones only. */
+/** The runtime image must match the build image's Debian release. Older Rust images use older releases. */
 function debianOf(version: string): string {
   const minor = Number(/^1\.(\d+)/.exec(version)?.[1] ?? Infinity)
   return minor >= 90 ? 'trixie' : minor >= 72 ? 'bookworm' : 'bullseye'
@@ -134,7 +134,7 @@ const manifest = z.object({
   dependencies: z.record(z.string(), z.unknown()).default({}),
 })
 
-/** Errors: `input.invalid` where Cargo would refuse it, too. */
+/** Throws `input.invalid` if the manifest is invalid. */
 async function manifestAt({ read }: AppFolder, folder: string): Promise<z.infer<typeof manifest>> {
   const path = posix.join(folder, 'Cargo.toml')
   try {
@@ -146,13 +146,13 @@ async function manifestAt({ read }: AppFolder, folder: string): Promise<z.infer<
 
 interface Program {
   readonly name: string
-  /** Of its package; `.` for the root. */
+  /** The package folder, or `.` for the root. */
   readonly folder: string
-  /** The title of what it serves HTTP with. */
+  /** Display name of the web framework. */
   readonly framework: string | undefined
 }
 
-/** Of the package and the members of its workspace, the most likely server first. */
+/** Lists the binaries of the package and its workspace members, with the most likely server first. */
 async function programsIn(top: AppFolder): Promise<Program[]> {
   const { workspace } = await manifestAt(top, '.')
   if (
@@ -170,7 +170,7 @@ async function programsIn(top: AppFolder): Promise<Program[]> {
   const found: Array<Program & { readonly rank: number }> = []
   for (const folder of ['.', ...members.toSorted()]) {
     const { package: own, bin, dependencies } = await manifestAt(top, folder)
-    // Tauri makes programs for desktops.
+    // Skip Tauri, which builds desktop apps.
     if (own === undefined || 'tauri' in dependencies) continue
     const framework = frameworks.find(([name]) => name in dependencies)?.[1]
     const sources = `${posix.join(folder, 'src')}/`
@@ -199,7 +199,7 @@ async function programsIn(top: AppFolder): Promise<Program[]> {
   return found.toSorted((a, b) => b.rank - a.rank)
 }
 
-/** As in `"0.0.0.0:3000"`, `("0.0.0.0", 8080)` and `([0, 0, 0, 0], 3030)`. */
+/** Matches `"0.0.0.0:3000"`, `("0.0.0.0", 8080)` and `([0, 0, 0, 0], 3030)`. */
 const address =
   /(?:"0\.0\.0\.0:|"\[::\]:|(?:"0\.0\.0\.0"|\[0, ?0, ?0, ?0\]|UNSPECIFIED(?:\.into\(\))?),\s*)(\d{2,5})\b/
 

@@ -1,10 +1,10 @@
-// Static pages, and the web server for those that a build makes.
+// Detects static sites and generates the nginx stage that serves static files.
 import { pinnedImage } from '../../../../shared/imageTags.ts'
 import { lines, type Detect } from './detect.ts'
 
 /**
- * @param from the folder of the pages, as COPY takes it
- * @param kind an app draws its pages in the browser: all addresses lead to index.html, unless its build made a page for unknown ones
+ * @param from the COPY source of the site's files
+ * @param kind `app` is a single-page app: unknown paths serve index.html, unless the build produced a 404 page
  */
 export function served(from: string, port: number, kind: 'app' | 'pages'): string[] {
   const config = [
@@ -15,7 +15,7 @@ export function served(from: string, port: number, kind: 'app' | 'pages'): strin
     '  gzip on;',
     '  gzip_types text/css text/javascript application/javascript application/json image/svg+xml;',
     '  error_page 404 /404.html;',
-    // Such as .env and .git: nobody means to publish them.
+    // Never serve dotfiles such as .env and .git.
     '  location ~ /\\.(?!well-known/) { return 404; }',
     `  location / { try_files $uri $uri.html $uri/ ${kind === 'app' ? '@other' : '=404'}; }`,
     ...(kind === 'app'

@@ -1,5 +1,5 @@
-// The webhook of each cluster. A delivery changes nothing: it is written down, and whichever program watches the repositories then
-// looks at that one without waiting.
+// One webhook per cluster. A delivery is only recorded. The process that polls the repositories sees the record
+// and checks that repository immediately.
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -13,8 +13,8 @@ import type { FollowedRepository } from '../watchCommits.ts'
 import { freshSecret, repositoryIn, senderOf, signatureOf } from './signature.ts'
 
 /**
- * Takes a delivery for a cluster. @param body reads it; null where it is too large @returns what came of it
- * Errors: `rpc.forbidden`, `input.invalid`.
+ * Handles a delivery and returns a result message. Throws `rpc.forbidden` or `input.invalid`.
+ * @param body reads the request body, or returns null if it is too large
  */
 export type ReceiveWebhook = (
   connectionId: string,
@@ -28,10 +28,13 @@ interface Parts {
 }
 
 const mostMiB = 5
-/** Anybody can send what is refused: that is written down no more often. */
+/** Anyone can send an invalid delivery, so recording them is rate-limited. */
 const refusalEveryMs = 1000
 
-/** By its path alone: a server has other names over SSH, and from inside its network. @param name as in `shop/web` */
+/**
+ * Compares only the path, because a server can have different hostnames over SSH or on its internal network.
+ * @param name such as `shop/web`
+ */
 const isNamed = (url: string, name: string): boolean =>
   `/${repositoryAt(url).path}`.toLowerCase().endsWith(`/${name.toLowerCase()}`)
 
@@ -62,7 +65,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
     secret: async ({ connectionId }) => ({ secret: secretOf(clusters.connection(connectionId).id) }),
     renew: async ({ connectionId }, { caller }) => {
       const { id } = clusters.connection(connectionId)
-      const what = secretOf(id) === null ? 'turn on the webhook' : 'renew the secret of the webhook'
+      const what = secretOf(id) === null ? 'turn on the webhook' : 'renew the webhook secret'
       const secret = freshSecret()
       await secrets.keep(owners.webhook(id), 0, secret)
       record(id, caller, what)
@@ -74,7 +77,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
       book.forgetDeliveries(connectionId)
     },
     setAddress: async ({ connectionId, address }, { caller }) => {
-      record(connectionId, caller, `set the address of the webhook to ${address || 'that of the page'}`)
+      record(connectionId, caller, `set the webhook address to ${address || 'the default'}`)
       book.setAddress(connectionId, address)
     },
   }
@@ -83,10 +86,10 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
   const receive: ReceiveWebhook = async (connectionId, headers, read) => {
     const sender = senderOf(headers)
     const secret = secretOf(connectionId)
-    // The same answer whether there is such a webhook or not.
+    // Use the same error whether or not the webhook exists, to avoid revealing that.
     const forbidden = new AppError(
       'rpc.forbidden',
-      'The delivery is not signed with the secret of this webhook.',
+      'The delivery is not signed with this webhook’s secret.',
       {
         hint: 'Copy the address and the secret from the Webhook panel of an app.',
       },
@@ -113,7 +116,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
     if (body === null) {
       const why = `The delivery is larger than ${mostMiB} MiB.`
       throw refused(
-        new AppError('input.invalid', why, { hint: 'Its commits are found within a minute.' }),
+        new AppError('input.invalid', why, { hint: 'Polling will still find the commits within a minute.' }),
         why,
       )
     }
@@ -123,7 +126,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
       throw refused(forbidden, `Wrong signature. Enter the secret in ${sender.server} again.`)
     const repository = repositoryIn(body)
     if (repository === null)
-      return note('', 'ignored', 'The secret is right. The delivery names no repository.')
+      return note('', 'ignored', 'The signature is valid, but the delivery names no repository.')
     const followers = followed().filter(
       (each) => each.connectionId === connectionId && isNamed(each.url, repository),
     )
@@ -136,7 +139,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
           : 'The cluster is not connected.',
       )
     const names = listed(followers.map(({ follower }) => follower))
-    const result = note(repository, 'accepted', `Started a lookup of ${repository} for ${names}.`)
+    const result = note(repository, 'accepted', `Started checking ${repository} for ${names}.`)
     onPush()
     return result
   }
@@ -144,7 +147,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
   return {
     handlers,
     receive,
-    /** When a delivery last told of a repository; 0 where none did. */
+    /** Time of the last delivery for the repository, or 0 if there was none. */
     pushedAt: (connectionId: string, url: string): number =>
       Date.parse(
         book.deliveries(connectionId).find(({ repository }) => repository !== '' && isNamed(url, repository))

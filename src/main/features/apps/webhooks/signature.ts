@@ -1,4 +1,4 @@
-// How GitHub, GitLab and Gitea sign a delivery, and what it says. Pure.
+// Verifies and parses webhook deliveries from GitHub, GitLab and Gitea.
 import { createHmac, randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
@@ -7,25 +7,25 @@ import { jsonOf } from '../../../core/platform/jsonOf.ts'
 import { sameToken } from '../../people/index.ts'
 
 const prefix = 'whsec_'
-/** In the form that GitLab asks of a signing token; the other fields take any text. */
+/** Uses the format that GitLab requires for a signing token. The other secret fields accept any text. */
 export const freshSecret = (): string => `${prefix}${randomBytes(32).toString('base64')}`
 
 const headerIn = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
 
-/** Gitea and Forgejo send the headers of GitHub beside their own. */
+/** Order matters: Gitea and Forgejo also send GitHub's headers. */
 const eventHeaders = [
   ['Gitea', 'x-gitea-event'],
   ['GitLab', 'x-gitlab-event'],
   ['GitHub', 'x-github-event'],
 ] as const
 
-/** Who claims to send it; null where it is no Git server. */
+/** Identifies the sender from unverified headers. Returns null if it is not a supported Git server. */
 export function senderOf(headers: IncomingHttpHeaders): Pick<WebhookDelivery, 'server' | 'event'> | null {
   const found = eventHeaders.find(([, name]) => headers[name] !== undefined)
   return found === undefined ? null : { server: found[0], event: headerIn(headers, found[1]).slice(0, 50) }
 }
 
-/** Compares in constant time. @param body as it came */
+/** Compares in constant time. `body` must be the raw request body. */
 export function signatureOf(
   headers: IncomingHttpHeaders,
   body: Buffer,
@@ -67,6 +67,6 @@ function payloadIn(body: Buffer): string {
   return text.startsWith('payload=') ? (new URLSearchParams(text).get('payload') ?? '') : text
 }
 
-/** As in `shop/web`; null if the delivery names no repository. */
+/** Returns a name such as `shop/web`, or null if the delivery has no repository. */
 export const repositoryIn = (body: Buffer): string | null =>
   about.safeParse(jsonOf(payloadIn(body))).data ?? null

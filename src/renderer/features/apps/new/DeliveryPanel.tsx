@@ -1,4 +1,4 @@
-// Which node builds a new app, and how its image reaches the others.
+// Selects a new app's build node and how its image is distributed.
 import { Autocomplete, Radio, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
@@ -47,7 +47,7 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
               description={
                 hasOwn
                   ? 'Nodes that join later pull it without Swarmdeck.'
-                  : `Over SSH, to ${formatPlural(ready.length - apart.length, 'node')}. Needs no registry. Only missing layers travel.`
+                  : `Over SSH, to ${formatPlural(ready.length - apart.length, 'node')}. No registry is needed. Only missing layers are copied.`
               }
             />
             <Radio
@@ -60,7 +60,7 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
         {registry === null && !hasOwn && apart.length > 0 && (
           <div className={classes.checks}>
             <StatusWord status="warn">
-              Swarmdeck has no link to{' '}
+              Swarmdeck is not connected to{' '}
               {apart.length > 3 ? `${apart.length} nodes` : formatList(apart.map(({ hostname }) => hostname))}
             </StatusWord>
             <p className={classes.faint}>They do not get the image, so no task starts there.</p>
@@ -84,10 +84,10 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
             {server !== '' && (
               <p className={classes.faint}>
                 {servers.includes(server) ? (
-                  `Pushed with the login saved for ${server}.`
+                  `Pushed with the credentials saved for ${server}.`
                 ) : (
                   <>
-                    No login is saved for {server}. <Link to={address.settings}>Log in…</Link>
+                    No credentials are saved for {server}. <Link to={address.settings}>Log in…</Link>
                   </>
                 )}
               </p>
@@ -97,7 +97,7 @@ export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
         <Select
           label="Built on"
           data={[
-            { value: '', label: 'a node that has room' },
+            { value: '', label: 'the least loaded node' },
             ...ready.map(({ id, hostname }) => ({ value: id, label: hostname })),
           ]}
           value={buildOn}

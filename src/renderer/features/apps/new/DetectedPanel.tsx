@@ -1,4 +1,4 @@
-// What was recognized in the repository: fields to correct it, and the Dockerfile that is written from them.
+// Shows the detected build settings as editable fields, next to the Dockerfile generated from them.
 import { Button, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core'
 import { secretsUsed, stagesIn, usualStage } from '../../../../shared/apps/dockerfileParts.ts'
 import { useId } from 'react'
@@ -19,7 +19,7 @@ import { VariablesPart } from './VariablesPart.tsx'
 export interface DetectedPanelProps {
   readonly plan: AppPlan
   readonly saving: Saving | null
-  /** Why the fields make no Dockerfile. */
+  /** The error from generating the Dockerfile, if any. */
   readonly trouble: AppErrorData | null
   readonly edits: Edits
   readonly errors: FieldErrors
@@ -64,7 +64,7 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
               label="Type"
               data={appType.options.map((value) => ({ value, label: typeNames[value] }))}
               value={edits.type ?? plan.type}
-              // What was said of one type says nothing of another.
+              // Overrides for one app type do not apply to another.
               onChange={(type) =>
                 onChange({
                   type: appType.parse(type),
@@ -102,9 +102,9 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
           {stages.length > 1 && stages.some((name) => name !== '') && (
             <Select
               label="Stage"
-              description="The part of the Dockerfile that becomes the image."
+              description="The Dockerfile stage that becomes the image."
               data={[
-                { value: '', label: `${stages.at(-1) || 'without a name'} (last)` },
+                { value: '', label: `${stages.at(-1) || 'unnamed'} (last)` },
                 ...stages.slice(0, -1).filter((name) => name !== ''),
               ]}
               value={edits.target ?? usualStage(stages)}
@@ -140,7 +140,7 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
             <div className={classes.variables} role="group" aria-label="Build secrets">
               <h3>
                 Build secrets{' '}
-                <span className={classes.faint}>named in the Dockerfile, not kept in the image. {kept}</span>
+                <span className={classes.faint}>used by the Dockerfile, not stored in the image. {kept}</span>
               </h3>
               {buildSecrets.map((name) => (
                 <div key={name} className={classes.variable}>
@@ -163,7 +163,7 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
             <code>Dockerfile</code>
             {isByHand ? (
               <>
-                <span>edited, so the fields are off</span>
+                <span>edited, so the fields are disabled</span>
                 <Button
                   size="compact-xs"
                   variant="subtle"
@@ -174,11 +174,11 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
               </>
             ) : (
               <span>
-                {plan.type === 'dockerfile' ? 'of the repository' : 'written from the fields'}, can be edited
+                {plan.type === 'dockerfile' ? 'from the repository' : 'generated from the fields'}, editable
               </span>
             )}
             <span id={leaveId} className={classes.leave}>
-              Esc, then Tab leaves it
+              Esc, then Tab to leave
             </span>
           </div>
           <div className={classes.code}>

@@ -68,7 +68,7 @@ const enterRepository = async () => {
   await userEvent.paste('https://git.lab/shop/returns.git')
 }
 
-it('fills everything in from the address, names what is missing, and makes a secret with the app', async () => {
+it('prefills the form from the repository, reports missing values and creates a secret with the app', async () => {
   const page = draw()
   await enterRepository()
   expect(await screen.findByText('Print labels', { exact: false })).toBeVisible()
@@ -99,7 +99,7 @@ it('fills everything in from the address, names what is missing, and makes a sec
   expect(page.kept()).not.toContain('s3cret')
 })
 
-it('keeps what was changed by hand when another branch is read', async () => {
+it('keeps manual edits when switching branches', async () => {
   const page = draw()
   await enterRepository()
   const port = await screen.findByRole('textbox', { name: 'Port' })
@@ -113,7 +113,7 @@ it('keeps what was changed by hand when another branch is read', async () => {
   expect(port).toHaveValue('8080')
 })
 
-it('asks for the login of a private repository below its address, and reads it then', async () => {
+it("asks for a private repository's credentials, then reads it", async () => {
   let isKnown = false
   const page = draw({
     'apps.look': () => {
@@ -126,10 +126,10 @@ it('asks for the login of a private repository below its address, and reads it t
     },
   })
   await enterRepository()
-  const login = await screen.findByRole('form', { name: 'Login for git.lab' })
-  await userEvent.type(within(login).getByLabelText('User name at git.lab'), 'mia')
+  const login = await screen.findByRole('form', { name: 'Credentials for git.lab' })
+  await userEvent.type(within(login).getByLabelText('Username for git.lab'), 'mia')
   await userEvent.type(within(login).getByLabelText('Access token'), 'token')
-  await userEvent.click(within(login).getByRole('button', { name: 'Save login and read' }))
+  await userEvent.click(within(login).getByRole('button', { name: 'Save and retry' }))
   expect(await screen.findByRole('button', { name: 'Create returns' })).toBeVisible()
   expect(page.kept()).not.toContain('token"')
 })
@@ -147,7 +147,7 @@ it('saves the Dockerfile to a branch that has none, not to a tag', async () => {
     expect(page.inputsOf('actions.preview').at(-1)).toMatchObject({ action: { saveDockerfile: true } }),
   )
   await userEvent.type(screen.getByRole('combobox', { name: 'Branch or tag' }), 'v1')
-  await waitFor(() => expect(save()).toHaveAccessibleDescription('v1 is no branch'))
+  await waitFor(() => expect(save()).toHaveAccessibleDescription('v1 is not a branch'))
 })
 
 it('offers the stages of a Dockerfile, and gives an app with SQLite one replica and a volume', async () => {
@@ -170,16 +170,16 @@ it('offers the stages of a Dockerfile, and gives an app with SQLite one replica 
   )
 })
 
-it('says which nodes are out of reach, and so run no task of it', async () => {
+it('warns about unreachable nodes that will not run the app', async () => {
   const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.2 is not known.').toData()
   const figures = sampleFigures({ missing: [{ nodeId: 'n2', error }] })
   draw({ 'metrics.watch': () => [figures] })
   await enterRepository()
-  expect(await screen.findByText(/has no link to node2/)).toBeVisible()
+  expect(await screen.findByText(/is not connected to node2/)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Connect 1 node…' })).toBeVisible()
 })
 
-it('leads to the stack editor where the folder holds a Compose file', async () => {
+it('links to the stack editor if the folder contains a Compose file', async () => {
   draw({
     'apps.look': () => {
       throw new AppError('input.invalid', 'Several services.', { details: { compose: 'compose.yaml' } })
@@ -192,14 +192,14 @@ it('leads to the stack editor where the folder holds a Compose file', async () =
   )
 })
 
-it('takes a password out of the address, and keeps it as a login', async () => {
+it('moves a password from the URL to the saved credentials', async () => {
   const page = draw({
     'apps.saveLogin': () => ({ server: 'https://git.lab', persistent: true }),
     'apps.logins': () => [],
   })
   await userEvent.click(field('Repository'))
   await userEvent.paste('https://mia:s%2Fcret@git.lab/shop/returns.git')
-  await userEvent.click(await screen.findByRole('button', { name: 'Save it as a login' }))
+  await userEvent.click(await screen.findByRole('button', { name: 'Save as credentials' }))
   expect(await screen.findByText('Print labels', { exact: false })).toBeVisible()
   expect(page.inputsOf('apps.saveLogin')).toMatchObject([{ username: 'mia', token: 's/cret' }])
   expect(page.inputsOf('apps.look')).toMatchObject([{ url: 'https://git.lab/shop/returns.git' }])

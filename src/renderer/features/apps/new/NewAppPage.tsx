@@ -1,4 +1,4 @@
-// A new app on one page: its repository is typed, everything else is filled in from it and can be changed.
+// The New app form. The user enters a repository, and the other fields are prefilled from it.
 import { Button } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
@@ -51,7 +51,7 @@ interface Draft {
   readonly source: AppSource
   readonly edits: Edits
 }
-/** What was created last by cluster and name: it can be changed and tried again. */
+/** The last submitted form per cluster and app name, so that a failed deploy can be edited and retried. */
 const drafts = new Map<string, Draft>()
 const empty: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
 
@@ -71,7 +71,7 @@ export function NewAppPage() {
   const { plan, isPlanned, trouble } = usePlan(found, edits)
   const saving = found === null ? null : savingIn(found, refs, connection.demo)
   const saveDockerfile = saving?.why === null && edits.saveDockerfile === true
-  // An earlier try has saved it.
+  // An earlier attempt already committed the Dockerfile.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))
@@ -88,14 +88,14 @@ export function NewAppPage() {
       return client.actions.run({ connectionId: connection.id, action: wanted })
     },
   })
-  // The service may be there before the page of the app is drawn.
+  // The service can appear before navigation finishes, which must not be reported as a name conflict.
   const isCreating = create.isPending || create.isSuccess
   const read = useMemo(
     () =>
       found === null || plan === null
         ? null
         : deployOf({ found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile }),
-    // It is made anew with each change of the cluster.
+    // `proxy` is a new object on every render, so depend on `proxyKey` instead.
     // oxlint-disable-next-line react/exhaustive-deps
     [found, plan, edits, name, domain, secretNames, proxyKey, hasCommits, saveDockerfile],
   )
@@ -118,7 +118,7 @@ export function NewAppPage() {
 
   const [settled] = useDebouncedValue(action, 250)
   const { preview, isCurrent, error } = useOutcome(connection.id, settled, secretNames)
-  /** Not called where the user has left the page meanwhile. */
+  /** Not called if the user has already left the page. */
   const showApp = () => {
     drafts.set(`${connection.id} ${name}`, { source, edits })
     void navigate(address.app(connection.id, name))
@@ -126,7 +126,7 @@ export function NewAppPage() {
   const waits = !repository.isCurrent
     ? repository.isReading
       ? 'The repository is being read'
-      : 'The repository is not read yet'
+      : 'The repository has not been read yet'
     : missing !== null
       ? missing.text
       : error !== null
@@ -225,7 +225,7 @@ export function NewAppPage() {
   )
 }
 
-/** What the repository holds, with what was said of it by hand. */
+/** Returns the detected plan with the user's overrides applied. */
 function usePlan(found: Reading | null, edits: Edits) {
   const client = useClient()
   const wishes = wishesIn(edits)
@@ -246,7 +246,7 @@ function usePlan(found: Reading | null, edits: Edits) {
   }
 }
 
-/** Null: nothing is asked. */
+/** No preview is requested while `action` is null. */
 function useOutcome(
   connectionId: string,
   action: ActionInput | null,
@@ -259,7 +259,7 @@ function useOutcome(
   return usePreview(connectionId, actions, action !== null)
 }
 
-/** Secrets that are made with the app; one that was made is not made again when the app was refused. */
+/** Tracks the secrets created with the app, so that retrying a rejected deploy does not create them twice. */
 function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
   const { connection } = useCluster()
   const client = useClient()

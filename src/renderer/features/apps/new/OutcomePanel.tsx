@@ -1,4 +1,4 @@
-// What will happen once an app is created, step by step, as computed from the live state.
+// Previews the steps of creating the app, based on the current cluster state.
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { ActionPreview } from '../../../../shared/model/operation.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -8,7 +8,7 @@ import { Panel } from '../../../ui/Panel.tsx'
 import classes from './NewApp.module.css'
 
 export interface OutcomePanelProps {
-  /** Whether enough is known to tell. */
+  /** Whether the form is complete enough for a preview. */
   readonly isKnown: boolean
   readonly preview: ActionPreview | null
   readonly error: AppErrorData | null
@@ -43,7 +43,7 @@ export function OutcomePanel({ isKnown, preview, error }: OutcomePanelProps) {
       )}
       {preview !== null && error === null && (
         <p className={classes.foot}>
-          Nothing else changes. Removing the app takes all of this away, but no data.
+          Nothing else changes. Removing the app undoes these steps but keeps its data.
         </p>
       )}
     </Panel>

@@ -1,4 +1,4 @@
-// Where an app comes from: the one thing that must be typed.
+// The repository fields, which are the only required input for a new app.
 import { Autocomplete, Button, Loader, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { Link } from 'react-router'
@@ -60,7 +60,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
             { group: 'Branches', items: [...branches] },
             { group: 'Tags', items: (refs?.tags ?? []).filter((tag) => !branches.includes(tag)) },
           ].filter(({ items }) => items.length > 0)}
-          // What is chosen is no search: the others are to be seen.
+          // If the value is an exact match, show all options instead of filtering by it.
           {...(known.has(source.ref) ? { filter: ({ options }) => options } : {})}
           limit={200}
           value={source.ref}
@@ -101,24 +101,23 @@ function LoginInAddress({ login, onSaved }: LoginInAddressProps) {
   return (
     <AttentionNotice
       tone="warn"
-      title="This address holds a password, which everybody could read in the app’s service"
+      title="This URL contains a password that anyone who can view the app’s service could read"
       actions={
         <Button
           size="xs"
           loading={save.isPending}
           onClick={() => save.mutate(undefined, { onSuccess: onSaved })}
         >
-          Save it as a login
+          Save as credentials
         </Button>
       }
     >
-      Saved, it is used for all repositories of that server, and never sent to the swarm. {kept}
+      Saved credentials are used for all repositories on that server and are never sent to the swarm. {kept}
       {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
     </AttentionNotice>
   )
 }
 
-/** How the reading goes, or what came of it. */
 function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
   const connectionId = useConnectionId()
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
@@ -154,7 +153,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
     return (
       <p className={classes.standing}>
         {source.url.trim() === '' ? (
-          'https, ssh or a folder of the machine that runs Swarmdeck. Everything else is filled in from it.'
+          'Enter an HTTPS or SSH URL, or a folder on the computer that runs Swarmdeck. The other fields are filled in automatically.'
         ) : (
           <Button size="xs" variant="default" onClick={read}>
             Read repository
@@ -167,7 +166,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
       <StatusGlyph status="ok" size={14} />
       <span>
         {isFolder ? (
-          'A folder without Git, read as it is.'
+          'This folder is not a Git repository, so its current files are used.'
         ) : (
           <>
             Commit <code>{found.commit.slice(0, 7)}</code> “{found.subject}” by {found.by},{' '}
@@ -175,7 +174,7 @@ function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>
           </>
         )}{' '}
         {formatPlural(found.files, 'file')}, {formatBytes(found.bytes)}.
-        {login !== undefined && ` Read with the login saved for ${new URL(login.server).host}.`}
+        {login !== undefined && ` Read with the credentials saved for ${new URL(login.server).host}.`}
       </span>
       <Button size="compact-xs" variant="subtle" onClick={read}>
         Read again

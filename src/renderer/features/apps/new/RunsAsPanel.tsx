@@ -1,4 +1,4 @@
-// How many tasks an app has, and what each of them may do.
+// A new app's runtime settings: name, replicas, memory, health check, networks and volumes.
 import { ActionIcon, NumberInput, Switch, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useCluster } from '../../../api/cluster.ts'
@@ -31,7 +31,7 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
   const setVolume = (index: number, part: Partial<(typeof volumes)[number]>) =>
     onChange({ volumes: volumes.map((each, at) => (at === index ? { ...each, ...part } : each)) })
   return (
-    <Panel title="Runs as">
+    <Panel title="Runtime">
       <div className={classes.fields}>
         <TextInput
           {...plain}
@@ -64,15 +64,15 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
         <TextInput
           {...plain}
           label="Health check"
-          placeholder={edits.healthCheck === undefined ? 'by its type, or /healthz' : 'none'}
+          placeholder={edits.healthCheck === undefined ? 'automatic, or a path like /healthz' : 'none'}
           value={edits.healthCheck ?? ''}
           onChange={(event) => onChange({ healthCheck: event.currentTarget.value })}
           error={errors['healthCheck']}
         />
         <TextInput
           {...plain}
-          label="Command before each version"
-          placeholder="none, or npm run migrate"
+          label="Pre-deploy command"
+          placeholder="optional, such as npm run migrate"
           value={edits.before ?? ''}
           onChange={(event) => onChange({ before: event.currentTarget.value })}
           error={errors['before']}
@@ -111,7 +111,7 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
             </div>
           ))}
           {plan.data !== undefined && volumes.length === 0 && (
-            <StatusWord status="warn">Keeps data in {plan.data.because}: add a volume for it</StatusWord>
+            <StatusWord status="warn">Stores data in {plan.data.because}: add a volume for it</StatusWord>
           )}
           {errors['volumes'] !== undefined && <p className={classes.wrong}>{errors['volumes']}</p>}
           <div className={classes.row}>
@@ -131,11 +131,11 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
           </div>
         </div>
         <Switch
-          label="Deploy new commits by itself"
+          label="Deploy new commits automatically"
           description={
             hasCommits
-              ? 'Looked up every minute while Swarmdeck or its browser host runs.'
-              : 'A folder without Git has no commits: deploy it again when it has changed.'
+              ? 'Checked every minute while Swarmdeck or its browser host is running.'
+              : 'This folder is not a Git repository. Redeploy it manually after changes.'
           }
           checked={hasCommits && (edits.autoDeploy ?? true)}
           disabled={!hasCommits}

@@ -1,4 +1,4 @@
-// The environment of a new app: the variables that its repository names, and others, each with a value or a secret.
+// Edits a new app's detected and added environment variables. Each is a plain value or a secret.
 import { ActionIcon, Menu, Select, TextInput, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -41,7 +41,7 @@ export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartPr
     <div className={classes.variables} role="group" aria-label="Environment">
       <h3>
         Environment{' '}
-        {plan.variables.length > 0 && <span className={classes.faint}>that the repository asks for</span>}
+        {plan.variables.length > 0 && <span className={classes.faint}>detected in the repository</span>}
       </h3>
       {shown.map((variable, index) => (
         <div key={isNamed(index) ? variable.name : index} className={classes.variable}>
@@ -70,8 +70,8 @@ export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartPr
       {errors['env'] !== undefined && <p className={classes.wrong}>{errors['env']}</p>}
       {shown.some(({ kind }) => kind !== 'value') && (
         <p className={classes.faint}>
-          A secret is a file in /run/secrets, and {fileVariable('NAME')} holds its path. A program that reads
-          only NAME needs a value: whoever may look at the service can read it.
+          A secret is mounted as a file in /run/secrets, and {fileVariable('NAME')} contains its path. If the
+          app only reads NAME, use a plain value. Anyone who can view the service can read plain values.
         </p>
       )}
       <div className={classes.row}>
@@ -125,7 +125,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
     <TextInput
       {...common}
       type={kind === 'newSecret' ? 'password' : 'text'}
-      placeholder={kind === 'newSecret' ? 'its text' : ''}
+      placeholder={kind === 'newSecret' ? 'secret value' : ''}
       value={value}
       onChange={(event) => onChange({ ...variable, value: event.currentTarget.value })}
       autoComplete={kind === 'newSecret' ? 'new-password' : 'off'}
@@ -154,7 +154,7 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
         {kinds.map((each) => (
           <Menu.Item
             key={each}
-            // A text that was typed stays, but no secret's name becomes one.
+            // Keep the entered text, but never confuse an existing secret's name with a value.
             onClick={() =>
               onChange({
                 ...variable,
@@ -173,6 +173,6 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
 
 const kindItems: Readonly<Record<VariableKind, string>> = {
   value: 'Value, readable in the service',
-  secret: 'Secret of this swarm',
+  secret: 'Existing secret',
   newSecret: 'New secret',
 }

@@ -1,4 +1,4 @@
-// Where a new app will answer: its domain, whether DNS leads here, and what routes it.
+// A new app's domain or published port, with DNS and Traefik checks.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
@@ -17,9 +17,9 @@ import type { Edits } from './newApp.ts'
 
 export interface WhereToPanelProps {
   readonly domain: string
-  /** The one that runs; undefined where none does. */
+  /** Undefined if the swarm has no Traefik. */
   readonly traefik: Service | undefined
-  /** Of the one that would be set up. */
+  /** The settings to use if Traefik has to be set up. */
   readonly proxy: ProxySettings
   readonly edits: Edits
   readonly errors: FieldErrors
@@ -39,7 +39,7 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
           <TextInput
             {...plain}
             label="Domain"
-            placeholder="none: a published port"
+            placeholder="none (use a published port)"
             value={domain}
             onChange={(event) => onChange({ domain: event.currentTarget.value.trim().toLowerCase() })}
             error={errors['address']}
@@ -56,7 +56,7 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
         {domain === '' ? (
           <NumberInput
             label="Published port"
-            description="Every node answers for it there."
+            description="The app is reachable on this port of every node."
             placeholder="Docker chooses one"
             value={edits.publishedPort ?? ''}
             onChange={(publishedPort) => onChange({ publishedPort })}
@@ -69,7 +69,9 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
           <div className={classes.checks} aria-live="polite">
             <DnsLine domain={domain} entry={settings?.node ?? null} />
             {traefik === undefined ? (
-              <StatusWord status="warn">Traefik is missing: it is set up first</StatusWord>
+              <StatusWord status="warn">
+                Traefik, the reverse proxy that routes domains to apps, will be set up first
+              </StatusWord>
             ) : (
               <StatusWord status="ok">{traefik.name} routes it</StatusWord>
             )}
@@ -85,7 +87,7 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
         {domain !== '' && traefik === undefined && (
           <div className={classes.pair}>
             <TextInput
-              label="E-mail for Let’s Encrypt"
+              label="Email for Let’s Encrypt"
               type="email"
               placeholder="ops@example.com"
               value={proxy.email}
@@ -101,7 +103,7 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
             />
             <Switch
               label="Staging certificate"
-              description="For a first try: browsers do not trust it. Let’s Encrypt limits how often others may fail."
+              description="For testing only, because browsers do not trust it. Let’s Encrypt limits failed requests for real certificates."
               checked={proxy.staging}
               onChange={(event) =>
                 onChange({ proxy: { ...edits.proxy, staging: event.currentTarget.checked } })
@@ -115,7 +117,7 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
   )
 }
 
-/** @param entry host name of the node that takes requests; null: any does */
+/** @param entry hostname of the node that accepts requests, or null if every node does */
 export function DnsLine({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
   const { connection, nodes } = useCluster()
   const client = useClient()
@@ -125,7 +127,7 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
     queryKey: ['dns', connection.id, settled],
     queryFn: ({ signal }) => client.apps.dns({ connectionId: connection.id, domain: settled }, { signal }),
     enabled: isDomain,
-    // Who creates the record meanwhile sees that it is there.
+    // Poll so that a newly created record shows up.
     refetchInterval: 15_000,
     retry: false,
   }).data
@@ -136,7 +138,7 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
   if (here.length > 0)
     return (
       <StatusWord status="ok">
-        DNS leads to{' '}
+        DNS points to{' '}
         {here.length > 3 ? `${here.length} nodes` : formatList(here.map(({ hostname }) => hostname))}
       </StatusWord>
     )
@@ -146,8 +148,8 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
     <div>
       <StatusWord status="warn">
         {dns.addresses.length === 0
-          ? 'DNS has no record of it yet'
-          : `DNS leads to ${formatList(dns.addresses)}, not to ${to?.hostname ?? 'this swarm'} itself`}
+          ? 'No DNS record yet'
+          : `DNS points to ${formatList(dns.addresses)}, not directly to ${to?.hostname ?? 'this swarm'}`}
       </StatusWord>
       <div className={classes.record}>
         <code>{record}</code>
@@ -155,8 +157,8 @@ export function DnsLine({ domain, entry }: { readonly domain: string; readonly e
       </div>
       <p className={classes.faint}>
         {dns.addresses.length === 0
-          ? 'It can be created now. The certificate follows once this record, or one with your public address, is there.'
-          : 'That is right behind a router or load balancer that forwards ports 80 and 443. Else change the record to this.'}
+          ? 'You can continue now. The certificate is issued once this record, or one with your public address, exists.'
+          : 'This is fine behind a router or load balancer that forwards ports 80 and 443. Otherwise, use the record above.'}
       </p>
     </div>
   )

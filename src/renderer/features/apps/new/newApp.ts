@@ -1,4 +1,4 @@
-// What a new app is made of: what its repository says, and what was set by hand, which always wins. Pure.
+// The New app form's model: combines detected settings with the user's edits, which always take precedence.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { isForPages, secretsUsed } from '../../../../shared/apps/dockerfileParts.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
@@ -8,12 +8,12 @@ import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
 
-/** Where a variable has its value from. `newSecret`: made when the app is created. */
+/** A `newSecret` is created together with the app. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'
 export interface Variable {
   readonly name: string
   readonly kind: VariableKind
-  /** For `secret`, its name in the swarm. */
+  /** For `secret`, this is the swarm secret's name. */
   readonly value: string
 }
 
@@ -25,9 +25,9 @@ interface Settings {
   readonly build: string
   readonly start: string
   readonly dockerfile: string
-  /** The stage of it that becomes the image; empty: the last one. */
+  /** The Dockerfile stage to build. Empty means the last stage. */
   readonly target: string
-  /** It is committed in the repository. */
+  /** Whether to commit the Dockerfile to the repository. */
   readonly saveDockerfile: boolean
   readonly replicas: number | string
   /** MiB. */
@@ -37,31 +37,31 @@ interface Settings {
   readonly autoDeploy: boolean
   readonly domain: string
   readonly path: string
-  /** Without a domain; empty: Docker chooses one. */
+  /** Used only without a domain. If empty, Docker assigns a port. */
   readonly publishedPort: number | string
-  /** Id of the node; empty: chosen by itself. */
+  /** The build node's ID. Empty selects one automatically. */
   readonly buildOn: string
-  /** Null: images reach the nodes over SSH. */
+  /** Null uses the swarm's registry if there is one, or copies the image over SSH. */
   readonly registry: string | null
-  /** By their names in `.env.example`; null: left out. */
+  /** Edits to the variables from `.env.example`, by name. Null omits the variable. */
   readonly named: Readonly<Record<string, Variable | null>>
   readonly added: readonly Variable[]
-  /** By the names that the Dockerfile has for them. */
+  /** Keyed by the secret IDs in the Dockerfile. */
   readonly buildSecrets: Readonly<Record<string, string>>
   readonly volumes: readonly VolumeRow[]
-  /** By name. */
+  /** Network names. */
   readonly networks: readonly string[]
-  /** For a Traefik that is set up with the app. */
+  /** Used if Traefik is set up together with the app. */
   readonly proxy: Partial<ProxySettings>
 }
-/** What was set by hand. What is left out follows the repository, or has its usual value. */
+/** The user's changes. Omitted fields use the detected or default value. */
 export type Edits = { readonly [Key in keyof Settings]?: Settings[Key] | undefined }
 export interface VolumeRow {
   readonly name: string
   readonly path: string
 }
 
-/** What `apps.look` found. */
+/** The result of `apps.look`. */
 export interface Found {
   readonly source: AppSource
   readonly plan: AppPlan
@@ -70,7 +70,7 @@ export interface Found {
   readonly subject: string
 }
 
-/** The repository's own name, or that of the folder in it. */
+/** Derives an app name from the subfolder or, without one, the repository name. */
 export const nameOf = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
   ((path || url).replace(/\/+$/, '').split(/[/:]/).at(-1) ?? '')
     .replace(/\.git$/, '')
@@ -79,21 +79,21 @@ export const nameOf = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =
     .replaceAll(/^-|-$/g, '')
 
 export interface AddressWithLogin {
-  /** Without it. */
+  /** The URL with the credentials removed. */
   readonly url: string
   readonly username: string
   readonly token: string
 }
 
 /**
- * The login that stands in an address; null where there is none. It must not stay there: an app's service tells its repository
- * to whoever may look at services.
+ * Extracts credentials from a URL, or returns null. They must not stay in the URL, because it is stored in a
+ * label that anyone who can view the service can read.
  */
 export function loginIn(address: string): AddressWithLogin | null {
   const parsed = URL.parse(address.trim())
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) return null
   const { username, password } = parsed
-  // Some servers take a token as the user, without a password.
+  // Some servers accept a token as the username, without a password.
   const token = password || (username.length >= 20 ? username : '')
   if (token === '') return null
   parsed.username = ''
@@ -109,18 +109,18 @@ function decoded(text: string): string {
   }
 }
 
-/** Whether an address is whole enough to be read without being asked to. */
+/** Whether the URL looks complete enough to be read automatically. */
 export const isWhole = (url: string): boolean =>
   loginIn(url) === null &&
   (/^(?:https?|ssh|git):\/\/[^/\s]+\/[^\s]*[^/\s]$/i.test(url) ||
     /^[\w.-]+@[\w.-]+:[^\s]+$/.test(url) ||
     (isAbsoluteLocalPath(cleanTypedPath(url)) && /[\\/][^\s\\/]/.test(url)))
 
-/** What a change of these fields asks of the plan. */
+/** Selects the edits that affect the generated Dockerfile. */
 export function wishesIn({ type, version, port, build, start }: Edits): AppWishes {
   return {
     ...(type === undefined ? {} : { type }),
-    // Emptied, they follow the repository again.
+    // A cleared field falls back to the detected value.
     ...(version?.trim() ? { version } : {}),
     ...(typeof port === 'number' ? { port } : {}),
     ...(build === undefined ? {} : { build }),
@@ -128,7 +128,7 @@ export function wishesIn({ type, version, port, build, start }: Edits): AppWishe
   }
 }
 
-/** Those that the repository names, as they were changed, and those that were added. */
+/** Returns the detected variables with edits applied, followed by the added ones. */
 export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Edits): readonly Variable[] => [
   ...variables.flatMap(({ name, value }): Variable[] => {
     const changed = edits.named?.[name]
@@ -137,23 +137,23 @@ export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Ed
   ...(edits.added ?? []),
 ]
 
-/** An app that keeps data in folders that are known gets a volume for each. */
+/** Defaults to one volume for each detected data folder. */
 export const volumesIn = ({ data }: Pick<AppPlan, 'data'>, edits: Edits, app: string): readonly VolumeRow[] =>
   edits.volumes ?? volumesFor(app, data?.paths ?? [])
 
-/** The variable that names a secret's file, as official images read it. */
+/** Follows the `_FILE` convention that official images use for secrets. */
 export const fileVariable = (name: string): string => `${name}_FILE`
 
 export interface Wanted {
   readonly found: Found
-  /** What was found, with the wishes of `edits`. */
+  /** The detected plan with the overrides from `edits` applied. */
   readonly plan: AppPlan
   readonly edits: Edits
   readonly name: string
   readonly domain: string
-  /** The names of new secrets by their variables. */
+  /** Maps variable names to the names of their new secrets. */
   readonly secretNames: Readonly<Record<string, string>>
-  /** Of the Traefik that is set up first; null where one runs, or none is needed. */
+  /** Settings for setting up Traefik first. Null if it already exists or is not needed. */
   readonly proxy: ProxySettings | null
   /** False for a folder without Git. */
   readonly hasCommits: boolean
@@ -161,25 +161,25 @@ export interface Wanted {
 }
 
 export interface Saving {
-  /** Why nothing can be committed there; null: it can. */
+  /** Null if the Dockerfile can be committed. */
   readonly why: string | null
 }
 
-/** Whether the Dockerfile can be committed in the repository; null where there is one, or no Git. */
+/** Returns null if saving does not apply: the source already has a Dockerfile or is not a Git repository. */
 export function savingIn(
   { plan, source }: Found,
   refs: RepositoryRefs | undefined,
   isDemo: boolean,
 ): Saving | null {
   if (plan.type === 'dockerfile' || refs?.branches.length === 0) return null
-  if (isDemo) return { why: 'The demo swarm changes no repository' }
+  if (isDemo) return { why: 'The demo swarm cannot change repositories' }
   if (plan.inWorkspace)
-    return { why: 'It is built with the whole workspace, from the root of the repository' }
+    return { why: 'This app is part of a workspace and is built from the repository root' }
   const isBranch = source.ref === '' || refs === undefined || refs.branches.includes(source.ref)
-  return { why: isBranch ? null : `${source.ref} is no branch` }
+  return { why: isBranch ? null : `${source.ref} is not a branch` }
 }
 
-/** Without what the Dockerfile says that was saved: the repository has it now. */
+/** Drops the edits that are now part of the committed Dockerfile. */
 export const withoutDockerfile = (edits: Edits): Edits => ({
   ...edits,
   type: undefined,
@@ -191,7 +191,6 @@ export const withoutDockerfile = (edits: Edits): Edits => ({
   saveDockerfile: undefined,
 })
 
-/** The deploy of all that, or what is wrong at which field. */
 export function deployOf(wanted: Wanted): Validated<ActionInput> {
   const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = wanted
   const dockerfile = edits.dockerfile ?? plan.dockerfile
@@ -210,7 +209,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
     subject: found.subject.slice(0, 500),
     type: plan.type,
     dockerfile,
-    // Later versions are built with what was changed here, too.
+    // Save an edited Dockerfile with the app so that later builds use it too.
     keepsDockerfile: dockerfile !== found.plan.dockerfile,
     ...(edits.target === undefined ? {} : { target: edits.target }),
     saveDockerfile,
@@ -245,7 +244,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
   })
 }
 
-/** The same for the preview, which needs no values of variables and refuses secrets that are not there yet. */
+/** Strips values, which the preview does not need, and secrets that do not exist yet, which it would reject. */
 export const previewedOf = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
   action.kind === 'app.deploy'
     ? {
@@ -256,7 +255,7 @@ export const previewedOf = (action: ActionInput, newSecrets: readonly string[]):
       }
     : action
 
-/** Certificates for testing come first: Let's Encrypt limits how often others may fail. */
+/** Defaults to staging certificates, because Let's Encrypt rate-limits failed production requests. */
 export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
   node: managers[0] ?? '',
   email: '',
@@ -268,7 +267,7 @@ export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySet
 
 export interface Missing {
   readonly text: string
-  /** Variables without a value, which can be left out at once. */
+  /** Variables without a value, which the user can omit with one click. */
   readonly variables: readonly string[]
 }
 
@@ -278,12 +277,12 @@ export interface Given {
   readonly edits: Edits
   readonly errors: FieldErrors
   readonly name: string
-  /** Another service is called so. */
+  /** Another service already has this name. */
   readonly isTaken: boolean
   readonly proxy: ProxySettings | null
 }
 
-/** What keeps an app from being created, in words; null where nothing does. */
+/** Returns the first problem that prevents creating the app, or null. */
 export function missingIn({
   dockerfile,
   variables,
@@ -295,7 +294,7 @@ export function missingIn({
 }: Given): Missing | null {
   const one = (text: string): Missing => ({ text, variables: [] })
   if (name === '') return one('The app has no name')
-  if (isTaken) return one(`There is a service ${name} already`)
+  if (isTaken) return one(`A service named ${name} already exists`)
   if (variables.some((each) => each.name.trim() === '')) return one('A variable has no name')
   const variablesWithout = variables.filter(({ value }) => value === '').map((each) => each.name)
   const [first, ...others] = variablesWithout
@@ -305,10 +304,10 @@ export function missingIn({
     return { text, variables: variablesWithout }
   }
   const sealed = variables.find(({ name: each, kind }) => kind !== 'value' && isForPages(each))
-  if (sealed !== undefined) return one(`${sealed.name} is written into the pages: it can only be a value`)
+  if (sealed !== undefined) return one(`${sealed.name} is embedded in public pages, so it cannot be a secret`)
   const secret = secretsUsed(dockerfile).find((each) => !edits.buildSecrets?.[each])
   if (secret !== undefined) return one(`The build secret ${secret} has no value`)
-  if (proxy?.email === '') return one('Let’s Encrypt needs an e-mail address')
+  if (proxy?.email === '') return one('Let’s Encrypt needs an email address')
   if (edits.registry === '') return one('The registry has no address')
   const error = Object.entries(errors).findLast(([path]) => !path.includes('.'))
   if (error === undefined) return null
@@ -316,7 +315,7 @@ export function missingIn({
   return one(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
 }
 
-/** Of the fields, by what the action calls them. */
+/** Form labels, keyed by action field. */
 const labels: Readonly<Record<string, string>> = {
   app: 'Name',
   port: 'Port',
@@ -347,13 +346,13 @@ export interface NewSecret {
 export interface Secretive {
   readonly app: string
   readonly variables: readonly Variable[]
-  /** Of the secrets that the swarm has. */
+  /** Names of the swarm's existing secrets. */
   readonly names: readonly string[]
-  /** Those that were made for this app already. */
+  /** Secrets already created for this app. */
   readonly made: readonly NewSecret[]
 }
 
-/** The secrets that an app needs to be made, each with a name that no other has. */
+/** Returns the secrets to create for the app, each with a unique name. */
 export const newSecretsIn = ({ app, variables, names, made }: Secretive): NewSecret[] =>
   variables.flatMap(({ name: variable, kind, value: text }) => {
     if (kind !== 'newSecret' || text === '') return []

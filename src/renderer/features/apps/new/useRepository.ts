@@ -1,4 +1,4 @@
-// Reads a repository soon after its address was typed, and again when another branch or folder is chosen.
+// Reads a repository shortly after its URL is entered, and again when the branch or folder changes.
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useEffectEvent, useRef, useState } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
@@ -8,18 +8,17 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { isWhole } from './newApp.ts'
 
-/** Milliseconds after the last key. */
 const pauseMs = 600
 
 export type Reading = Awaited<ReturnType<Client['apps']['look']>> & { readonly source: AppSource }
 
 export interface Repository {
-  /** What was last read; stays while something else is read. */
+  /** The last result, which is kept while the next one loads. */
   readonly found: Reading | null
-  /** Whether `found` is of the present address, branch and folder. */
+  /** Whether `found` matches the current URL, branch and folder. */
   readonly isCurrent: boolean
   readonly isReading: boolean
-  /** Undefined until they are known. */
+  /** Undefined until loaded. */
   readonly refs: RepositoryRefs | undefined
   readonly error: AppErrorData | null
   readonly read: () => void
@@ -60,7 +59,7 @@ export function useRepository(source: AppSource): Repository {
   const refs = useQuery({
     queryKey: ['refs', url],
     queryFn: ({ signal }) => client.apps.refs({ url }, { signal }),
-    // A login may have been needed.
+    // Wait for a successful read, because the repository may need credentials first.
     enabled: found?.source.url === source.url,
     staleTime: 60_000,
     retry: false,

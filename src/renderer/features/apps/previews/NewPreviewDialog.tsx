@@ -1,4 +1,4 @@
-// Previews a branch or a pull request of one's choice.
+// Dialog for creating a preview of a branch or pull request.
 import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -37,7 +37,7 @@ function NewPreviewDialog({
     queryFn: ({ signal }) => client.previews.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
     gcTime: 0,
-    // The commit of a fork stays the one that was chosen.
+    // Do not refetch, so that a fork's commit cannot change after the user has selected it.
     staleTime: Infinity,
   })
   const [chosen, setChosen] = useState<string | null>(null)
@@ -48,7 +48,7 @@ function NewPreviewDialog({
       {
         group: 'Pull requests',
         items: pullRequests.map(({ number, title, by, isFork, commit }) => ({
-          // No branch has a space in its name.
+          // Branch names cannot contain spaces, so this cannot collide with one.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
           wish: { ...wish, pullRequest: number, ...(isFork && { commit }) },

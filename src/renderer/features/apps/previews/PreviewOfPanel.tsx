@@ -1,4 +1,4 @@
-// On the page of a preview: what it is of, when it goes, and what it shares with its app.
+// Shows a preview's source, when it will be removed, and what it shares with its parent app.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
@@ -17,7 +17,7 @@ import { StatusWord } from '../../../ui/StatusWord.tsx'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import classes from '../Apps.module.css'
 
-/** Builds its newest commit, with the present settings for previews. */
+/** Rebuilds the latest commit with the current preview settings. */
 export const rebuildOf = ({ of: app, branch, pullRequest }: PreviewMark): ActionInput => ({
   kind: 'app.preview',
   app,
@@ -55,7 +55,7 @@ export function PreviewOfPanel({ name, mark }: { readonly name: string; readonly
             value: (
               <>
                 <span className={classes.mono}>{branch}</span>
-                {isFork && ', of a fork: new commits are built by hand only'}
+                {isFork && ', from a fork (new commits must be built manually)'}
               </>
             ),
           },
@@ -80,7 +80,7 @@ export function PreviewOfPanel({ name, mark }: { readonly name: string; readonly
           ...(shares.data === undefined ? [] : factsOf(of, shares.data)),
         ]}
       />
-      {shares.isPending && <LoadingRows label="Comparing it with its app" rows={3} />}
+      {shares.isPending && <LoadingRows label="Comparing with the parent app" rows={3} />}
       {shares.error !== null && (
         <ErrorNotice error={errorData(shares.error)} onRetry={() => void shares.refetch()} />
       )}
@@ -114,7 +114,7 @@ function factsOf(app: string, shares: PreviewShares): Fact[] {
     ...(shared.length + data.length === 0
       ? [{ label: 'Shared', value: 'no variable, secret, network or volume' }]
       : shared),
-    ...fact('Own values', shares.ownVariables),
+    ...fact('Overrides', shares.ownVariables),
     ...fact(`Only ${app} has`, [...new Set([...lacks.variables, ...lacks.secrets, ...lacks.networks])]),
     ...fact(`Only ${app} runs`, lacks.before === '' ? [] : [lacks.before]),
   ]

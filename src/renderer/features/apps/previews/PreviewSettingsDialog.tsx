@@ -1,4 +1,4 @@
-// Which previews of an app are made by themselves, and what they get of it.
+// Configures which previews are created automatically and what they inherit from the app.
 import { Checkbox, Input, MultiSelect, NumberInput, TagsInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { networkOfProxy } from '../../../../shared/apps/appAddress.ts'
@@ -23,7 +23,7 @@ interface PreviewSettingsProps {
   readonly connectionId: string
   readonly app: App
   readonly service: Service
-  /** Of the cluster. */
+  /** All services in the cluster. */
   readonly services: readonly Service[]
   readonly networks: readonly Network[]
 }
@@ -84,7 +84,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           spellCheck={false}
           data-autofocus
         />
-        <NumberInput label="At most" {...form.field('most')} min={1} max={50} allowDecimal={false} />
+        <NumberInput label="Maximum" {...form.field('most')} min={1} max={50} allowDecimal={false} />
       </div>
       <Checkbox
         label="Preview open pull requests automatically, except those from forks"
@@ -105,9 +105,9 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         searchable
       />
       <Input.Wrapper
-        label="Own values"
-        description="They replace those of the app. {name}, {domain} and {branch} stand for those of the preview."
-        error={errors['env'] && 'A name holds no spaces and no =.'}
+        label="Overrides"
+        description="These replace the app’s values. Use {name}, {domain} and {branch} as placeholders for each preview."
+        error={errors['env'] && 'Names cannot contain spaces or =.'}
       >
         <KeyValueEditor
           noun="variable"
@@ -136,7 +136,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         />
         <TextInput
           inputWrapperOrder={['label', 'input', 'description', 'error']}
-          label="Command before each version"
+          label="Pre-deploy command"
           description={
             app.before === ''
               ? undefined

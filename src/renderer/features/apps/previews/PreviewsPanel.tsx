@@ -1,4 +1,4 @@
-// The previews of an app: those that run, are built or are missing, and the ways to make more.
+// Lists an app's running, building and pending previews.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
@@ -34,7 +34,7 @@ interface PreviewsPanelProps {
   readonly service: Service
 }
 
-/** Of a preview, it tells what that shares with its app. */
+/** If the app is itself a preview, shows its details instead. */
 export const PreviewsPanel = ({ app, service }: PreviewsPanelProps) =>
   app.preview === undefined ? (
     <Previews app={app} service={service} />
@@ -62,7 +62,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
   })
   const builds = useAppBuilds()
   const wasBuilt = (name: string): boolean => builds.some((each) => each.app === name)
-  // The latest first deploy of each that has no service.
+  // The latest operation for each name that has no preview service yet.
   const coming = new Map(
     useOperations()
       .filter(
@@ -109,7 +109,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
             <Button
               size="xs"
               variant="default"
-              aria-label="Settings of previews"
+              aria-label="Preview settings"
               onClick={() => openPreviewSettings({ connectionId, app, service, services, networks })}
             >
               Settings…
@@ -154,7 +154,7 @@ function Previews({ app, service }: PreviewsPanelProps) {
       )}
       {report?.problems.map((problem) => (
         <p key={problem} className={classes.note} data-status="warn">
-          {problem} Existing previews stay.
+          {problem} Existing previews are kept.
         </p>
       ))}
       <p className={classes.note}>
@@ -170,15 +170,15 @@ const mostOthers = 6
 function inWords(settings: PreviewSettings): string {
   const { branches, pullRequests, most } = settings
   if (!isAutomatic(settings))
-    return 'A preview runs a branch or pull request as an app of its own, until the branch is deleted.'
+    return 'A preview runs a branch or pull request as a separate app until the branch is deleted.'
   const made = [...branches, ...(pullRequests ? ['open pull requests'] : [])]
-  return `Made automatically for ${formatList(made, 8)}, up to ${most}.`
+  return `Created automatically for ${formatList(made, 8)}, up to ${most}.`
 }
 
 interface PreviewRowProps {
   readonly app: App
   readonly mark: PreviewMark
-  /** Of its service. */
+  /** The status of the preview's service. */
   readonly state: StatusAndWord
 }
 

@@ -1,4 +1,4 @@
-// Sets up the webhook of a cluster: its address and secret, and how to enter them at the Git server.
+// Sets up a cluster's webhook and shows how to add its URL and secret to the Git server.
 import { Button, Tabs, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
@@ -23,7 +23,7 @@ import classes from './Previews.module.css'
 
 interface WebhookPlace {
   readonly connectionId: string
-  /** Its address. */
+  /** The repository URL. */
   readonly repository: string
 }
 
@@ -38,12 +38,13 @@ export function useWebhook(place: WebhookPlace) {
   })
 }
 
-/** Why it cannot be set up from here; null where it can. */
+/** Returns the reason that the webhook cannot be set up, or null if it can. */
 export function useWebhookBlock(): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
   const role = useRoleBlock()
   const hasAll = useClusterSelect(({ connection }) => connection.stacks === undefined)
-  if (data?.host === 'desktop') return 'Needs the browser host: the desktop app listens on no port'
+  if (data?.host === 'desktop')
+    return 'Requires the browser host, because the desktop app cannot receive webhooks'
   return role ?? (hasAll ? null : beyondStacks)
 }
 
@@ -55,7 +56,7 @@ export const openWebhook = (place: WebhookPlace): void =>
 interface CopiedProps {
   readonly text: string
   readonly label: string
-  /** In the place of the text. */
+  /** Displayed instead of `text`. */
   readonly shown?: string
   readonly children?: ReactNode
 }
@@ -93,7 +94,7 @@ export function LastDelivery({ webhook: { last } }: { readonly webhook: Webhook 
 const questions = {
   renew: [
     'Renew secret',
-    'The present secret stops working at once. Enter the new one in every repository that calls this webhook.',
+    'The current secret stops working immediately. Enter the new one in every repository that calls this webhook.',
   ],
   turnOff: [
     'Turn off webhook',
@@ -137,7 +138,7 @@ function WebhookDialog({
     return (
       <ConfirmForm
         key="on"
-        intro="GitHub, GitLab or Gitea calls this host after each push. Swarmdeck then looks at that repository at once, for all apps, previews and stacks of this cluster that follow it. A delivery deploys nothing that would not be deployed within a minute anyway."
+        intro="GitHub, GitLab or Gitea notifies this host after each push. Swarmdeck then checks the repository immediately for all apps, previews and stacks in this cluster that use it. A webhook only speeds up deploys that would happen within a minute anyway."
         confirm="Turn on webhook"
         onConfirm={() => change.mutate('renew')}
         onClose={control.close}
@@ -151,7 +152,7 @@ function WebhookDialog({
         key={asked}
         intro={questions[asked][1]}
         confirm={questions[asked][0]}
-        note="Repositories are still looked up every minute."
+        note="Repositories are still checked every minute."
         destructive
         onConfirm={() => change.mutate(asked)}
         onClose={() => setAsked(null)}
@@ -170,7 +171,7 @@ function WebhookDialog({
         ]}
       />
       {!webhook.isSaved && (
-        <AttentionNotice tone="warn" title="The secret lasts only until this host ends.">
+        <AttentionNotice tone="warn" title="The secret will be lost when this host stops.">
           Start it with --key-file FILE to keep the secret.
         </AttentionNotice>
       )}
@@ -220,7 +221,7 @@ function Secret({ secret }: { readonly secret: string }) {
   )
 }
 
-/** Saved when it is left, or with Enter. */
+/** Saves on blur or Enter. */
 function AddressField({
   connectionId,
   webhook,
@@ -241,11 +242,11 @@ function AddressField({
   const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(urlOf(webhook))
   return (
     <TextInput
-      label="Address of this host, as the Git server reaches it"
+      label="Address that the Git server uses to reach this host"
       description={
         isLocal
-          ? 'Only this machine reaches the present address. Let a reverse proxy pass /hooks/ on to this host, and enter its address.'
-          : 'A reverse proxy needs to pass on /hooks/ only.'
+          ? 'The current address is only reachable from this computer. Have a reverse proxy forward /hooks/ to this host, and enter the proxy’s address.'
+          : 'A reverse proxy only needs to forward /hooks/.'
       }
       placeholder={window.location.origin}
       value={typed}
@@ -289,7 +290,7 @@ const steps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {
         Paste the URL into <b>URL</b> and the secret into <b>Signing token</b> or <b>Secret token</b>.
       </li>
       <li>
-        Tick <b>Push events</b> and <b>Merge request events</b>.
+        Select <b>Push events</b> and <b>Merge request events</b>.
       </li>
     </>
   ),

@@ -1,4 +1,4 @@
-// The webhook of the cluster, on the page of an app: where it is, and what came of its last delivery.
+// Shows the cluster's webhook URL and last delivery on an app's page.
 import { Button } from '@mantine/core'
 import type { App } from '../../../../shared/model/app.ts'
 import { useConnectionId } from '../../../api/cluster.ts'
@@ -36,14 +36,14 @@ export function WebhookPanel({ app }: { readonly app: App }) {
         error === null && <LoadingRows label="Reading the webhook" rows={1} />
       ) : webhook.isOn ? (
         <>
-          <Copied text={urlOf(webhook)} label="Copy the address of the webhook" />
+          <Copied text={urlOf(webhook)} label="Copy webhook URL" />
           <LastDelivery webhook={webhook} />
         </>
       ) : (
         <p className={classes.faint}>
-          With a webhook, GitHub, GitLab or Gitea tells of new commits at once.
+          With a webhook, GitHub, GitLab or Gitea reports new commits immediately.
           {!webhook.isServed &&
-            ' The desktop app listens on no port: set it up in the pages of an always-on host.'}
+            ' The desktop app cannot receive webhooks. Set one up in the web interface of an always-on host.'}
         </p>
       )}
     </Panel>
